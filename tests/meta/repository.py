@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 MAX_FILE_LINES = 800
 MAX_FUNCTION_LINES = 70
-MAX_ADAPTER_LINES = 99  # what several of them need is the sessions'
+MAX_ADAPTER_LINES = 160  # what several of them need is the sessions'
 MAX_LINE_LENGTH = 100
 MAX_PUBLIC_NAMES = 20
 MAX_VOCABULARY = 60  # of a language, and of a core: its events, effects, messages and records

@@ -93,7 +93,7 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
             "g has 71",
         ),
         (repository.sizes, "tests/x.py", f"x = '{'y' * 96}'\n", "102 columns"),
-        (repository.adapters, "implementations/adapters/x.py", "x = 1\n" * 100, "100 lines"),
+        (repository.adapters, "implementations/adapters/x.py", "x = 1\n" * 161, "161 lines"),
         (
             repository.adapters,
             "models/m/manifest.toml",
