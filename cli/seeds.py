@@ -38,6 +38,7 @@ class Tried:
     violated: str | None
     happened: Counter[str]
     not_judged: Mapping[str, str]
+    never: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)
@@ -47,12 +48,15 @@ class Cluster:
     instance: Instance
     adapter: Adapter
     judge: Judge
+    settle: bool = False
+    """Runs end with a time without faults. Off where a flaw or a property is looked for."""
 
     @classmethod
     def of(cls, model: Model, settings: Settings, instance: Instance, against: str) -> Cluster:
         """Raises UsageError where there is no such implementation."""
         judge = Judge(instance.ir, instance.universe, judged(settings, instance))
-        return cls(instance, model.adapter(against), judge)
+        settle = not (settings.flaws or settings.given.properties)
+        return cls(instance, model.adapter(against), judge, settle)
 
     def run(self, seed: int, events: int, time_limit: float | None = None) -> Run:
         """The same for the same seed, but that it may end earlier."""
@@ -63,13 +67,16 @@ class Cluster:
             events=events,
             watch=self.judge,
             time_limit=time_limit,
+            settle=self.settle,
         )
 
     def tried(self, seed: int, events: int, time_limit: float | None) -> Tried:
         """Run it, and keep what others have to know."""
         run = self.run(seed, events, time_limit)
         known = dict(self.judge.not_judged)
-        return Tried(seed, len(run.steps), run.violated, run.happened, known)
+        asked_for = len(run.steps) if run.calm is None else run.calm
+        happened = run.happened + Counter({"events after faults": len(run.steps) - asked_for})
+        return Tried(seed, asked_for, run.violated, happened, known, frozenset(run.never))
 
 
 def judged(settings: Settings, instance: Instance) -> list[str]:

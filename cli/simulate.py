@@ -21,7 +21,16 @@ from ..checkers.result import (
     of_random_runs,
 )
 from ..checkers.simulation import Followed, Judge, follow, tightened
-from ..implementations.simulation import RAISES, Failure, Run, Shrinking, observe
+from ..implementations.simulation import (
+    RAISES,
+    SETTLES,
+    Failure,
+    Run,
+    Shrinking,
+    observe,
+    session_of,
+    settles,
+)
 from ..language.counting import counted
 from ..language.failures import UsageError
 from ..language.instance import Instance
@@ -38,6 +47,10 @@ if TYPE_CHECKING:
 
 EVENTS, RUNS = 1000, 100
 """Of a run, and how many runs, where no other limits are given."""
+MOST_RUNS = 2000
+"""Runs that end early are made up for by further ones, up to this number."""
+SHOWN = 40
+"""The number of events that are printed of a run that does not settle."""
 
 
 @dataclass
@@ -48,6 +61,7 @@ class Done:
     events: int = 0
     happened: Counter[str] = field(default_factory=Counter)
     violated: str | None = None
+    never: frozenset[str] | None = None
     seconds: float = 0.0
     began: float = field(default_factory=time.perf_counter)
 
@@ -55,6 +69,7 @@ class Done:
         """Another seed is done."""
         self.last, self.violated = one.seed, one.violated
         self.events += one.events
+        self.never = one.never if self.never is None else self.never & one.never
         self.happened += one.happened
         self.seconds = time.perf_counter() - self.began
 
@@ -80,7 +95,7 @@ class Simulating:
         """Run after run, until one fails or the time is over. Raises UsageError."""
         cluster = Cluster.of(self.model, self.settings, self.instance, self.against)
         length = events or EVENTS
-        seeds = itertools.islice(itertools.count(seed), None if time_limit else RUNS)
+        seeds = itertools.islice(itertools.count(seed), None if time_limit else MOST_RUNS)
         done, reason = Done(seed), ""
         violations: tuple[Violation, ...] = ()
         try:
@@ -89,14 +104,17 @@ class Simulating:
                     done.add(one)
                     cluster.judge.not_judged.update(one.not_judged)
                     progress(f"seed {done.last}: {counted(done.events, 'event')}")
-                    if one.violated or (time_limit and done.seconds > time_limit):
+                    over = done.seconds > time_limit if time_limit else done.events >= RUNS * length
+                    if one.violated or over:
                         break
         except KeyboardInterrupt:
             reason = INTERRUPTED
-        if done.violated:
+        if done.violated == SETTLES:
+            violations = (_unsettled(cluster, done.last, length),)
+        elif done.violated:
             progress(f"seed {done.last} violates {done.violated}: leaving out what does not matter")
             violations = (self._violation(cluster.run(done.last, length), cluster.adapter),)
-        return self._result(cluster.judge, done, reason, violations)
+        return self._result(cluster, done, reason, violations)
 
     def _tried(
         self,
@@ -210,15 +228,17 @@ class Simulating:
 
     def _result(
         self,
-        judge: Judge,
+        cluster: Cluster,
         done: Done,
         reason: str,
         violations: tuple[Violation, ...],
     ) -> CheckResult:
         """The answer; `reason` is why there is none, if nothing was found."""
+        judge = cluster.judge
         answers = dict.fromkeys(judged(self.settings, self.instance), PropertyVerdict.INCONCLUSIVE)
         events = f"{counted(done.events, 'event')} of {self.against}, up to seed {done.last}"
-        reason = reason or self._unjudged(answers, judge) or f"nothing found in {events}"
+        never = f"; never taken: {', '.join(sorted(done.never))}" if done.never else ""
+        reason = reason or self._unjudged(answers, judge) or f"nothing found in {events}{never}"
         verdict, reason = of_random_runs(answers.values(), reason)
         answers |= {one.property: PropertyVerdict.VIOLATED for one in violations}
         trace = violations[0].trace if violations else None
@@ -237,6 +257,7 @@ class Simulating:
             coverage={name: times for name, times in sorted(done.happened.items()) if times},
             not_checked=(
                 *(f"{name}: {reason}" for name, reason in judge.not_judged.items()),
+                *_not_simulated(cluster),
                 "what no seed led to",
             ),
             covered=f"{events} were judged",
@@ -249,6 +270,32 @@ class Simulating:
         wanted = self.settings.given.properties or (() if seen else tuple(answers))
         left = [name for name in wanted if name not in seen]
         return f"a simulation does not judge {', '.join(left)}" if left else ""
+
+
+def _not_simulated(cluster: Cluster) -> Iterator[str]:
+    """The faults that the cores' contract excludes, and progress if it is not judged."""
+    for need in session_of(cluster.adapter).vocabulary.needs:
+        yield f"{need.value}: the cores need a network without them"
+    if not settles(cluster.adapter):
+        yield "progress once faults stop: the adapter has no method `unsettled`"
+    elif not cluster.settle:
+        yield "progress once faults stop: judged without --flaw and --property only"
+
+
+def _unsettled(cluster: Cluster, seed: int, events: int) -> Violation:
+    """A run that does not settle, with its faults stopped as early as bisection finds."""
+    run, settled = cluster.run(seed, events), 0
+    while run.calm and (middle := (settled + run.calm) // 2) > settled:
+        shorter = cluster.run(seed, middle)
+        if shorter.violated == SETTLES and (shorter.calm or 0) < run.calm:
+            run = shorter
+        else:
+            settled = middle
+    calm = run.calm or 0
+    lines = [f"seed {seed}: faults stop after {counted(calm, 'event')}, yet {run.unsettled}"]
+    lines += (f"  {at + 1:>3}  {run.steps[at][1]}" for at in range(max(0, calm - SHOWN), calm))
+    lines.append(f"       faults stop; after that, {counted(len(run.steps) - calm, 'event')}")
+    return Violation(SETTLES, "progress", None, "\n".join(lines))
 
 
 def _reach(followed: Followed) -> float:

@@ -9,6 +9,7 @@ table of its messages, and the projection. Nothing here knows a protocol.
 from .clocks import Clocks
 from .connections import ConnectedSession
 from .meanings import Meanings
+from .needs import Need
 from .networks import (
     CountingNetwork,
     Envelope,
@@ -36,6 +37,7 @@ __all__ = [
     "GrowingNetwork",
     "InProcess",
     "Meanings",
+    "Need",
     "Network",
     "SidedSession",
     "Site",

@@ -115,6 +115,14 @@ class CoreSession(Generic[N]):
                 shown.setdefault(variable, {})[self.translation.nodes[name]] = value
         return shown | self.common
 
+    def unsettled(self) -> str:
+        """The work that is still open, in words ("no leader"); empty if there is none.
+
+        If an adapter overrides this, a simulation ends with a time without faults, in which the
+        answer has to become empty.
+        """
+        return ""
+
     def environment(self) -> Mapping[str, Any]:
         """The variables of `models.environment`: `project` shows those that the spec has.
 
@@ -405,10 +413,12 @@ class InProcess:
     """An adapter that starts such sessions, from the parameters and flaws of a trace.
 
     In a `synchronous` network who is silent has failed: time-outs come where the spec has them.
+    `simulated` replaces the session in simulations, for cores that the spec leads by the hand.
     """
 
     session: Callable[[Mapping[str, Setting], tuple[str, ...]], CoreSession[Any]]
     synchronous: bool = False
+    simulated: type[CoreSession[Any]] | None = None
     control: ClassVar[Control] = Control.IN_PROCESS
 
     @property

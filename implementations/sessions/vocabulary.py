@@ -13,6 +13,7 @@ from ...language import Spec
 from ...language.failures import UsageError
 from ...language.shape import Shape, variable_attributes
 from ..storage import Log
+from .needs import Need
 from .networks import Given, Network, UnorderedNetwork
 from .site import TimerWords
 from .wire import Wire, itself
@@ -58,6 +59,10 @@ class Vocabulary:
     """In place of `persist`, where whoever writes has to know more of a log than its end."""
     refusal: type[Exception]
     """What cores raise at an event that cannot be."""
+    accusation: type[Exception] | None = None
+    """The refusal of a message that no correct peer sends. Between correct cores, a failure."""
+    needs: tuple[Need, ...] = ()
+    """The guarantees that the cores need of their network; by default none."""
     timers: TimerWords | None = None
     """None where the spec's time-outs are not the ends of timers that cores set."""
     clock: Callable[[int], Any] | None = None
@@ -70,6 +75,8 @@ class Vocabulary:
     """The name of the node that the spec writes for what is none in the cores: a command, say."""
     actions: Mapping[str, Action] = field(default_factory=dict)
     """The spec's own steps, by name; they go before the environment's."""
+    unprompted: tuple[str, ...] = ()
+    """Actions that a simulation asks for though they are no requests: time-outs without a timer."""
     once: tuple[str, ...] = ()
     """Steps that are asked for once only: a transaction has a name, and does not begin again."""
     answers: Mapping[type, Callable[[Any, Given], Any]] = field(default_factory=dict)
@@ -91,7 +98,7 @@ class Vocabulary:
         Words for steps of other specs are no mistake: vocabularies are made of each other.
         """
         steps = [one.name for one in shape.methods if one.mark.role == "action"]
-        words = (*self.actions, *self.once, *self.demands)
+        words = (*self.actions, *self.unprompted, *self.once, *self.demands)
         wordless = [name for name in steps if name not in words]
         for name in words:
             if name not in steps and (close := difflib.get_close_matches(name, wordless, n=1)):
@@ -103,7 +110,9 @@ class Vocabulary:
     def of(cls, cores: ModuleType, **words: Any) -> Vocabulary:
         """That of a package with the usual names: Send, Received, persist, and ProtocolError.
 
-        `words` are the other fields, and those for which the package has another name.
+        Its RemoteError, if it has one, is the `accusation`. `words` are the other fields, and those
+        for which the package has another name.
         """
         usual = {"send": cores.Send, "received": cores.Received, "persist": cores.persist}
+        usual["accusation"] = getattr(cores, "RemoteError", None)
         return cls(**{"refusal": cores.ProtocolError, **usual, **words})

@@ -6,7 +6,7 @@ without the seed; `Shrinking` makes it small, `observe` says what it is in the s
 """
 
 from .faults import NO_FAULTS, Faults
-from .hosted import RAISES, session_of
+from .hosted import RAISES, SETTLES, session_of, settles
 from .observing import observe
 from .replaying import Failure, Shrinking
 from .shown import Watch
@@ -16,6 +16,7 @@ from .world import Run, simulate
 __all__ = [
     "NO_FAULTS",
     "RAISES",
+    "SETTLES",
     "Failure",
     "Faults",
     "Run",
@@ -24,5 +25,6 @@ __all__ = [
     "Watch",
     "observe",
     "session_of",
+    "settles",
     "simulate",
 ]

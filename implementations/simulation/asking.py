@@ -24,6 +24,7 @@ from ..sessions import Vocabulary
 
 Pick = Callable[[Random], Value]
 """A value of a type, at random."""
+_ASKED = Kind.REQUEST, Kind.INTERNAL
 
 
 class Asking:
@@ -37,7 +38,11 @@ class Asking:
         self._universe = universe
         self._once = words.once
         actions = [one for one in ir.actions if one.name in words.actions]
-        mine = [one for one in actions if one.kind in (Kind.REQUEST, Kind.INTERNAL)]
+        mine = [one for one in actions if one.kind in _ASKED or one.name in words.unprompted]
+        unprompted = _ASKED if words.timers else (*_ASKED, Kind.TIMEOUT)
+        self.never = {one.name for one in ir.actions if one.kind in unprompted}
+        """The steps that do not happen by themselves, and that no site has taken yet."""
+        self.never.update(words.unprompted)
         self._asked = [(one, picks) for one in mine if (picks := self._picks(one)) is not None]
         self._last = ir.actions[0]
         """What was asked for last."""
@@ -70,6 +75,7 @@ class Asking:
 
     def served(self, name: str) -> None:
         """A site has done what was last asked."""
+        self.never.discard(self._last.name)
         if self._last.name in self._once:
             self._asked = [one for one in self._asked if one[0] is not self._last]
         for sites in self._sites.values():

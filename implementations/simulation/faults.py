@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, fields, replace
 from random import Random
+
+from ..sessions import Need
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -20,6 +23,8 @@ class Faults:
     """A message arrives, and a copy of it once more."""
     slow: float = 0.02
     """A message takes up to 50 times as long as others, which overtake it."""
+    stale: float = 0.02
+    """A message, or its copy, arrives many rounds later, often just ahead of one of its class."""
     partition: float = 0.3
     """The sites fall into two sides between which nothing arrives, for a while."""
     one_way: float = 0.3
@@ -27,7 +32,7 @@ class Faults:
     crash: float = 1.0
     """A site crashes, and restarts after a while."""
     within: float = 0.5
-    """A crash strikes between two effects of the site's next step."""
+    """A crash strikes between two effects of a step. Steps of a rare kind are struck more often."""
     torn: float = 0.5
     """Some writes that were not forced survive a crash: the first of them."""
     skew: float = 0.05
@@ -52,7 +57,17 @@ class Faults:
             changed[one.name] = min(getattr(self, one.name) * factor, most)
         return replace(self, **changed)
 
+    def keeping(self, needs: Iterable[Need]) -> Faults:
+        """These faults without those that a network contract excludes."""
+        return replace(self, **{name: 0.0 for need in needs for name in _EXCLUDED[need]})
 
+
+_EXCLUDED = {
+    Need.ORDER: ("stale",),
+    Need.NO_COPIES: ("duplicate",),
+    Need.NO_LOSS: ("loss", "partition", "one_way"),
+    Need.BOUNDED_DELAY: ("slow", "stale"),
+}
 _RATES = ("partition", "one_way", "crash")
 
 NO_FAULTS = Faults(**dict.fromkeys((one.name for one in fields(Faults)), 0.0))

@@ -17,7 +17,7 @@ from ..sessions import CoreSession, InProcess, Site
 from .steps import Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Sequence
+    from collections.abc import Callable, Hashable, Sequence
 
 
 class Letter(NamedTuple):
@@ -30,6 +30,8 @@ class Letter(NamedTuple):
 
 RAISES = "no-exception"
 """In place of a property: a core raises what it may not."""
+SETTLES = "settles-after-faults"
+"""In place of a property: work stays open though faults have stopped."""
 
 
 class Crashed(Exception):
@@ -53,7 +55,11 @@ class Hosted(CoreSession[Any]):
         self.answered: Label | None = None
         self.crashed: str | None = None
         """The site that has crashed in the last step."""
-        self._cut: Cut | None = None
+        self.strikes: Callable[[str, tuple[Any, ...]], Cut | None] | None = None
+        """Decides if a site crashes among the effects of an event, in steps that have no cut."""
+        self.cut: Cut | None = None
+        """The crash within the last step. It counts the effects of all events of the step."""
+        self._done = 0
         self._records: dict[type, bool] = {}
         """Whether effects of a class are records to be written."""
         kind = type(self)
@@ -67,18 +73,26 @@ class Hosted(CoreSession[Any]):
 
     def take(self, step: Step, answers: Sequence[Label] = ()) -> None:
         """Take a step. Raises StepRefused, or what the cores raise, where it cannot be taken."""
-        self.crashed = self.answered = None
+        self.crashed = self.answered = self.cut = None
         if isinstance(step, Crash):
             self.fail(step.site, step.kept)
             return
-        self._cut = step.cut
+        self.cut, self._done = step.cut, 0
         self.answers = (step.answer,) if step.answer else answers
-        try:
+        try:  # noqa: SIM105 - `suppress` is slower, and this runs for every event
             self._take(step)
         except Crashed:
             pass
-        finally:
-            self._cut = None
+
+    def is_refusal(self, step: Step, error: BaseException) -> bool:
+        """True for an exception by which a core may refuse a step.
+
+        Every message here was sent by a peer, so a core may accuse only peers with flaws.
+        """
+        words = self.vocabulary
+        if isinstance(step, Deliver) and isinstance(error, words.accusation or ()):
+            return bool(self.flaws)
+        return isinstance(error, (StepRefused, words.refusal))
 
     def _take(self, step: Deliver | RunOut | Ask | Restart | Tick) -> None:
         if type(step) is Deliver:  # most steps are
@@ -89,7 +103,8 @@ class Hosted(CoreSession[Any]):
                 self.run_out(site, timer)
             case Ask(label):
                 self.label = label
-                self.step(self.given)
+                with suppress(Crashed):
+                    self.step(self.given)
                 self.taken[label.kind] += 1
             case Restart(site):
                 self.taken[Kind.RESTART] += 1
@@ -103,7 +118,7 @@ class Hosted(CoreSession[Any]):
     def fail(self, name: str, kept: int) -> None:
         """A site crashes, and what the system had written by itself of its log stays."""
         log = self.sites[name].log
-        lost = self._cut is not None or log.unforced() > 0
+        lost = self.cut is not None or log.unforced() > 0
         log.crash(kept=min(kept, log.unforced()))
         self.touched[name] = None
         self.taken[Kind.CRASH] += 1
@@ -127,14 +142,13 @@ class Hosted(CoreSession[Any]):
     def carry_out(self, site: Site, effects: tuple[Any, ...]) -> None:
         """Each effect completely before the next, unless the site crashes between two."""
         self.touched[site.name] = None
+        cut, records = self._cut_among(site.name, effects), self._records
+        if cut is not None:
+            effects = effects[: cut.effects]
         if not self.by_shares:
             site.history.extend(effects)
             self.chronicle.extend((site.name, effect) for effect in effects)
-        cut, records = self._cut, self._records
-        for done, effect in enumerate(effects):
-            if cut is not None and done == cut.effects:
-                self.fail(site.name, cut.kept)
-                raise Crashed
+        for effect in effects:
             written = records.get(type(effect))
             if written is None:
                 rest = self.persist(site, (effect,))
@@ -143,9 +157,22 @@ class Hosted(CoreSession[Any]):
                 self.persist(site, (effect,))
             if not written:
                 self.carry_out_one(site, effect)
+        if cut is not None:
+            self.fail(site.name, cut.kept)
+            raise Crashed
         self.observe(site)
         if self.vocabulary.answers:
             self._answer(site, effects)
+
+    def _cut_among(self, name: str, effects: tuple[Any, ...]) -> Cut | None:
+        """The crash among the effects of one event, counted from the first of them."""
+        before = self._done
+        self._done += len(effects)
+        if self.cut is None and self.strikes and (cut := self.strikes(name, effects)):
+            self.cut = cut._replace(effects=before + cut.effects)
+        if self.cut is None or not before <= self.cut.effects < self._done:
+            return None
+        return self.cut._replace(effects=self.cut.effects - before)
 
     def _answer(self, site: Site, effects: tuple[Any, ...]) -> None:
         """The application answers what a core asks: as the first step that has an answer."""
@@ -180,13 +207,18 @@ class Hosted(CoreSession[Any]):
 
 def session_of(adapter: Adapter) -> type[CoreSession[Any]]:
     """The session class of an adapter. Raises UsageError where it has no cores."""
-    session = adapter.session if isinstance(adapter, InProcess) else None
+    session = (adapter.simulated or adapter.session) if isinstance(adapter, InProcess) else None
     if not (isinstance(session, type) and issubclass(session, CoreSession)):
         raise UsageError(
             "a simulation needs sans-IO cores: an adapter that is `InProcess(...)` of a session "
             "class (quorate.implementations.sessions)"
         )
     return session
+
+
+def settles(adapter: Adapter) -> bool:
+    """True if the adapter tells open work: see `CoreSession.unsettled`."""
+    return session_of(adapter).unsettled is not CoreSession.unsettled
 
 
 def host(adapter: Adapter, instance: Instance) -> Hosted:

@@ -22,12 +22,9 @@ def observe(failure: Failure, adapter: Adapter) -> tuple[Named, list[Observed]]:
     session, start = replay.session, _shown(replay.session)
     seen = []
     for step in failure.steps:
-        there = len(replay.letters)
         replay.take(step)
-        taken = replay.taken[-1]
-        sent = replay.letters[there - (isinstance(taken, Deliver) and not taken.again) :]
-        images = frozenset(one for letter in sent if (one := _image(session, letter)) is not None)
-        seen.append(_observed(session, taken, images))
+        images = frozenset(_image(session, letter) for letter in replay.sent) - {None}
+        seen.append(_observed(session, replay.taken[-1], images))
     return start, seen
 
 

@@ -8,8 +8,9 @@ from typing import Any
 
 from ...language.instance import Instance
 from ...language.values import Node, Universe, Value
-from ...traces.adapter import Adapter, StepRefused
+from ...traces.adapter import Adapter
 from ...traces.shrinking import fewer
+from ..sessions import Need
 from .asking import runs
 from .hosted import RAISES, Letter, host, session_of
 from .shown import Shown, Watch
@@ -32,6 +33,8 @@ class Replay:
         self.taken: list[Step] = []
         self.letters: list[Letter] = []
         """What is on its way; what nobody delivers stays there."""
+        self.sent: tuple[Letter, ...] = ()
+        """The messages that the last step sent."""
         self._watch = watch
         self._shown = Shown(self.session, watch.variables if watch else ())
         self.violated: str | None = None
@@ -49,21 +52,29 @@ class Replay:
         session.touched.clear()
         try:
             session.take(found)
-        except (StepRefused, session.vocabulary.refusal):
+        except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code raises anything
+            if not session.is_refusal(found, error):
+                self.taken.append(found)
+                self.violated = RAISES
+                return True
             if not session.touched:
                 return False
-        except (Exception, SystemExit):  # noqa: BLE001 - the user's code raises anything
-            self.taken.append(found)
-            self.violated = RAISES
-            return True
-        if isinstance(found, Deliver) and not found.again:
-            self.letters.remove(Letter(found.sender, found.to, found.message))
+        if isinstance(found, Deliver):
+            self._arrived(found)
         self.taken.append(found)
         self._collect()
         changes = self._shown.look(session.touched)
         if changes and self._watch is not None:
             self.violated = self._watch.judge(changes)
         return True
+
+    def _arrived(self, step: Deliver) -> None:
+        """Take a message off its way. On a link that keeps the order, older ones are lost."""
+        at = self.letters.index(Letter(step.sender, step.to, step.message))
+        if not step.again:
+            del self.letters[at]
+        if Need.ORDER in self.session.vocabulary.needs:
+            self.letters[:at] = [one for one in self.letters[:at] if one[:2] != step[:2]]
 
     def _fitting(self, step: Step) -> Step | None:
         """The step as it can be taken here; None if it cannot."""
@@ -87,7 +98,8 @@ class Replay:
                 return step
 
     def _collect(self) -> None:
-        self.letters += self.session.sent
+        self.sent = tuple(self.session.sent)
+        self.letters += self.sent
         self.session.sent.clear()
         self.session.started.clear()
 
@@ -115,6 +127,8 @@ class Shrinking:
     def shrink(self, failure: Failure) -> Failure:
         """The smallest failure that leaving out one thing after another leads to."""
         found = self.tried(failure) or failure
+        if {Need.NO_LOSS, Need.BOUNDED_DELAY} & set(session_of(self.adapter).vocabulary.needs):
+            return found  # leaving out a delivery would break the contract
         while True:
             before = found
             for one in (self._fewer_steps, self._fewer_nodes, self._fewer_faults):
@@ -130,7 +144,7 @@ class Shrinking:
             if replay.violated is not None:
                 break
             replay.take(step)
-        if replay.violated is None:
+        if replay.violated != failure.violated:
             return None
         return replace(failure, steps=tuple(replay.taken))
 
@@ -167,10 +181,10 @@ class Shrinking:
 
     def _fewer_faults(self, failure: Failure) -> Failure:
         """Do without copies, crashes within steps, and writes that survive them."""
-        for at, step in enumerate(failure.steps):
+        for at, step in reversed(list(enumerate(failure.steps))):
             for simpler in _simpler(step):
                 if at < len(failure.steps) and failure.steps[at] == step:
-                    steps = (*failure.steps[:at], simpler, *failure.steps[at + 1 :])
+                    steps = (*failure.steps[:at], *simpler, *failure.steps[at + 1 :])
                     failure = self.tried(replace(failure, steps=steps)) or failure
         return failure
 
@@ -230,19 +244,31 @@ def _sizes(instance: Instance) -> dict[str, int]:
 
 
 def _size(failure: Failure) -> tuple[int, int, int]:
+    """Faults count first: a crash within a step, which specs lack, is worse than a step more."""
     faults = sum(1 for step in failure.steps for _ in _simpler(step))
-    return len(failure.steps), sum(_sizes(failure.instance).values()), faults
+    return faults, len(failure.steps), sum(_sizes(failure.instance).values())
 
 
-def _simpler(step: Step) -> Iterator[Step]:
-    """The same step with less going wrong in it."""
+def _simpler(step: Step) -> Iterator[tuple[Step, ...]]:
+    """Replacements for a step in which less goes wrong."""
     if isinstance(step, Crash):
         if step.kept:
-            yield step._replace(kept=0)
+            yield (step._replace(kept=0),)
         return
     if step.cut is not None:
-        yield step._replace(cut=None)
+        whole = step._replace(cut=None)
+        yield (whole,)
+        for site in _sites(step):
+            yield (Crash(site, step.cut.kept),)
+            yield whole, Crash(site, step.cut.kept)
         if step.cut.kept:
-            yield step._replace(cut=step.cut._replace(kept=0))
+            yield (step._replace(cut=step.cut._replace(kept=0)),)
     if isinstance(step, Deliver) and step.again:
-        yield step._replace(again=False)
+        yield (step._replace(again=False),)
+
+
+def _sites(step: Step) -> list[str]:
+    """The sites at which a step may take place."""
+    if isinstance(step, Ask):
+        return [one.name for _, one in step.label.parameters if isinstance(one, Node)]
+    return [step.to if isinstance(step, Deliver) else step.site]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Collection, Iterable, Mapping
-from copy import copy
+from copy import copy, deepcopy
 from itertools import islice
 from typing import Any, ParamSpec, Protocol, TypeGuard, TypeVar
 
@@ -87,7 +87,7 @@ class Shown:
         """What has to be asked of the whole session after every step."""
         sites = [session.sites[name] for name in session.names if self._own]
         self._shares = {site.name: session.share(site) for site in sites}
-        self._commons = dict(session.common)
+        self._commons = deepcopy(session.common)  # an adapter may change them in place
         shown = session.project()
         if unknown := [name for name in shown if name not in known]:
             raise UsageError(
@@ -116,8 +116,8 @@ class Shown:
         if self._common:
             common, commons = self._session.common, self._commons
             for variable in self._common:
-                if common[variable] is not commons[variable]:
-                    commons[variable] = common[variable]
+                if common[variable] != commons[variable]:
+                    commons[variable] = deepcopy(common[variable])
                     self._compare(variable, common[variable], changes)
         if self._rest:
             shown = self._session.project(self._rest)
@@ -134,8 +134,10 @@ class Shown:
             new, old = share[variable], known[variable]
             if type(new) is Written:
                 if new.items is not old.items or new.revision != old.revision:
-                    kept = _rewrite(self.now[variable][node], new, old)
-                    changes.append((variable, node, kept))
+                    image = self.now[variable][node]
+                    length, kept = len(image), _rewrite(image, new, old)
+                    if not length == kept == len(image):
+                        changes.append((variable, node, kept))
                 continue
             if new is old or new == old:
                 if not _may_be_live(new, old):
@@ -155,7 +157,7 @@ class Shown:
         if isinstance(new, list) and isinstance(old, list):
             for node, one in enumerate(new):
                 if _differ(one, old[node]):
-                    old[node] = one
+                    old[node] = list(one) if isinstance(one, tuple) else one
                     changes.append((variable, node, None))
         elif _differ(new, old):
             self.now[variable] = new
@@ -229,4 +231,6 @@ def _is_fixed(value: Any) -> bool:
 def _differ(new: Any, old: Any) -> bool:
     if new is UNSEEN or old is UNSEEN:
         return new is not old
+    if isinstance(new, tuple) and isinstance(old, list):
+        return list(new) != old
     return bool(new != old)

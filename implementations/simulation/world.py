@@ -13,18 +13,18 @@ from heapq import heappop, heappush
 from random import Random
 from typing import Any, NamedTuple
 
+from ...language.failures import UsageError
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
-from ...traces.adapter import Adapter, StepRefused
+from ...traces.adapter import Adapter
 from ...traces.raised import told
 from .asking import Asking
-from .faults import Faults
-from .hosted import RAISES, Letter, host
+from .faults import NO_FAULTS, Faults
+from .hosted import RAISES, SETTLES, Letter, host, settles
+from .links import Links
 from .shown import Shown, Watch
 from .steps import WORDS, Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
 
-FASTEST, USUAL, LATEST = 1, 10, 500
-"""How long a message takes: at least, at most, and at most if it is slow."""
 SHORTEST = 100
 """How long a timer runs at least; twice that at most."""
 ASKED_EVERY = 25
@@ -34,6 +34,10 @@ PIECE = 1000
 """Events after which it is looked whether the time is over."""
 QUIET = 5000
 """A run ends where nothing happens for so long."""
+CALM, CALM_EVENTS = 100_000, 100_000
+"""The time and the events that a cluster has to settle in, once faults have stopped."""
+RARE = 0.2
+"""The chance of a crash in the first step of its kind, as a share of `Faults.within`."""
 
 
 class Timer(NamedTuple):
@@ -57,6 +61,12 @@ class Run:
     """What it raised."""
     happened: Counter[str] = field(default_factory=Counter)
     """How often each kind of step and of fault occurred."""
+    never: set[str] = field(default_factory=set)
+    """The steps of the spec that have to be asked for, and were not taken."""
+    calm: int | None = None
+    """The number of steps before faults stopped; None if they did not."""
+    unsettled: str = ""
+    """The work that stayed open after that, with `SETTLES`."""
 
     def log(self) -> str:
         """A line an event: the same for the same seed, byte by byte."""
@@ -72,10 +82,12 @@ class World:
         """A cluster that has just started. Raises UsageError where the adapter has no cores."""
         self.run = Run(seed)
         self._random = Random(seed)
-        self._faults = faults
         self._session = host(adapter, instance)
+        faults = faults.keeping(self._session.vocabulary.needs)
+        self._links = Links(self._session, faults, self._random, self._plan_at, self._count)
         universe = self._session.translation.shape.universe
         self._asking = Asking(instance.ir, universe, self._session.vocabulary)
+        self.run.never = self._asking.never
         self._kinds = {action.kind for action in instance.ir.actions}
         self._watch = watch
         self._shown = Shown(self._session, watch.variables if watch else ())
@@ -85,8 +97,11 @@ class World:
         self._until = QUIET
         self._agenda: list[tuple[int, int, Any]] = []
         self._timers: dict[tuple[str, Hashable], int] = {}
-        self._severed: set[tuple[str, str]] = set()
         self._doomed: set[str] = set()
+        self._restarting: set[str] = set()
+        self._shapes: Counter[tuple[type, ...]] = Counter()
+        if faults.crash and faults.within and Kind.CRASH in self._kinds:
+            self._session.strikes = self._strikes
         self._rates = {
             name: 1 + faults.skew * (2 * self._random.random() - 1) for name in self._session.sites
         }
@@ -103,50 +118,72 @@ class World:
         with _without_collection():
             # The agenda is never empty: it is planned anew what is asked, and what goes wrong.
             while len(run.steps) < events and run.violated is None and agenda[0][0] < self._until:
-                self._now, _, what = heappop(agenda)
-                if type(what) is Letter:
-                    self._arrive(what)
-                elif type(what) is Timer:
-                    self._run_out(what)
-                else:
-                    what()
+                self._next()
         return run
+
+    def settle(self) -> None:
+        """Stop all faults, and go on until no work is open. Sites that are down restart."""
+        run = self.run
+        run.calm, until = len(run.steps), self._now + CALM
+        self._links.faults, self._session.strikes = NO_FAULTS, None
+        self._links.severed.clear()
+        while run.violated is None and (work := self._open_work()):
+            taken = len(run.steps)
+            while len(run.steps) == taken and self._now < until:
+                self._next()
+            if len(run.steps) == taken or taken - run.calm >= CALM_EVENTS:
+                run.violated, run.unsettled = run.violated or SETTLES, work
+
+    def _open_work(self) -> str:
+        if self._restarting:
+            return f"{min(self._restarting)} is down"
+        try:
+            return self._session.unsettled()
+        except (Exception, SystemExit) as error:
+            raise UsageError(f"the adapter's `unsettled` fails: {told(error)}") from error
+
+    def _next(self) -> None:
+        due, _, what = heappop(self._agenda)
+        if due > self._now:
+            self._now = due
+        if type(what) is Letter:
+            self._arrive(what)
+        elif type(what) is Timer:
+            self._run_out(what)
+        else:
+            what()
 
     # What happens by itself
 
     def _arrive(self, letter: Letter) -> None:
-        sender, to, message = letter
-        if (sender, to) in self._severed:
-            self._lose(Kind.PARTITION)
-        elif self._session.sites[to].up:
-            again = self._random.random() < self._faults.duplicate
-            if again:
-                self.run.happened["messages duplicated"] += 1
-                self._plan(self._delay(), letter)
-            self._take(to, Deliver(sender, to, message, again, self._cut(to)))
+        if self._links.passes(letter) and self._session.sites[letter.to].up:
+            self._take(letter.to, Deliver(*letter, self._links.copy(letter, self._now)))
 
     def _run_out(self, timer: Timer) -> None:
         site, key, number = timer
         if self._timers[site, key] == number and key in self._session.sites[site].timers:
-            self._take(site, RunOut(site, key, self._cut(site)))
+            self._take(site, RunOut(site, key))
 
     def _ask(self) -> None:
         """A client, or whoever runs the sites, asks one after another, until one does it."""
-        self._plan(ASKED_EVERY, self._ask)
+        # Requests that keep interrupting each other (two proposers) get a pause in the end.
+        pause = 1 if self.run.calm is None else self._random.choice((1, 1, 8))
+        self._plan(pause * ASKED_EVERY, self._ask)
         for site, label in self._asking.ask(self._random):
             if (not site or self._session.sites[site].up) and self._take(site, Ask(label)):
                 self._asking.served(site)
                 return
 
     def _restart(self, site: str) -> None:
-        self._take(site, Restart(site, self._cut(site)))
+        self._restarting.discard(site)
+        self._take(site, Restart(site))
 
     # What goes wrong
 
     def _disturb(self) -> None:
         """Maybe a site crashes; maybe some links are severed, in both directions or in one."""
         self._plan(DISTURBED_EVERY, self._disturb)
-        chance, faults, names = self._random.random, self._faults, list(self._session.sites)
+        chance, faults, names = self._random.random, self._links.faults, list(self._session.sites)
         if chance() < faults.crash * DISTURBED_EVERY / 1000 and Kind.CRASH in self._kinds:
             site = self._random.choice(names)
             if chance() < faults.within:
@@ -163,55 +200,61 @@ class World:
 
     def _sever(self, fault: str, links: list[tuple[str, str]]) -> None:
         """Nothing arrives on these links any more, until they are all repaired."""
-        self.run.happened[fault] += 1
-        self._severed.update(links)
-        self._plan(self._random.randint(50, 1000), lambda: self._severed.difference_update(links))
+        self._count(fault)
+        severed = self._links.severed
+        severed.update(links)
+        self._plan(self._random.randint(50, 1000), lambda: severed.difference_update(links))
 
-    def _cut(self, site: str) -> Cut | None:
-        """How a site crashes within its next step, if it is to."""
-        if site not in self._doomed:
+    def _strikes(self, site: str, effects: tuple[Any, ...]) -> Cut | None:
+        """The crash between two effects, if there is one.
+
+        Crashes by the clock hit heartbeats. So steps are also struck by how rare their effects are.
+        """
+        if len(effects) < 2:
+            return None
+        shape = tuple(map(type, effects))
+        self._shapes[shape] += 1
+        chance = RARE * self._links.faults.within / self._shapes[shape]
+        if site not in self._doomed and self._random.random() >= chance:
             return None
         self._doomed.discard(site)
-        return Cut(self._random.randint(0, 3), self._kept())
+        return Cut(self._random.randrange(1, len(effects)), self._kept())
 
     def _kept(self) -> int:
-        return self._random.randint(1, 3) if self._random.random() < self._faults.torn else 0
+        return self._random.randint(1, 3) if self._random.random() < self._links.faults.torn else 0
 
-    def _lose(self, kind: Kind) -> None:
-        self.run.happened["messages lost"] += 1
-        self._session.taken[kind] += 1
+    def _count(self, what: str) -> None:
+        self.run.happened[what] += 1
 
     # Steps and time
 
     def _plan(self, delay: float, what: Any) -> None:
-        self._number += 1
-        heappush(self._agenda, (self._now + int(delay), self._number, what))
+        self._plan_at(self._now + int(delay), what)
 
-    def _delay(self) -> int:
-        slow = self._random.random() < self._faults.slow
-        if slow:
-            self.run.happened["messages late"] += 1
-            self._session.taken[Kind.DROP] += 1  # to whoever waits for it, it is lost
-        return FASTEST + int(self._random.random() * (LATEST if slow else USUAL))
+    def _plan_at(self, due: int, what: Any) -> None:
+        self._number += 1
+        heappush(self._agenda, (due, self._number, what))
 
     def _take(self, site: str, step: Step) -> bool:
         """Have a step taken, and judge what it leads to. False where a core refuses it."""
         session = self._session
         words = session.vocabulary
-        session.touched.clear()
-        if words.clock is not None and not isinstance(step, Tick | Crash):
+        if words.clock is not None and site and not isinstance(step, Tick | Crash):
             self._read_clock(site)
+            if self.run.violated is not None:
+                return False
+        session.touched.clear()
         answers = self._asking.answers(self._random) if words.answers else ()
         try:
             session.take(step, answers)
-        except (StepRefused, words.refusal):
-            if not session.touched:
-                self.run.happened["steps refused"] += 1
-                return False
         except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code raises anything
-            self._record(step)
-            self.run.violated, self.run.raised = RAISES, told(error)
-            return True
+            if not session.is_refusal(step, error):
+                self._record(step)
+                self.run.violated, self.run.raised = RAISES, told(error)
+                return True
+            if not session.touched:
+                self._count("messages refused" if type(step) is Deliver else "steps refused")
+                return False
         self._record(step)
         self._follow()
         changes = self._shown.look(session.touched)
@@ -224,15 +267,14 @@ class World:
         session, run = self._session, self.run
         run.happened[WORDS[type(step)]] += 1
         if not isinstance(step, Crash):
-            if step.cut is not None:
-                if session.crashed is None:
-                    step = step._replace(cut=None)  # there were not so many effects
-                else:
-                    run.happened["crashes within a step"] += 1
+            if session.cut is not None:
+                step = step._replace(cut=session.cut)
+                self._count("crashes within a step")
             if session.answered is not None:
                 step = step._replace(answer=session.answered)
         if session.crashed is not None and Kind.RESTART in self._kinds:
             site = session.crashed
+            self._restarting.add(site)
             self._plan(self._random.randint(10, 500), lambda: self._restart(site))
         run.steps.append((self._now, step))
         self._until = self._now + QUIET
@@ -244,14 +286,9 @@ class World:
 
     def _follow(self) -> None:
         """Plan what follows from the last step: messages arrive, timers run out."""
-        session, faults, chance = self._session, self._faults, self._random.random
+        session, chance = self._session, self._random.random
         for letter in session.sent:
-            if letter.to not in session.sites:
-                self.run.happened["messages to no site"] += 1
-            elif chance() < faults.loss:
-                self._lose(Kind.DROP)
-            else:
-                self._plan(self._delay(), letter)
+            self._links.send(letter, self._now)
         session.sent.clear()
         words = session.vocabulary.timers
         for site, key in session.started:
@@ -283,12 +320,15 @@ def simulate(
     faults: Faults | None = None,
     watch: Watch | None = None,
     time_limit: float | None = None,
+    settle: bool = False,
 ) -> Run:
     """Simulate the cluster of an adapter, with the parameters and flaws of an instance of its spec.
 
     Ends after so many events, or where `watch` finds a property violated; with a `time_limit`,
-    soon after so many seconds. Without `faults`, those of the seed: see `Faults.some`. Raises
-    UsageError where the adapter has no sans-IO cores, or does not show their state.
+    soon after so many seconds. Without `faults`, those of the seed: see `Faults.some`. With
+    `settle`, faults then stop, and the run goes on until the adapter tells of no open work.
+
+    Raises UsageError where the adapter has no sans-IO cores, or does not show their state.
     """
     chosen = Faults().some(Random(f"faults of {seed}")) if faults is None else faults
     world = World(instance, adapter, seed, chosen, watch)
@@ -297,4 +337,6 @@ def simulate(
     while length < events and length == len(world.run.steps) and time.perf_counter() <= until:
         length = min(length + PIECE, events)
         world.go_on(length)
+    if settle and world.run.violated is None and settles(adapter):
+        world.settle()
     return world.run

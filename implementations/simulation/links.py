@@ -1,0 +1,108 @@
+"""The simulated network: decides when each message arrives, and how often."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from random import Random
+
+from ...language.ir.nodes import Kind
+from ..sessions import Need
+from .faults import Faults
+from .hosted import Hosted, Letter
+
+FASTEST, USUAL, LATEST, STALEST = 1, 10, 500, 4000
+"""The time that a message takes: at least; at most; at most if it is slow; and if it is stale."""
+
+
+class Links:
+    """The links between all sites.
+
+    `plan` schedules a letter's arrival, or a call, at a time; `count` counts a fault by name.
+    """
+
+    def __init__(
+        self,
+        session: Hosted,
+        faults: Faults,
+        random: Random,
+        plan: Callable[[int, Letter | Callable[[], None]], None],
+        count: Callable[[str], None],
+    ) -> None:
+        self.faults = faults
+        self.severed: set[tuple[str, str]] = set()
+        self._session, self._random, self._plan, self._count = session, random, plan, count
+        self._ordered = Need.ORDER in session.vocabulary.needs
+        self._last: dict[tuple[str, str], int] = {}
+        """The latest arrival that is planned on each link."""
+        self._held: dict[tuple[str, str, type], list[Letter]] = {}
+
+    def send(self, letter: Letter, now: int) -> None:
+        """Put a message on its way."""
+        chance = self._random.random
+        if self._held:
+            self._overtake(letter, now)
+        if letter.to not in self._session.sites:
+            self._count("messages to no site")
+        elif chance() < self.faults.loss:
+            self._fail("messages lost", Kind.DROP)
+        elif chance() < self.faults.stale:
+            self._hold(letter, now)
+        else:
+            self._carry(letter, now)
+
+    def passes(self, letter: Letter) -> bool:
+        """False for a message that a partition stops."""
+        if letter[:2] in self.severed:
+            self._fail("messages lost", Kind.PARTITION)
+            return False
+        return True
+
+    def copy(self, letter: Letter, now: int) -> bool:
+        """Maybe leave a copy of an arriving message on its way; true if so."""
+        chance = self._random.random
+        if chance() >= self.faults.duplicate:
+            return False
+        self._count("messages duplicated")
+        if self._ordered:
+            self._plan(now - 1, letter)  # ahead of all that is due now
+        elif self.faults.stale and chance() < 0.5:
+            self._hold(letter, now)
+        else:
+            self._carry(letter, now)
+        return True
+
+    def _carry(self, letter: Letter, now: int) -> None:
+        slow = self._random.random() < self.faults.slow
+        if slow:
+            self._fail("messages late", Kind.DROP)  # to a site that waits for it, it is lost
+        arrival = now + FASTEST + int(self._random.random() * (LATEST if slow else USUAL))
+        if self._ordered:
+            arrival = self._last[letter[:2]] = max(arrival, self._last.get(letter[:2], 0))
+        self._plan(arrival, letter)
+
+    def _hold(self, letter: Letter, now: int) -> None:
+        """Keep a message back for many rounds; every second one may leave by `_overtake`."""
+        self._fail("messages stale", Kind.DROP)
+        arrival = now + self._random.randint(USUAL, STALEST)
+        if self._random.random() < 0.5:
+            self._plan(arrival, letter)
+            return
+        held = self._held.setdefault((*letter[:2], type(letter.message)), [])
+        held.append(letter)
+
+        def release() -> None:
+            if letter in held:
+                held.remove(letter)
+                self._plan(arrival, letter)
+
+        self._plan(arrival, release)
+
+    def _overtake(self, letter: Letter, now: int) -> None:
+        """Release an old message just ahead of a new one of its class: it may be taken for that."""
+        held = self._held.get((*letter[:2], type(letter.message)))
+        if held and held[0] != letter and self._random.random() < 0.5:
+            self._plan(now, held.pop(0))
+
+    def _fail(self, fault: str, kind: Kind) -> None:
+        self._count(fault)
+        self._session.taken[kind] += 1
