@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import signal
 from pathlib import Path
 
 import pytest
@@ -17,6 +18,11 @@ settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "repeatable"))
 # Generated specs are no business of the user's cache. This one survives from run to run, and goes
 # with `make clean`.
 os.environ.setdefault("QUORATE_CACHE", str(Path(__file__).parent.parent / ".pytest_cache/quorate"))
+
+# A shell starts background jobs with SIGINT ignored. Commands that tests interrupt would inherit
+# that, and never end.
+if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
+    signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
