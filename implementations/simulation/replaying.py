@@ -259,8 +259,10 @@ def _simpler(step: Step) -> Iterator[tuple[Step, ...]]:
         whole = step._replace(cut=None)
         yield (whole,)
         for site in _sites(step):
-            yield (Crash(site, step.cut.kept),)
-            yield whole, Crash(site, step.cut.kept)
+            crash = Crash(site, step.cut.kept)
+            for after in ((crash,), (crash, Restart(site))):
+                yield after
+                yield whole, *after
         if step.cut.kept:
             yield (step._replace(cut=step.cut._replace(kept=0)),)
     if isinstance(step, Deliver) and step.again:
