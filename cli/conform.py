@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..language.counting import counted
 from ..language.failures import UsageError
+from ..language.ir.bounds import bounds
 from ..traces.show import step_text
 from ..traces.trace import Setting
 from .check import build, instance_options, sign
@@ -121,7 +122,7 @@ def run(
             cover=Cover(asked.cover),
             flaws=flaws,
             beyond=asked.beyond,
-            roomy=_roomy(model, settings) if asked.beyond else None,
+            roomy=_roomy(model, settings, instance) if asked.beyond else None,
             workers=asked.workers,
             max_states=max_states,
             time_limit=time_limit,
@@ -159,9 +160,14 @@ def small_instance(model: Model, against: str) -> str | None:
     return model.manifest.driven_on(replace(code, parameters={})).name
 
 
-def _roomy(model: Model, settings: Settings) -> Instance | None:
-    """The instance with its numbers as high as they go, as far as they go together."""
-    far = {name: high for name, (_, high) in numbers(model).items()}
+def _roomy(model: Model, settings: Settings, instance: Instance) -> Instance | None:
+    """The instance with its bounds as high as they go together.
+
+    A bound is a parameter that a `within` names, or that is called `max_...`. Other numbers, such
+    as the size of a quorum, belong to the protocol.
+    """
+    named = set(re.findall(r"\w+", " ".join(bounds(instance.ir))))
+    far = {n: high for n, (_, high) in numbers(model).items() if n in named or n.startswith("max_")}
     with suppress(UsageError):
         return build(model, {**settings.parameters, **far}, settings.flaws)
     found, chosen = None, dict(settings.parameters)
@@ -240,6 +246,8 @@ def document(report: Report) -> dict[str, Any]:
         "refused": dict(result.refused),
         "compared": dict(result.compared),
         "never_shown": [*(n for n, times in result.compared.items() if not times), *result.hidden],
+        "effects_not_looked_at": list(result.overlooked),
+        "crashes_within_steps": result.tears,
         "graph_seconds": result.graph_seconds,
         "seconds": result.seconds,
         "steps_per_second": _rate(result),
@@ -276,6 +284,7 @@ def interrupted(model: str, asked: Asked, json: str | None) -> None:
     about |= {"against": asked.against, "control": None, "cover": asked.cover}
     about |= {"verdict": "inconclusive", "reasons": ["interrupted"], "actions": {}, "groups": []}
     about |= {"not_driven": [], "never_shown": [], "excused": {}, "refused": {}, "compared": {}}
+    about |= {"effects_not_looked_at": [], "crashes_within_steps": 0}
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
     about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
@@ -348,6 +357,8 @@ def _unseen(report: Report) -> Iterator[str]:
     hidden = [*never, *result.hidden]
     if hidden:
         yield f"never shown by the adapter: {', '.join(hidden)}"
+    if result.overlooked:
+        yield f"effects that nobody looked at: {', '.join(result.overlooked)}"
     idle = [name for name, (driven, _) in result.actions.items() if not driven]
     if idle:
         yield f"never taken: {', '.join(idle)}"
@@ -371,6 +382,11 @@ def _figures(result: Conformance) -> Iterator[str]:
         f"{counted(result.steps, 'step')}{least} in {sessions}, {result.seconds:.1f} s, "
         f"{_rate(result):,.0f} steps/s, control: {result.control.value.replace('_', ' ')}"
     )
+    for times in sorted(set(result.compared.values()) - {0}, reverse=True):
+        names = (name for name, number in result.compared.items() if number == times)
+        yield f"compared {_times(times)}: {', '.join(names)}"
+    if result.tears:
+        yield f"crashes tried between two effects of a step: {result.tears:,}"
     if result.attempts:
         told = f"{counted(result.attempts, 'step')} tried that the spec does not allow"
         if result.bounded:

@@ -120,6 +120,38 @@ class ReportsEffects(Protocol):
 
 
 @runtime_checkable
+class ListsEffects(Protocol):
+    """A session that knows all effects of its code."""
+
+    def looked_at(self) -> Mapping[str, bool]:
+        """Each kind of effect so far, by name; false if nothing that is compared depends on it."""
+
+
+@dataclass(frozen=True)
+class Tear:
+    """A crash of a site within a step: it has `sent` these messages, and one record is `unwritten`.
+
+    `shown` is the state after its restart. `before` and `after` are the states that a restart can
+    give after a crash before the step, and after it.
+    """
+
+    site: str
+    unwritten: str
+    sent: tuple[Value, ...]
+    shown: Named
+    before: tuple[Named, ...]
+    after: tuple[Named, ...]
+
+
+@runtime_checkable
+class Tears(Protocol):
+    """A session that knows the order in which its code writes and sends."""
+
+    def tears(self, crashes: Collection[Label]) -> Iterable[Tear]:
+        """The crashes within the last step, at the sites that these steps of the spec crash."""
+
+
+@runtime_checkable
 class Settles(Protocol):
     """A session of something that works on by itself: processes, threads, a network.
 

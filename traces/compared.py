@@ -17,6 +17,13 @@ class Compared:
 
     times: dict[str, int] = field(default_factory=dict)
     hidden: dict[str, frozenset[str]] = field(default_factory=dict)
+    effects: dict[str, bool] = field(default_factory=dict)
+    """Kinds of effect, each true if some session looked at it."""
+
+    def note_effects(self, looked_at: Mapping[str, bool]) -> None:
+        """Take note of the effects of a session."""
+        for name, seen in looked_at.items():
+            self.effects[name] = seen or self.effects.get(name, False)
 
     def differences(self, expected: Named, shown: Named) -> tuple[Difference, ...]:
         """As `state_differences`, and takes note."""
@@ -42,6 +49,7 @@ class Compared:
 
     def add(self, other: Compared) -> None:
         """Take over what was compared elsewhere."""
+        self.note_effects(other.effects)
         for name, times in other.times.items():
             self.times[name] = self.times.get(name, 0) + times
             self.hidden[name] = self.hidden.get(name, other.hidden[name]) & other.hidden[name]

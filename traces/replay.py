@@ -11,16 +11,17 @@ from copy import deepcopy
 from dataclasses import dataclass, field
 from dataclasses import replace as changed
 
-from ..language.ir.nodes import Kind, SpecIR
+from ..language.ir.nodes import SpecIR
 from ..language.labels import Label, Transition, Trap
 from ..language.semantics import Semantics
 from ..language.values import State, Universe
 from .adapter import IGNORE, AnyAdapter, Control, Named
 from .compare import Difference, state_differences, unified
 from .compared import shows_anything
-from .run import Apart, Run, Stopped
+from .run import UNAIMED, Apart, Run, Stopped
 from .show import step_text
 from .shows import Shown, shows, variables_read
+from .tears import crashed, steps_from
 from .trace import Outcome, Trace, TraceError
 from .why_not import WhyNot, why_not
 
@@ -255,6 +256,8 @@ class _Implementation:
                 else:
                     before, after = trace.named(index - 1), trace.named(index)
                     shown = run.step(trace.labels[index - 1], before, after)
+                    if index == len(trace.labels) and trace.meta.engine == "conform":
+                        self._tear(run, trace.states[index - 1])
             except Stopped as stopped:
                 return self._ended(stopped.outcome, index, stopped.reason, stopped.differences)
             every.append(deepcopy(dict(shown)))  # it may be the code that goes on changing it
@@ -262,17 +265,23 @@ class _Implementation:
             return self._forbidden(run, trace.meta.forbidden)
         return changed(self._judged(run, shown, flaws), shown=tuple(every))
 
+    def _tear(self, run: Run, before: State) -> None:
+        """Try crashes within the last step again: conformance may have found one of them."""
+        if (semantics := self.semantics) is not None:
+            labels = [label for label, _ in steps_from(before, semantics)]
+            run.tear(labels, lambda: map(self._named, crashed(before, semantics)))
+
+    def _named(self, state: State) -> Named:
+        return dict(zip(self.trace.variables, state, strict=True))
+
     def _forbidden(self, run: Run, label: Label) -> ReplayResult:
         """Whether the code still does what the spec does not have after the last state."""
         last = len(self.trace.states) - 1
         state, here = self.trace.states[last], self.trace.named(last)
-        # As in conformance: what happens to code may be another step of the kind, a request not.
-        semantics = None if label.kind is Kind.REQUEST else self.semantics
-        targets = [
-            dict(zip(self.trace.variables, step.target, strict=True))
-            for step in (semantics.successors(state) if semantics else ())
-            if step.label.kind is label.kind and not isinstance(step.target, Trap)
-        ]
+        steps = (
+            steps_from(state, self.semantics) if self.semantics and label.kind in UNAIMED else ()
+        )
+        targets = [self._named(target) for one, target in steps if one.kind is label.kind]
         try:
             run.attempt(label, here, lambda s: any(not state_differences(t, s) for t in targets))
         except Stopped as stopped:

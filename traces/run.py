@@ -5,11 +5,12 @@ from __future__ import annotations
 import queue
 import threading
 import time
-from collections.abc import AsyncGenerator, Callable, Generator, Mapping
+from collections.abc import AsyncGenerator, Callable, Generator, Iterable, Mapping
 from concurrent.futures import Future, wait
 from typing import Any, Protocol, TypeVar, cast
 
 from ..language.counting import counted
+from ..language.ir.nodes import Kind
 from ..language.labels import Label
 from .adapter import (
     Adapter,
@@ -17,12 +18,14 @@ from .adapter import (
     Begins,
     Forks,
     JudgesProperty,
+    ListsEffects,
     Named,
     NondeterministicStep,
     ReportsEffects,
     Session,
     Settles,
     StepRefused,
+    Tears,
     foreign,
 )
 from .awaiting import Waiter
@@ -30,9 +33,15 @@ from .compare import Difference, first_text, state_differences
 from .compared import Compared
 from .raised import told
 from .show import step_text
+from .tears import described, is_covered
 from .trace import Outcome, Setting
 
 T = TypeVar("T")
+
+UNAIMED = Kind.DELIVER, Kind.TIMEOUT
+"""Kinds of step that may come to another step of the same kind: several actions of a spec share one
+timer or message. Any other step is about exactly what it says."""
+ALL_EFFECTS = "all (the session has no method `effects`)"
 
 _GRACE = 0.5
 """Seconds that a coroutine has to end once it is cancelled."""
@@ -162,11 +171,17 @@ class Run:
         # What is asked after each step; to see whether a session has a method takes a while.
         self._settles: Settles | None = None
         self._reports: ReportsEffects | None = None
+        self._tears: Tears | None = None
+        self._lists: ListsEffects | None = None
 
-    def _hold(self, session: Session) -> None:
+    def _hold(self, session: Any) -> None:
         self._session = session
-        self._settles = session if isinstance(session, Settles) else None
-        self._reports = session if isinstance(session, ReportsEffects) else None
+        self._settles = _having(session, "quiet")
+        self._reports = _having(session, "effects")
+        self._tears = _having(session, "tears")
+        self._lists = _having(session, "looked_at")
+        if self._reports is None and self._lists is None:
+            self.compared.note_effects({ALL_EFFECTS: False})
 
     def start(
         self, parameters: Mapping[str, Setting], flaws: tuple[str, ...], initial: Named
@@ -195,6 +210,21 @@ class Run:
         what = f"apply {text}"
         _done(what, self._calls(what, lambda: session.apply(label, dict(before), dict(after))))
         self._settle(text)
+
+    def tear(self, steps: Iterable[Label], crashed: Callable[[], Iterable[Named]]) -> int:
+        """Try crashes between the effects of the last step; their number.
+
+        `steps` are those that the spec had before it, `crashed` gives the states that its crashes
+        lead to from there. Stopped at a crash that the spec lacks.
+        """
+        session, crashes = self._tears, [one for one in steps if one.kind is Kind.CRASH]
+        if session is None or not crashes:
+            return 0
+        tears = self._calls("tears", lambda: tuple(session.tears(crashes)))
+        for tear in tears:
+            if not is_covered(tear, crashed()):
+                raise Stopped(Outcome.UNEXPECTED_EFFECT, *described(tear))
+        return len(tears)
 
     def attempt(self, label: Label, before: Named, is_allowed: Callable[[Named], bool]) -> bool:
         """Ask for a step that the spec does not have here; whether it changes nothing.
@@ -280,7 +310,9 @@ class Run:
         session, self._session = self._session, None
         try:
             if session is not None:
-                self._calls("close", session.close)
+                _done("close", self._calls("close", session.close))
+            if self._lists is not None:
+                self.compared.note_effects(self._calls("looked_at", self._lists.looked_at))
         except Stopped as stopped:
             return f"closing the session: {stopped.reason}"
         return ""
@@ -315,6 +347,11 @@ class Run:
             fields = ", ".join(one.field for one in found)
             raise Stopped(Outcome.STATE_MISMATCH, f"the states differ in {fields}", found)
         return shown
+
+
+def _having(session: Any, method: str) -> Any:
+    """The session if it has a method, else None; much faster than `isinstance` of a protocol."""
+    return session if callable(getattr(session, method, None)) else None
 
 
 def _done(what: str, result: object) -> None:

@@ -77,6 +77,7 @@ class Driven:
     steps: int = 0
     sessions: int = 0
     attempts: int = 0
+    tears: int = 0
     refused: Counter[str] = field(default_factory=Counter)
     excused: Counter[str] = field(default_factory=Counter)
     compared: Compared = field(default_factory=Compared)
@@ -91,6 +92,7 @@ class Driven:
         self.steps += other.steps
         self.sessions += other.sessions
         self.attempts += other.attempts
+        self.tears += other.tears
         self.refused += other.refused
         self.excused += other.excused
         self.compared.add(other.compared)
@@ -113,7 +115,6 @@ class Drive:
     def __post_init__(self) -> None:
         """Nothing is under way."""
         self.under_way: tuple[Walk, int] = Walk(0, ()), 0
-        self._fresh: dict[int, Run] = {}
         self._unclosed = False
 
     def __call__(self, walks: Iterable[Walk]) -> None:
@@ -123,8 +124,6 @@ class Drive:
                 break
             if not walk.moves or self._worth(walk):
                 self._drive(walk)
-        for position, run in self._fresh.items():
-            self._close(run, Walk(position, ()))
 
     def _worth(self, walk: Walk) -> bool:
         """Whether there is something new in the part of a walk that does not fail."""
@@ -152,6 +151,8 @@ class Drive:
             done.steps += 1
             try:
                 run.step(self.ground.label(move), before, after)
+                if not done.covered[move]:
+                    done.tears += self._tear(run, int(moves.state[moves.source[move]]))
             except Stopped as stopped:
                 done.failing[move] = True
                 done.failures.append(Failure.of(walk, taken, stopped))
@@ -160,6 +161,9 @@ class Drive:
             before = after
             self._try_others(run, walk, taken + 1)
         self._close(run, walk)
+
+    def _tear(self, run: Run, state: int) -> int:
+        return run.tear(self.ground.labels(state), lambda: self.ground.crashed(state))
 
     def _close(self, run: Run, walk: Walk) -> None:
         """End a session; that it cannot be ended is a failure of the adapter, once."""
@@ -170,10 +174,7 @@ class Drive:
             self.done.failures.append(Failure.of(walk, len(walk.moves), stopped))
 
     def _started(self, position: int) -> Run:
-        """A session in an initial state; a copy of the first one, where that can be copied."""
-        if position in self._fresh:
-            self.done.sessions += 1
-            return self._fresh[position].fork()
+        """A session in an initial state. It is no copy: starts may share state by mistake."""
         compared = self.done.compared
         run = Run(self.adapter, self.ground.names, self.calls, self.patience, compared)
         try:
@@ -182,10 +183,7 @@ class Drive:
             run.close()
             raise
         self.done.sessions += 1
-        if not run.forks:
-            return run
-        self._fresh[position] = run
-        return run.fork()
+        return run
 
     def _try_others(self, run: Run, walk: Walk, taken: int) -> None:
         """Have copies take the steps that the spec does not have here."""

@@ -236,6 +236,8 @@ class _Engine:
             hidden=tuple(sorted(set().union(*done.compared.hidden.values()))),
             reasons=tuple(self._reasons()),
             not_driven=(*bounds(ir), *([BEYOND_CONSTRAINT] if ir.constraint else [])),
+            overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
+            tears=done.tears,
         )
 
     def _claimed(self) -> set[str]:

@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from functools import lru_cache
+from contextlib import suppress
+from functools import cached_property, lru_cache
 
 from ...language.instance import Instance
-from ...language.ir.nodes import Kind
-from ...language.labels import Label, Trap
+from ...language.ir.nodes import Kind, PropertyKind
+from ...language.labels import Label, Trap, Trapped
+from ...language.semantics import Semantics
+from ...language.values import State
 from ...traces.adapter import Named
+from ...traces.run import UNAIMED
+from ...traces.tears import crashed
 from ...traces.why_not import FalseGuard, false_guards
 from ..explorer.graph import Graph
 from .moves import Moves
@@ -51,32 +56,51 @@ class Ground:
         left_out = {*_BY_ENVIRONMENT, *trusted}
         self.others = tuple(one for one in every if not {one.kind, one.action} & left_out)
 
+    @cached_property
+    def _own(self) -> Semantics:
+        return self.graph.instance.evaluator()
+
     def _state(self, number: int) -> Named:
         return dict(zip(self.names, self.graph.state(number), strict=True))
 
-    def like(self, state: int, label: Label) -> Iterator[Named]:
-        """Where steps lead out of a state that may be what comes of this one.
+    def _steps(self, state: int) -> Iterator[tuple[Label, int]]:
+        return zip(self.labels(state), self.graph.targets(state), strict=True)
 
-        What happens to code is of a kind: any timer may be the one that a step is about, and any
-        message, but no timer runs out because somebody asks for something. A request is about
-        exactly what it says: to give back what another has borrowed is no other way to the same.
+    def like(self, state: int, label: Label) -> Iterator[Named]:
+        """The targets of the steps that this one may come to: see `UNAIMED`."""
+        if label.kind in UNAIMED:
+            yield from (self.state(to) for one, to in self._steps(state) if one.kind is label.kind)
+
+    def crashed(self, state: int) -> Iterator[Named]:
+        """The states that a crash at a step out of this state leads to in the spec.
+
+        The graph may end here, at a limit or a constraint, so the evaluator is asked.
         """
-        if label.kind is not Kind.REQUEST:
-            targets = self.graph.targets(state)
-            labels = self.labels(state)
-            for to, one in zip(targets, labels, strict=True):
-                if one.kind is label.kind:
-                    yield self.state(to)
+        for one in crashed(self.graph.state(state), self._own):
+            yield dict(zip(self.names, one, strict=True))
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
         """Where a step leads that the spec lacks in a state for no other reason than its bounds.
 
-        They are there to keep the graph finite, and bind no implementation.
+        They are there to keep the graph finite, and bind no implementation. A number that an
+        invariant depends on is no such bound: the step has to keep the invariants.
         """
         if self._roomy is not None:
             for taken in self._roomy.taken(self.graph.state(state), label):
-                if not isinstance(taken.target, Trap):
+                if not isinstance(taken.target, Trap) and self._keeps(state, taken.target):
                     yield dict(zip(self.names, taken.target, strict=True))
+
+    def _keeps(self, state: int, after: State) -> bool:
+        """False if a step breaks an invariant or a step property of this instance."""
+        before, holds = self.graph.state(state), self._own.holds
+        for one in self.graph.instance.ir.properties:
+            with suppress(Trapped, LookupError):  # it has no value beyond the bounds
+                if one.kind is PropertyKind.STEP and not holds(one.name, before, after):
+                    return False
+                held = one.kind is PropertyKind.ALWAYS and holds(one.name, before)
+                if held and not holds(one.name, after):
+                    return False
+        return True
 
     def guards(self, state: int, label: Label) -> tuple[FalseGuard, ...]:
         """The guards for which the spec lacks a step in a state."""

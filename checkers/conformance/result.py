@@ -99,7 +99,8 @@ class Conformance:
     6. `reasons` say why something is left out; empty where nothing is.
     7. `not_driven` is what the spec itself leaves out: steps beyond its bounds, or its constraint.
     8. `compared` says in how many states each variable was compared, `hidden` which parts of one
-       the adapter never showed.
+       the adapter never showed, `overlooked` the kinds of effect that nobody looked at.
+    9. `tears` counts the crashes between two effects of a step that were tried.
     """
 
     cover: Cover
@@ -124,6 +125,8 @@ class Conformance:
     hidden: tuple[str, ...]
     reasons: tuple[str, ...]
     not_driven: tuple[str, ...] = ()
+    overlooked: tuple[str, ...] = ()
+    tears: int = 0
 
     @property
     def bounded(self) -> int:

@@ -5,25 +5,29 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from copy import copy, deepcopy
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 from ...language import Node
 from ...language.ir.nodes import Kind
 from ...language.labels import Label
 from ...language.values import Value
-from ...traces.adapter import Control, Named, StepRefused
+from ...traces.adapter import Control, Named, StepRefused, Tear
 from ...traces.trace import Setting
 from ..storage import Log, MemoryLog
 from .clocks import Clocks
 from .meanings import Meanings
 from .networks import GONE, Envelope, Given, Network, PutsBack, UnorderedNetwork
 from .site import Site
+from .tearing import Sent, Wrote, tears
 from .vocabulary import Vocabulary
 from .wire import Translation
 
 N = TypeVar("N", bound=Network)
 T = TypeVar("T")
+
+_NOT_COPIED = {"translation", "parameters", "label", "chronicle", "_outputs", "_unused", "_read"}
 
 
 class CoreSession(Generic[N]):
@@ -62,8 +66,13 @@ class CoreSession(Generic[N]):
         """What all cores have asked for in this step so far."""
         self.chronicle: list[tuple[str, Any]] = []
         """The histories of all sites in one: the site's name, and what it took or asked for."""
+        self._outputs: dict[str, list[Wrote | Sent]] = {}
+        """The records and messages of each site in this step, in order."""
+        self._unused: set[type] = set()
+        """The classes of effects and messages that the session itself did nothing with."""
+        self._read: set[type] = {*words.answers, *words.demands.values()}
         every = (*self.vocabulary.others, *self.names)
-        self.sites = {name: Site(name, self.create(name)) for name in every}
+        self.sites = {name: Site(name, self.create(name), read=self._read) for name in every}
         if words.begin is not None:
             for name in self.names:
                 self.feed(name, words.begin)
@@ -72,8 +81,9 @@ class CoreSession(Generic[N]):
         """A session that goes its own way from here; what does not change is shared."""
         copied = copy(self)
         copied.chronicle = copy(self.chronicle)
+        copied._outputs = {}
         for name, value in vars(self).items():
-            if name not in ("translation", "parameters", "label", "chronicle"):
+            if name not in _NOT_COPIED:
                 setattr(copied, name, deepcopy(value, memo))
         return copied
 
@@ -154,12 +164,42 @@ class CoreSession(Generic[N]):
     def close(self) -> None:
         """Nothing is held."""
 
+    def looked_at(self) -> Mapping[str, bool]:
+        """See `traces.adapter.ListsEffects`. An adapter with its own `carry_out_one` sees all."""
+        if type(self).carry_out_one is not CoreSession.carry_out_one:
+            return {}
+        return {kind.__name__: issubclass(kind, tuple(self._read)) for kind in self._unused}
+
+    def tears(self, crashes: Collection[Label]) -> Iterator[Tear]:
+        """See `traces.adapter.Tears`."""
+        for name, done in self._outputs.items():
+            if Wrote in map(type, done[1:]) and any(self._hits(one, name) for one in crashes):
+                yield from tears(name, done, self.sites[name].log, partial(self._restarted, name))
+
+    def _hits(self, crash: Label, name: str) -> bool:
+        named = [value.name for _, value in crash.parameters if isinstance(value, Node)]
+        return name in named[:1] if named else name in self.vocabulary.others[:1]
+
+    def _restarted(self, name: str, log: MemoryLog) -> Named:
+        """The state if a site had just recovered from this log. Nothing changes."""
+        site = self.sites[name]
+        try:
+            core = self.recover(name, log)[0]
+        except StepRefused:
+            return {}  # it never restarts, so its log does not matter
+        self.sites[name] = replace(site, core=core, log=log, journal=None)
+        try:
+            return self.project()
+        finally:
+            self.sites[name] = site
+
     # Steps
 
     def apply(self, label: Label, before: Named, after: Named) -> None:
         """Take the step of the label; what a core refuses is a refused step."""
         self.label = label
         self.caused.clear()
+        self._outputs.clear()
         events = len(self.chronicle)
         try:
             self.step(self.given)
@@ -317,8 +357,13 @@ class CoreSession(Generic[N]):
         site.history.extend(effects)
         self.chronicle.extend((site.name, effect) for effect in effects)
         self.caused.extend(effects)
+        log = site.log.copy()
         for effect in effects:
-            for one in self.persist(site, (effect,)):
+            rest = self.persist(site, (effect,))
+            if not rest:
+                self._outputs.setdefault(site.name, []).append(Wrote(effect, log))
+                log = site.log.copy()
+            for one in rest:
                 self.carry_out_one(site, one)
         self.observe(site)
         for effect in effects:
@@ -345,11 +390,12 @@ class CoreSession(Generic[N]):
             sent = cast(Any, effect)
             site.outbox.append(sent.message)
             self.send(site.name, sent.to, sent.message)
-        elif (timers := self.vocabulary.timers) is not None:
-            if isinstance(effect, timers.start):
-                site.timers.add(timers.key_of(effect))
-            elif isinstance(effect, timers.stop):
-                site.timers.discard(timers.key_of(effect))
+        elif (timers := self.vocabulary.timers) and isinstance(effect, timers.start):
+            site.timers.add(timers.key_of(effect))
+        elif timers and isinstance(effect, timers.stop):
+            site.timers.discard(timers.key_of(effect))
+        else:
+            self._unused.add(type(effect))
 
     def observe(self, site: Site) -> None:
         """Called after each step of a core: the place to note history that no effect tells."""
@@ -357,7 +403,10 @@ class CoreSession(Generic[N]):
     def send(self, sender: str, to: str, message: Any) -> None:
         """Put a message into the network, unless the spec leaves it out or it cannot get there."""
         image = self.image(sender, to, message)
-        if image is not None and self.reaches(sender, to):
+        if image is None:
+            self._unused.add(type(message))
+        elif self.reaches(sender, to):
+            self._outputs.setdefault(sender, []).append(Sent(image))
             self.network.send(Envelope(sender, to, message, image))
 
     def reaches(self, sender: str, to: str) -> bool:
@@ -370,6 +419,7 @@ class CoreSession(Generic[N]):
 
     def past(self, kind: type[T]) -> Iterator[tuple[str, T]]:
         """All events or effects of a class that sites ever had, with their names, oldest first."""
+        self._read.add(kind)
         return ((name, one) for name, one in self.chronicle if isinstance(one, kind))
 
     def in_flight(self, *variables: str) -> dict[str, frozenset[Value]]:

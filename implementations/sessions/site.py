@@ -68,14 +68,16 @@ class Site:
     """What writes to the log, if that is more than a function: see `Vocabulary.journal`."""
     history: list[Any] = field(default_factory=list)
     outbox: list[Any] = field(default_factory=list)
+    read: set[type] = field(default_factory=set)
+    """The classes of effects and messages that the adapter has asked for; copies share it."""
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Site:
         """A site that goes its own way from here, with the same past."""
         for one in (*self.history, *self.outbox):
             memo[id(one)] = one
         copied = {f.name: getattr(self, f.name) for f in fields(self)}
-        for name in ("core", "log"):
-            copied[name] = deepcopy(copied[name], memo)
+        copied["log"] = memo.setdefault(id(self.log), self.log.copy())
+        copied["core"] = deepcopy(self.core, memo)
         for name in ("timers", "memory", "first", "history", "outbox"):
             copied[name] = copy(copied[name])
         copied["journal"] = None  # another log, another journal
@@ -94,16 +96,18 @@ class Site:
 
     def surviving(self, load: Callable[[Log], Iterable[T]]) -> tuple[T, ...]:
         """The records that a restart would load if the site crashed now, oldest first."""
-        log = deepcopy(self.log)
+        log = self.log.copy()
         log.crash()
         return tuple(load(log))
 
     def past(self, kind: type[T]) -> tuple[T, ...]:
         """All events or effects of a class that the site ever had, oldest first."""
+        self.read.add(kind)
         return tuple(one for one in self.history if isinstance(one, kind))
 
     def sent(self, kind: type[T], **fields: Any) -> tuple[T, ...]:
         """All messages of a class, with these fields, that the site ever sent, oldest first."""
+        self.read.add(kind)
         return tuple(one for one in self.outbox if isinstance(one, kind) and has(one, fields))
 
 

@@ -15,6 +15,12 @@ class MemoryLog:
         # (key, entry), or (key, None) for a discarded key
         self._pending: list[tuple[str, bytes | None]] = []
 
+    def copy(self) -> MemoryLog:
+        """An independent log with the same entries, forced and not."""
+        copied = MemoryLog()
+        copied._durable, copied._pending = self._durable[:], self._pending[:]
+        return copied
+
     def append(self, key: str, entry: bytes, *, forced: bool) -> None:
         """Add an entry; see `Log.append`."""
         self._pending.append((key, entry))

@@ -92,7 +92,7 @@ def driven(library: type[Library], **options: Any) -> Conformance:
 def test_what_is_right_conforms_and_says_what_was_compared() -> None:
     found = driven(Library, beyond=True)
     assert found.agreement is Agreement.CONFORMS
-    assert found.compared == dict.fromkeys(("owner", "past"), found.steps + 1)
+    assert found.compared == dict.fromkeys(("owner", "past"), found.steps + found.sessions)
     assert found.hidden == ()
     assert found.refused.keys() == {"lend", "give_back"}
     assert sum(found.refused.values()) == found.attempts
