@@ -177,8 +177,9 @@ class Body:
 
     def global_value(self, name: str) -> Constant | None:
         """What a name means outside the function: closure, module, builtins."""
-        closure = inspect.getclosurevars(self.function)
-        for scope in (closure.nonlocals, getattr(self.function, "__globals__", {})):
+        enclosed = name in self.function.__code__.co_freevars
+        closure = inspect.getclosurevars(self.function).nonlocals if enclosed else {}
+        for scope in (closure, getattr(self.function, "__globals__", {})):
             if name in scope:
                 return Constant(scope[name])
         if hasattr(builtins, name):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 from dataclasses import replace
 from enum import Enum
+from functools import lru_cache
 from typing import Any, NoReturn
 
 from ..collections import Nodes
@@ -154,6 +155,7 @@ def meaning(body: Body, node: ast.expr) -> Meaning | None:
     return None
 
 
+@lru_cache(maxsize=8192)
 def key_of(node: ast.expr) -> str | None:
     """A key for flow typing: names, attributes and subscripts of them; else None."""
     match node:
@@ -197,9 +199,7 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
             return _attribute(body, node)
         case ast.Subscript():
             return _subscript(body, node)
-    from . import operators
-    from .calls import call
-    from .comprehensions import dict_comprehension, set_comprehension
+    from . import calls, comprehensions, operators
 
     match node:
         case ast.BoolOp():
@@ -213,15 +213,15 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
         case ast.IfExp():
             return operators.conditional(body, node, expected)
         case ast.Call():
-            return call(body, node, expected)
+            return calls.call(body, node, expected)
         case ast.Set():
             return operators.set_display(body, node, expected)
         case ast.List():
             return operators.list_display(body, node, expected)
         case ast.SetComp():
-            return set_comprehension(body, node, expected)
+            return comprehensions.set_comprehension(body, node, expected)
         case ast.DictComp():
-            return dict_comprehension(body, node, expected)
+            return comprehensions.dict_comprehension(body, node, expected)
     what = type(node).__name__
     advice = "docs/language.md lists what a spec may contain"
     if isinstance(node, ast.ListComp):
