@@ -20,10 +20,11 @@ from quorate.tests.cli.specs import LOCK, write
 @pytest.fixture(autouse=True)
 def own_imports(tmp_path: Path) -> Iterator[None]:
     """Modules that a test imports from its own folder are forgotten, and so is the folder."""
-    path = list(sys.path)
+    path, known = list(sys.path), dict(sys.modules)
     yield
     sys.path[:] = path
-    own = [name for name, module in sys.modules.items() if _is_below(module, tmp_path)]
+    new = [(name, one) for name, one in sys.modules.items() if known.get(name) is not one]
+    own = [name for name, module in new if _is_below(module, tmp_path)]
     for name in own:
         del sys.modules[name]
 

@@ -75,7 +75,10 @@ def interrupted(
         while not when() and ran.poll() is None and time.monotonic() < deadline:
             time.sleep(0.02)
         ran.send_signal(number)
-        out, err = ran.communicate(timeout=60)
+        try:
+            out, err = ran.communicate(timeout=60)
+        finally:
+            ran.kill()  # a search that missed the signal would take all memory
     return ran.returncode, out, re.sub(r"(?m)^.* \(\d+ s\)\n", "", err)  # what was being done
 
 
