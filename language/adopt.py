@@ -6,6 +6,7 @@ checks the declared bounds, and returns a live value. `freeze` goes the other wa
 
 from __future__ import annotations
 
+import copy
 import dataclasses
 from collections.abc import Iterator, Mapping
 from enum import Enum
@@ -69,6 +70,27 @@ class Empty:
 
     def __len__(self) -> int:
         return 0
+
+    def __or__(self, other: Any) -> Any:
+        return freeze(other)
+
+    def __and__(self, other: Any) -> Any:
+        return FrozenSet()
+
+    __ror__ = __rsub__ = __add__ = __radd__ = __or__
+    __rand__ = __sub__ = __and__
+
+    def __le__(self, other: Any) -> bool:
+        return True
+
+    def __lt__(self, other: Any) -> bool:
+        return len(other) > 0
+
+    def __ge__(self, other: Any) -> bool:
+        return len(other) == 0
+
+    def __gt__(self, other: Any) -> bool:
+        return False
 
     def __repr__(self) -> str:
         return "empty()"
@@ -153,7 +175,11 @@ def _check_record(value: Any, place: Place) -> Value:
         assert isinstance(variant, RecordType)
         if type(value).__name__ == variant.name and dataclasses.is_dataclass(value):
             for field, inner in variant.fields:
-                check(getattr(value, field), place.of(inner, f"{variant.name}.{field}"))
+                given = getattr(value, field)
+                checked = check(given, place.of(inner, f"{variant.name}.{field}"))
+                if isinstance(given, Empty | Each):  # Only the type gives these a value.
+                    value = copy.copy(value)
+                    object.__setattr__(value, field, checked)
             return value
     raise TypeError(f"{place.subject}: {value!r} is not a value of its declared type")
 
@@ -209,7 +235,7 @@ def freeze(value: Any) -> Value:
             return value.frozen()
         case FrozenSet() | FrozenSeq():
             return value
-        case set() | frozenset():
+        case set() | frozenset() | range():
             return FrozenSet(freeze(item) for item in value)
         case list() | tuple():
             return FrozenSeq(freeze(item) for item in value)

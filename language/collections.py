@@ -105,7 +105,7 @@ class Set(Live, Generic[T]):
     def _element(self, item: T) -> Value:
         value = freeze(item)
         if self._place is not None and isinstance(self._place.type, SetType):
-            check(value, self._place.of(self._place.type.element))
+            return check(value, self._place.of(self._place.type.element))
         return value
 
     def update(self, items: Iterable[T]) -> None:
@@ -340,7 +340,7 @@ class Seq(Live, Generic[T]):
         return freeze(item) in self.frozen()
 
     def __iter__(self) -> Iterator[T]:
-        return iter(list(self._items))
+        return iter([copied(item) for item in self._items])
 
     def __len__(self) -> int:
         return len(self._items)

@@ -295,7 +295,15 @@ def is_quorum(subset: Collection[Any], nodes: Collection[Any]) -> bool:
 @dataclass_transform(frozen_default=True)
 def record(cls: type[T]) -> type[T]:
     """A frozen dataclass whose fields keep to their bounds; a message, a log entry."""
-    for name in ("__post_init__", "__eq__", "__hash__", "__init__", "__new__"):
+    for name in (
+        "__post_init__",
+        "__eq__",
+        "__ne__",
+        "__hash__",
+        "__init__",
+        "__new__",
+        "__match_args__",
+    ):
         if name in cls.__dict__:
             raise UsageError(f"the record {cls.__name__} defines {name}: a record is plain values")
     if any(is_record(base) for base in cls.__mro__):
@@ -312,13 +320,18 @@ def record(cls: type[T]) -> type[T]:
                 value.subject = name
             object.__setattr__(self, name, value)
         place = _runs[-1].records(type(self).__name__) if _runs else None
-        if place is not None:
-            check(self, place)
+        if place is not None and (checked := check(self, place)) is not self:
+            vars(self).update(vars(checked))
 
     cls.__post_init__ = keep_to_bounds  # type: ignore[attr-defined]
     cls.__quorate_record__ = True  # type: ignore[attr-defined]
     made = dataclasses.dataclass(frozen=True)(cls)
-    names = tuple(field.name for field in dataclasses.fields(made))  # type: ignore[arg-type]
+    fields = dataclasses.fields(made)  # type: ignore[arg-type]
+    for field in fields:
+        if field.kw_only or not (field.compare and field.init):
+            message = f"the field {field.name} of the record {cls.__name__} has options"
+            raise UsageError(f"{message}: a record is plain values")
+    names = tuple(field.name for field in fields)
     return made
 
 

@@ -394,6 +394,10 @@ def _methods(spec: type[Spec], errors: list[DeclarationError]) -> Iterable[Metho
     for owner in reversed(spec.__mro__):
         if _is_spec(owner):
             names.update(dict.fromkeys(owner.__dict__))
+            continue
+        for name in (name for name, value in vars(owner).items() if mark_of(value)):
+            message = f"{name} would be ignored: {owner.__name__} does not derive from Spec"
+            errors.append(DeclarationError(message, owner, name, f"write {owner.__name__}(Spec)"))
     for name in names:
         defined = [o for o in spec.__mro__ if _is_spec(o) and name in o.__dict__]
         owner, *bases = defined

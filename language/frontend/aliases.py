@@ -15,6 +15,7 @@ from ..diagnostics import Code
 from ..ir.nodes import Apply, Comprehension, Do, Expr, Local, Op, Var
 from ..ir.types import BagType, MapType, OptionType, SeqType, SetType, Type
 from .context import Body, Unit
+from .scopes import assigned_names
 
 _SAME = (Op.GET, Op.AT, Op.COERCE, Op.NARROW)
 _ELEMENTS = (
@@ -47,6 +48,8 @@ def variables_shared(unit: Unit, expr: Expr) -> frozenset[str]:
             return variables_shared(unit, args[0])
         case Apply(_, Op.IF, (_, then, orelse)):
             return variables_shared(unit, then) | variables_shared(unit, orelse)
+        case Apply(_, Op.EACH, (value,)):
+            return variables_shared(unit, value)
         case Apply(kind, op, args) if op in _ELEMENTS:
             assert isinstance(kind, SetType | SeqType)
             return _of_elements(unit, kind.element, *args)
@@ -80,7 +83,17 @@ def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
 
 def is_python_set(body: Body, node: ast.expr) -> bool:
     """Whether CPython has a set of its own here, which has no order of iteration."""
+    match node:
+        case ast.Call(func=ast.Name(id="frozenset")):
+            return True
     return _builtin(body, node, (ast.Set, ast.SetComp), frozenset())
+
+
+def is_range(body: Body, node: ast.expr) -> bool:
+    """True for `range(...)`, and for a local that is set to one."""
+    stored = isinstance(node, ast.Name) and node.id in assigned_names(body.node)
+    values = _stored_values(body.node, ast.unparse(node)) if stored else [node]
+    return any(isinstance(v, ast.Call) and getattr(v.func, "id", "") == "range" for v in values)
 
 
 def require_hashable(body: Body, node: ast.expr) -> None:

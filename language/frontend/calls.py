@@ -28,7 +28,7 @@ from ..ir.types import (
     UnionType,
 )
 from . import construct
-from .comprehensions import fold_bool, fold_int, set_comprehension
+from .comprehensions import as_sequence, as_set, fold_bool, fold_int, set_comprehension, source_of
 from .context import Body, Constant
 from .expressions import (
     coerce,
@@ -71,6 +71,7 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
 
     builtin = _builtin(value)
     if builtin is not None:
+        _refuse_keywords(body, value, node)
         return builtin(body, node, expected)
     if isinstance(value, type) and dataclasses.is_dataclass(value):
         return _record(body, value, node)
@@ -79,6 +80,14 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
     name = getattr(value, "__name__", ast.unparse(node.func))
     advice = "a spec calls its own helpers, records, and any all len sum min max isinstance range"
     body.fail(Code.SUBSET, f"{name}() is outside the language", node, advice)
+
+
+def _refuse_keywords(body: Body, function: Any, node: ast.Call) -> None:
+    """Refuse keywords that the translation of a builtin would ignore, such as `key=`."""
+    for keyword in () if function is dataclasses.replace else node.keywords:
+        if keyword.arg != "default" or function not in (min, max):
+            message = f"`{ast.unparse(keyword)}` in {function.__name__}() is outside the language"
+            body.fail(Code.SUBSET, message, keyword)
 
 
 def _builtin(value: Any) -> Builtin | None:
@@ -278,13 +287,19 @@ def _range(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     return Apply(SetType(element), Op.RANGE, (first, last), span=body.span(node))
 
 
-def _copy(body: Body, node: ast.Call, expected: Type | None) -> Expr:
+def _set(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     if not node.args:
-        return _empty(body, node, expected)
+        return _empty(body, node, expected if isinstance(expected, SetType) else None)
     (argument,) = arguments(body, node, 1)
     if isinstance(argument, ast.GeneratorExp):
         return set_comprehension(body, argument, expected)
-    return expression(body, argument)
+    return as_set(body, argument)
+
+
+def _sequence(body: Body, node: ast.Call, expected: Type | None) -> Expr:
+    if not node.args:
+        return _empty(body, node, expected if isinstance(expected, SeqType) else None)
+    return as_sequence(body, *arguments(body, node, 1))
 
 
 def _empty(body: Body, node: ast.Call, expected: Type | None) -> Expr:
@@ -309,7 +324,7 @@ def _each(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 
 
 def _is_quorum(body: Body, node: ast.Call, expected: Type | None) -> Expr:
-    subset, nodes = (expression(body, argument) for argument in arguments(body, node, 2))
+    subset, nodes = (source_of(body, argument) for argument in arguments(body, node, 2))
     if join(subset.type, nodes.type) is None:
         message = f"{describe(subset.type)} is not part of {describe(nodes.type)}"
         body.fail(Code.TYPE, message, node)
@@ -332,10 +347,10 @@ _BUILTINS: list[tuple[Any, Builtin]] = [
     (max, _extreme(Fold.MAX, Op.MAX)),
     (isinstance, _isinstance),
     (range, _range),
-    (set, _copy),
-    (frozenset, _copy),
-    (Set, _copy),
-    (Seq, _copy),
+    (set, _set),
+    (frozenset, _set),
+    (Set, _set),
+    (Seq, _sequence),
     (dataclasses.replace, _replace),
     (declarations.empty, _empty),
     (declarations.each, _each),

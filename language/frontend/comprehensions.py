@@ -39,6 +39,24 @@ def source_of(body: Body, node: ast.expr) -> Expr:
     body.fail(Code.TYPE, f"{describe(expr.type)} is not a collection to run over", node)
 
 
+def as_set(body: Body, node: ast.expr) -> Expr:
+    """The distinct elements of a collection, or the keys of a map: `Set(x)`, `{*x}`."""
+    source = source_of(body, node)
+    if isinstance(source.type, SetType):
+        return source
+    local = Local(element_type(source), body.unit.fresh("element"))
+    binder = Binder(local.name, local.type, source)
+    return Comprehension(SetType(local.type), Fold.SET, (binder,), local, span=body.span(node))
+
+
+def as_sequence(body: Body, node: ast.expr) -> Expr:
+    """The operand of `Seq(x)` or `[*x]`, which has to be a sequence."""
+    source = expression(body, node)
+    if not isinstance(source.type, SeqType):
+        body.fail(Code.TYPE, f"a sequence is needed, this is {describe(source.type)}", node)
+    return source
+
+
 def element_type(source: Expr) -> Type:
     """The type of the elements of a collection."""
     assert isinstance(source.type, SetType | SeqType | BagType)
@@ -72,9 +90,11 @@ def _binder(body: Body, generator: ast.comprehension) -> Binder:
         _bind_view(body, target, pair[1], local)
     elif isinstance(target, ast.Name):
         body.names[target.id] = local
-        body.narrowed = _without(body.narrowed, target.id)
     else:
         body.fail(Code.SUBSET, "only a plain name can be bound here", target)
+    for bound in ast.walk(target):
+        if isinstance(bound, ast.Name):
+            body.narrowed = _without(body.narrowed, bound.id)
     tests = []
     for test in generator.ifs:
         tests.append(condition(body, test))

@@ -228,4 +228,8 @@ def open_body(
         else:
             sink.error(Code.SOURCE, str(error), span, "write the function in a file of its own")
         raise Skip from None
-    return Body(shape, sources, sink, unit, function, owner, file, node)
+    body = Body(shape, sources, sink, unit, function, owner, file, node)
+    if inspect.isgeneratorfunction(function):  # also by a yield that is never reached
+        found = next(n for n in ast.walk(node) if isinstance(n, ast.Yield | ast.YieldFrom))
+        body.fail(Code.SUBSET, "yield is outside the language", found)
+    return body

@@ -10,7 +10,17 @@ from typing import Any
 from ..adopt import Each, Empty
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, Op
-from ..ir.types import BagType, MapType, OptionType, RecordType, SeqType, SetType, Type, UnionType
+from ..ir.types import (
+    BagType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+    cardinality,
+)
 from . import construct
 from .context import Body
 from .expressions import coerce, constant
@@ -39,6 +49,8 @@ def _map(body: Body, value: Any, kind: MapType, node: ast.expr) -> Expr:
         return Apply(kind, Op.EACH, (plain_value(body, value.value, kind.value, node),), span=span)
     if not isinstance(value, Mapping) or not value:
         body.fail(Code.DECLARATION, "a map starts as each(...)", node, "write each(value)")
+    if len(value) != cardinality(kind.key):
+        body.fail(Code.DECLARATION, "a map needs a value for every key", node, "write each(value)")
     items = [
         (plain_value(body, key, kind.key, node), plain_value(body, item, kind.value, node))
         for key, item in value.items()

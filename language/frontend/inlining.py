@@ -16,7 +16,7 @@ from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import ANY_INT, OptionType, Type
 from .aliases import note_alias
 from .context import Body, Constant, Meaning, SpecObject, open_body
-from .expressions import expression, expression_hinted, meaning
+from .expressions import constant, expression, expression_hinted, meaning
 from .scopes import assigned_names, written_variables
 
 MAX_DEPTH = 24
@@ -124,7 +124,10 @@ def _argument(
     if isinstance(argument, SpecObject):
         return argument
     if not isinstance(argument, ast.AST):
-        return Constant(argument)
+        if not rebound:
+            return Constant(argument)
+        hint = None if annotation is None else child.annotation(annotation)
+        return bind_local(child, name, constant(body, argument, node, hint), binds, node)
     assert isinstance(argument, ast.expr)
     found = meaning(body, argument)
     if isinstance(found, SpecObject):

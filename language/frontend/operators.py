@@ -30,7 +30,8 @@ from ..ir.types import (
     Type,
 )
 from . import construct, enumerations
-from .aliases import require_hashable
+from .aliases import is_range, require_hashable
+from .comprehensions import as_sequence, as_set, element_type
 from .context import Body
 from .expressions import (
     coerce,
@@ -151,11 +152,16 @@ def comparisons(body: Body, node: ast.Compare) -> Expr:
 def _comparison(
     body: Body, operator: ast.cmpop, left: ast.expr, right: ast.expr, node: ast.expr
 ) -> Expr:
+    identity = isinstance(operator, ast.Is | ast.IsNot)
+    for operand in () if isinstance(operator, ast.In | ast.NotIn) else (left, right):
+        if is_range(body, operand):
+            body.fail(Code.TYPE, "a range does not compare as a set", operand, "write `Set(...)`")
     match operator:
         case ast.Is() | ast.Eq():
-            return _equality(body, left, right, node)
+            return _equality(body, left, right, node, identity=identity)
         case ast.IsNot() | ast.NotEq():
-            return construct.negation(_equality(body, left, right, node), body.span(node))
+            same = _equality(body, left, right, node, identity=identity)
+            return construct.negation(same, body.span(node))
         case ast.In():
             return _membership(body, left, right, node)
         case ast.NotIn():
@@ -163,7 +169,9 @@ def _comparison(
     return _order(body, operator, left, right, node)
 
 
-def _equality(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr:
+def _equality(
+    body: Body, left: ast.expr, right: ast.expr, node: ast.expr, *, identity: bool = False
+) -> Expr:
     if is_none(left):
         left, right = right, left
     span = body.span(node)
@@ -179,7 +187,17 @@ def _equality(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> Ex
     a = expression(body, left)
     b = expression_hinted(body, right, a.type) if _needs_hint(right) else expression(body, right)
     a, b = unify(body, a, b, node)
+    if identity and not _is_interned(a.type):
+        message = f"`is` compares objects, and equal values of {describe(a.type)} may be two"
+        body.fail(Code.TYPE, message, node, "write `==` or `!=`")
     return construct.comparison(Op.EQ, a, b, span)
+
+
+def _is_interned(kind: Type) -> bool:
+    """True where CPython has one object for each value, so that `is` means `==`."""
+    if isinstance(kind, OptionType):
+        return _is_interned(kind.inner)
+    return kind == BOOL or isinstance(kind, EnumType | NodeType) or within(kind, IntType(-5, 256))
 
 
 def _needs_hint(node: ast.expr) -> bool:
@@ -228,7 +246,6 @@ def contains(
 
 def _found(body: Body, collection: Expr, value: Expr, left: ast.expr, node: ast.expr) -> Expr:
     """`value in collection` where the value may be none that an element can be."""
-    from .comprehensions import element_type
     from .inlining import bind_local
 
     binds: list[Stmt] = []
@@ -309,7 +326,7 @@ def set_display(body: Body, node: ast.Set, expected: Type | None) -> Expr:
     """{a, b}, {*s, a}."""
     hint = expected.element if isinstance(expected, SetType) else None
     plain = [item for item in node.elts if not isinstance(item, ast.Starred)]
-    parts = [expression(body, s.value) for s in node.elts if isinstance(s, ast.Starred)]
+    parts = [as_set(body, s.value) for s in node.elts if isinstance(s, ast.Starred)]
     if plain or not parts:
         for item in plain:
             require_hashable(body, item)
@@ -340,7 +357,7 @@ def list_display(body: Body, node: ast.List, expected: Type | None) -> Expr:
             parts.append(Apply(SeqType(element, len(args)), Op.SEQ, args, span=span))
             run = []
         if isinstance(item, ast.Starred):
-            parts.append(expression(body, item.value))
+            parts.append(as_sequence(body, item.value))
         elif item is not None:
             run.append(expression_hinted(body, item, hint))
     result = parts[0]

@@ -202,7 +202,9 @@ def _assign(body: Body, target: ast.expr, value: ast.expr, annotated: Type | Non
 
 def _assign_place(body: Body, target: ast.expr, where: Path, value: Expr, node: ast.expr) -> Stmt:
     made = assign(body, where, value, node)
-    _note_stored(body, target, where.type, value)
+    reads = [n for n in ast.walk(target) if isinstance(n, ast.Attribute) and n.attr == where.var]
+    if len(reads) == 1:  # Otherwise a key reads the variable, and may name another entry now.
+        _note_stored(body, target, where.type, value)
     return made
 
 
@@ -288,7 +290,12 @@ def _choose(body: Body, target: ast.expr, node: ast.Call, annotated: Type | None
     note_element(body.unit, name, element, source)
     local = Local(element, name)
     once = isinstance(target, ast.Name) and assigned_names(body.node)[target.id] == 1
-    if once and annotated is None and isinstance(target, ast.Name):
+    if (
+        once
+        and annotated is None
+        and isinstance(target, ast.Name)
+        and not _is_parameter(body, target.id)
+    ):
         body.unit.set_once(name, element)
         body.unit.defined.add(name)
         body.names[target.id] = local
@@ -297,6 +304,11 @@ def _choose(body: Body, target: ast.expr, node: ast.Call, annotated: Type | None
     if annotated is not None and isinstance(target, ast.Name):
         return [choice, _assign_local(body, target, local, annotated)]
     return [choice, *_store(body, target, local, node)]
+
+
+def _is_parameter(body: Body, name: str) -> bool:
+    given = body.node.args
+    return any(one.arg == name for one in (*given.posonlyargs, *given.args, *given.kwonlyargs))
 
 
 def _pop(body: Body, value: ast.expr) -> tuple[list[Stmt], Expr] | None:
@@ -411,6 +423,9 @@ def _for(body: Body, node: ast.For) -> list[Stmt]:
         note_element(body.unit, local.name, local.type, source)
         statements = rebindable(body, [node.target.id], node.body)
         statements += block(body, node.body, None)[0]
+        for name, before in names.items():  # An inner loop or case may have taken the name.
+            if (now := body.names[name]) != before:
+                names[name] = now if isinstance(now, Lost) else Lost(node.lineno)
         flow.leave(False)
         flow.enter({})
         flow.leave(False)

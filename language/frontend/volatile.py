@@ -5,12 +5,13 @@ from __future__ import annotations
 import ast
 
 from ..diagnostics import Code
-from ..ir.nodes import Apply, Assign, Durability, Expr, Key, Op, Path, Stmt
+from ..ir.nodes import Apply, Assign, Durability, Expr, Key, Local, Op, Path, Stmt
 from ..ir.types import MapType, NodeType
 from ..shape import VariableShape
 from .context import Body
 from .expressions import expression
 from .initial import plain_value
+from .inlining import bind_local
 from .places import changed
 
 
@@ -22,6 +23,8 @@ def lose_volatile(body: Body, node: ast.Call) -> list[Stmt]:
     if key is not None and not isinstance(key.type, NodeType):
         body.fail(Code.TYPE, "lose_volatile() takes a node", node)
     found: list[Stmt] = []
+    if key is not None and not isinstance(key, Local):  # The stores may change what it reads.
+        key = bind_local(body, "node", key, found, node)
     for variable in body.shape.variables.values():
         if variable.durability is not Durability.VOLATILE:
             continue
