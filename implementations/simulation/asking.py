@@ -116,6 +116,16 @@ class Asking:
         return None
 
 
+def crashing(ir: SpecIR, universe: Universe, words: Vocabulary) -> set[str]:
+    """The sites that the spec crashes: by the first node of a step, or else those that are none."""
+    found: set[str] = set()
+    for action in ir.actions:
+        if action.kind is Kind.CRASH:
+            sorts = [p.type.sort.name for p in action.parameters if isinstance(p.type, NodeType)]
+            found.update((one.name for one in universe.nodes[sorts[0]]) if sorts else words.others)
+    return found
+
+
 def runs(words: Vocabulary, node_set: str) -> bool:
     """Whether the nodes of a node set are sites, which run a core."""
     return not words.sites or node_set in words.sites

@@ -18,7 +18,7 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...traces.adapter import Adapter
 from ...traces.raised import told
-from .asking import Asking
+from .asking import Asking, crashing
 from .faults import NO_FAULTS, Faults
 from .hosted import RAISES, SETTLES, Letter, host, settles
 from .links import Links
@@ -88,7 +88,10 @@ class World:
         universe = self._session.translation.shape.universe
         self._asking = Asking(instance.ir, universe, self._session.vocabulary)
         self.run.never = self._asking.never
+        if getattr(adapter, "simulated", None):  # its cores take the other steps by themselves
+            self.run.never &= set(self._session.vocabulary.actions)
         self._kinds = {action.kind for action in instance.ir.actions}
+        self._crashing = crashing(instance.ir, universe, self._session.vocabulary)
         self._watch = watch
         self._shown = Shown(self._session, watch.variables if watch else ())
         if watch is not None:
@@ -100,7 +103,7 @@ class World:
         self._doomed: set[str] = set()
         self._restarting: set[str] = set()
         self._shapes: Counter[tuple[type, ...]] = Counter()
-        if faults.crash and faults.within and Kind.CRASH in self._kinds:
+        if faults.crash and faults.within:
             self._session.strikes = self._strikes
         self._rates = {
             name: 1 + faults.skew * (2 * self._random.random() - 1) for name in self._session.sites
@@ -184,8 +187,9 @@ class World:
         """Maybe a site crashes; maybe some links are severed, in both directions or in one."""
         self._plan(DISTURBED_EVERY, self._disturb)
         chance, faults, names = self._random.random, self._links.faults, list(self._session.sites)
-        if chance() < faults.crash * DISTURBED_EVERY / 1000 and Kind.CRASH in self._kinds:
-            site = self._random.choice(names)
+        mortal = [name for name in names if name in self._crashing]
+        if chance() < faults.crash * DISTURBED_EVERY / 1000 and mortal:
+            site = self._random.choice(mortal)
             if chance() < faults.within:
                 self._doomed.add(site)
             elif self._session.sites[site].up:
@@ -210,7 +214,7 @@ class World:
 
         Crashes by the clock hit heartbeats. So steps are also struck by how rare their effects are.
         """
-        if len(effects) < 2:
+        if len(effects) < 2 or site not in self._crashing:
             return None
         shape = tuple(map(type, effects))
         self._shapes[shape] += 1
@@ -277,7 +281,8 @@ class World:
             self._restarting.add(site)
             self._plan(self._random.randint(10, 500), lambda: self._restart(site))
         run.steps.append((self._now, step))
-        self._until = self._now + QUIET
+        if session.sent or not isinstance(step, Crash | Restart):  # idle sites may crash for ever
+            self._until = self._now + QUIET
 
     def _read_clock(self, site: str) -> None:
         shows = int(self._now * self._rates[site])
