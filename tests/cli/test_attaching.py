@@ -93,3 +93,15 @@ def test_the_example_is_simulated(quorate: Quorate) -> None:
     assert "4 states; safe_is_on_disk is violated" in found.out
     done = subprocess.run([sys.executable, name], capture_output=True, text=True, check=True)
     assert "write()" in done.stdout
+
+
+def test_work_that_stays_open_after_faults_is_a_violation(quorate: Quorate) -> None:
+    core = Path("mirror_core.py")
+    core.write_text(
+        core.read_text().replace("sorted(self.waiting))", "self.waiting - {'server2'})")
+    )
+    ran = quorate(
+        "check", *MIRROR, "--engine", "simulate", "--against", "mirror_adapter.py:adapter"
+    )
+    assert (ran.status, "violated: settles-after-faults" in ran.out) == (1, True)
+    assert "yet a write is not safe" in ran.out

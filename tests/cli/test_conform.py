@@ -167,3 +167,50 @@ def test_what_comes_with_quorate_has_a_small_instance() -> None:
             entry = manifest.instance(name)
             assert not entry.flaws
             assert (entry.generated or 0) * (6 if entry.symmetry else 1) <= MOST, manifest.name
+
+
+SEATS = """
+import copy
+from typing import Annotated
+from quorate.language import *
+from quorate.traces import Control
+
+
+class Seats(Spec):
+    {number}: int = parameter(2)
+    sold: Annotated[int, between(0, 99)] = 0
+
+    @request
+    def sell(self) -> None:
+        {guard}(self.sold < self.{number})
+        self.sold += 1
+
+    @invariant
+    def few(self) -> bool:
+        return self.sold <= {most}
+
+
+class Greedy:
+    control, sold = Control.IN_PROCESS, 0
+
+    def start(self, parameters, flaws): return Greedy()
+    def apply(self, label, before, after): self.sold += 1
+    def project(self): return dict(sold=self.sold)
+    def fork(self): return copy.copy(self)
+    def close(self): ...
+"""
+
+
+@pytest.mark.parametrize(
+    ("number", "guard", "most", "status"),
+    [
+        ("seats", "within", "9", 0),
+        ("max_sold", "require", "9", 0),
+        ("seats", "require", "9", 1),
+        ("max_sold", "within", "self.max_sold", 1),
+    ],
+)
+def test_only_a_bound_excuses_and_no_broken_invariant(quorate, number, guard, most, status):
+    Path("seats.py").write_text(SEATS.format(number=number, guard=guard, most=most))
+    ran = quorate("conform", "seats.py", "--against", "seats.py:Greedy", "--beyond")
+    assert ran.status == status, ran

@@ -15,6 +15,7 @@ from quorate.language import (
     Nodes,
     Set,
     Spec,
+    action,
     each,
     empty,
     instantiate,
@@ -24,6 +25,7 @@ from quorate.language import (
 from quorate.language.labels import Label
 from quorate.traces import IGNORE, Control, Outcome, ReplayResult, StepRefused, itf, replay
 from quorate.traces.document import document_of
+from quorate.traces.run import ALL_EFFECTS
 
 
 class Loan(Spec):
@@ -94,6 +96,7 @@ def test_what_is_right_conforms_and_says_what_was_compared() -> None:
     assert found.agreement is Agreement.CONFORMS
     assert found.compared == dict.fromkeys(("owner", "past"), found.steps + found.sessions)
     assert found.hidden == ()
+    assert found.overlooked == (ALL_EFFECTS,)
     assert found.refused.keys() == {"lend", "give_back"}
     assert sum(found.refused.values()) == found.attempts
 
@@ -162,6 +165,31 @@ def test_what_code_must_not_do_is_found_beyond_the_spec(
     assert found.agreement is Agreement.DIVERGED
     assert {one.outcome for one in found.divergences} == {Outcome.UNEXPECTED_EFFECT}
     assert any(one.reason.startswith(reason) for one in found.divergences)
+
+
+class QuietLoan(Loan):
+    """Giving back is no request, but a step of no particular kind."""
+
+    @action
+    def give_back(self, reader: Node) -> None:
+        require(self.owner == reader)
+        self.owner = None
+
+
+def test_an_internal_step_does_not_pass_for_another_one() -> None:
+    found = conform(instantiate(QuietLoan, {"readers": 2}), Thief(), beyond=True)
+    assert found.agreement is Agreement.DIVERGED
+
+
+def test_sessions_that_are_counted_were_started() -> None:
+    started = []
+
+    class Counted(Library):
+        def start(self, parameters, flaws):
+            started.append(parameters)
+            return Library()
+
+    assert driven(Counted).sessions == len(started) > 1
 
 
 def test_who_shows_nothing_does_not_conform() -> None:

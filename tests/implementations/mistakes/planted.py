@@ -20,8 +20,8 @@ class Mistake:
     wrong: str
 
 
-def files(mistake: Mistake | None = None) -> dict[str, str]:
-    """The files of the example, with a mistake in one of them.
+def files(*mistakes: Mistake) -> dict[str, str]:
+    """The files of the example, with mistakes in them.
 
     The core refuses to begin twice, which that of the documentation does not: so it is right beyond
     what the spec has, too.
@@ -35,7 +35,7 @@ def files(mistake: Mistake | None = None) -> dict[str, str]:
         f"{begin}                if self.data:\n                    raise ValueError('begun')\n"
     )
     found[CORE] = found[CORE].replace(begin, refused)
-    if mistake is not None:
+    for mistake in mistakes:
         text = found[mistake.file]
         assert mistake.right in text, mistake
         found[mistake.file] = text.replace(mistake.right, mistake.wrong)
@@ -57,6 +57,18 @@ AGAIN = "        self.times = getattr(self, 'times', 0) + 1\n"
 
 MISTAKES = {
     "conform": [
+        Mistake(
+            "all clients share one set",
+            CORE,
+            "safe: set[str] = field(default_factory=set)",
+            "safe: set[str] = field(default_factory=lambda known=set(): known)",
+        ),
+        Mistake(
+            "the answer leaves before the write",
+            CORE,
+            ANSWER,
+            "return (Send(event.sender, Stored()), written)",
+        ),
         Mistake("the disk is not waited for", CORE, "forced=not self.hasty", "forced=False"),
         Mistake("nothing is written", CORE, ANSWER, ANSWER.replace("written, ", "")[:-1] + ",)"),
         Mistake("nobody answers", CORE, ANSWER, "return (written,)"),
@@ -239,22 +251,21 @@ MISTAKES = {
             f"{COUNTS}\n                self.times = getattr(self, 'times', 0) + 1\n"
             "                if self.times == 3:\n                    self.safe |= self.waiting",
         ),
-        Mistake(
-            "all clients share one set",
-            CORE,
-            "safe: set[str] = field(default_factory=set)",
-            "safe: set[str] = field(default_factory=lambda known=set(): known)",
-        ),
     ],
     "nothing": [
-        Mistake(
-            "the answer leaves before the write",
-            CORE,
-            ANSWER,
-            "return (Send(event.sender, Stored()), written)",
-        ),
         Mistake("the timer is never stopped", CORE, ENDS, "return ()"),
     ],
 }
 """By what finds them: `conform`; what it says of the adapter; `--beyond`; random runs with three
 servers; or none of these. The page for authors of adapters says why."""
+
+HARMLESS = {
+    "every second answer is lost",
+    "only one server is asked",
+    "all are asked again",
+    "an answer asks the next",
+    "the client begins again",
+    "the client forgets what it began",
+    "the timer is never stopped",
+}
+"""Mistakes in the core that break neither the invariant nor progress: no simulation finds them."""

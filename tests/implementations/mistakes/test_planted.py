@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import importlib
-import sys
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -12,17 +9,13 @@ import pytest
 
 from quorate.checkers.conformance import Agreement, conform
 from quorate.checkers.result import Verdict
+from quorate.checkers.simulation import Judge
 from quorate.checkers.stateful.findings import Against
 from quorate.checkers.stateful.search import Budget, search
+from quorate.implementations.simulation import simulate
 from quorate.language import Instance, UsageError, instantiate
-from quorate.tests.implementations.mistakes.planted import MISTAKES, Mistake, files
-
-
-def loaded(folder: Path, mistake: Mistake | None = None) -> tuple[Any, Any]:
-    """The spec's module and the adapter, fresh from their files."""
-    for name, text in files(mistake).items():
-        (folder / name).write_text(text, encoding="utf-8")
-    return importlib.import_module("mirror"), importlib.import_module("mirror_adapter").adapter
+from quorate.tests.implementations.mistakes.conftest import loaded
+from quorate.tests.implementations.mistakes.planted import CORE, HARMLESS, MISTAKES, Mistake
 
 
 def found_by(spec: Any, adapter: Any) -> str:
@@ -43,15 +36,6 @@ def found_by(spec: Any, adapter: Any) -> str:
     except UsageError:
         return "runs"
     return "runs" if result.verdict is Verdict.VIOLATED else "nothing"
-
-
-@pytest.fixture(autouse=True)
-def importable(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    """Modules of this test's folder, for as long as it lasts."""
-    monkeypatch.syspath_prepend(tmp_path)
-    yield
-    for name in files():
-        sys.modules.pop(name.removesuffix(".py"), None)
 
 
 def test_what_is_right_is_found_by_nothing(tmp_path: Path) -> None:
@@ -75,3 +59,27 @@ def test_a_mistake_is_found_as_it_was(way: str, mistake: Mistake, tmp_path: Path
 def test_the_list_is_long_and_few_are_missed() -> None:
     assert sum(map(len, MISTAKES.values())) == 42
     assert len(MISTAKES["nothing"]) <= 2
+
+
+def fails_in_simulation(spec, adapter, seeds):
+    instance = instantiate(spec.Mirror, {"servers": 3})
+    judge = Judge(instance.ir, instance.universe)
+    runs = (
+        simulate(instance, adapter, seed=s, events=200, watch=judge, settle=True)
+        for s in range(seeds)
+    )
+    return any(run.violated for run in runs)
+
+
+def test_what_is_right_survives_simulation(tmp_path):
+    assert not fails_in_simulation(*loaded(tmp_path), seeds=30)
+
+
+@pytest.mark.parametrize(
+    "mistake",
+    [m for some in MISTAKES.values() for m in some if m.file == CORE and m.name not in HARMLESS],
+    ids=lambda one: one.name.replace(" ", "-"),
+)
+def test_simulation_finds_a_harmful_mistake_in_the_core(mistake, tmp_path):
+    """With half the events of a default run, at most."""
+    assert fails_in_simulation(*loaded(tmp_path, mistake), seeds=250)

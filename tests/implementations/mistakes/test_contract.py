@@ -1,0 +1,115 @@
+"""The network contract, stale messages and torn steps, on the example of the documentation."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import replace
+
+import pytest
+
+from quorate.checkers.conformance import Agreement, conform
+from quorate.implementations.sessions import Need
+from quorate.implementations.simulation import NO_FAULTS, RAISES, Faults, simulate
+from quorate.implementations.simulation.steps import Deliver, Restart
+from quorate.language import instantiate
+from quorate.tests.implementations.mistakes.conftest import loaded
+from quorate.tests.implementations.mistakes.planted import AGAIN, ANSWER, CORE, WRITES, Mistake
+from quorate.traces import Outcome, replay
+
+NUMBERED = Mistake(
+    "each request has a number",
+    CORE,
+    "        stores = (Send(server, Store(self.data))",
+    f"{AGAIN}        stores = (Send(server, Store(self.times))",
+)
+ENDLESS = Mistake("any number of writes, so that runs are long", CORE, "if self.data:", "if False:")
+BAD = Faults(loss=0.2, duplicate=0.3, slow=0.3, stale=0.2, crash=5)
+
+
+def runs(folder, mistake, faults=BAD, flaws=(), **words):
+    spec, adapter = loaded(folder, mistake, ENDLESS)
+    adapter.session.vocabulary = replace(adapter.session.vocabulary, **words)
+    instance = instantiate(spec.Mirror, {"servers": 2}, flaws)
+    return [simulate(instance, adapter, seed=seed, events=200, faults=faults) for seed in range(3)]
+
+
+def arrivals(run):
+    steps = (step for _, step in run.steps if isinstance(step, Deliver))
+    return [step.message.data for step in steps if step.to == "server1"]
+
+
+@pytest.mark.parametrize("need", [None, *Need])
+def test_the_network_keeps_what_is_needed_and_breaks_the_rest(tmp_path, need):
+    done = runs(tmp_path, NUMBERED, needs=(need,) if need else ())
+    numbers = [arrivals(run) for run in done]
+    happened = sum((run.happened for run in done), Counter())
+    if need is not Need.BOUNDED_DELAY:  # requests are further apart than a quick message takes
+        assert all(one == sorted(one) for one in numbers) == (need is Need.ORDER)
+    assert all(len(one) == len(set(one)) for one in numbers) == (need is Need.NO_COPIES)
+    assert (not happened["messages lost"]) == (need is Need.NO_LOSS)
+    assert (not happened["messages late"]) == (need is Need.BOUNDED_DELAY)
+
+
+def test_a_stale_message_is_older_than_a_slow_one_can_be(tmp_path):
+    done = map(arrivals, runs(tmp_path, NUMBERED, replace(NO_FAULTS, stale=0.4)))
+    assert max(max(one[: at + 1]) - n for one in done for at, n in enumerate(one)) > 30
+
+
+def test_only_sites_crash_that_the_spec_crashes(tmp_path):
+    steps = (step for run in runs(tmp_path, NUMBERED) for _, step in run.steps)
+    assert {step.site for step in steps if isinstance(step, Restart)} == {"server1", "server2"}
+
+
+@pytest.mark.parametrize(
+    ("accusation", "flaws", "found"),
+    [(ValueError, (), RAISES), (ValueError, ("hasty",), None), (None, (), None)],
+)
+def test_a_core_may_not_accuse_a_correct_peer(tmp_path, accusation, flaws, found):
+    blames = Mistake("blames", CORE, WRITES, f"        raise ValueError('no')\n{WRITES}")
+    done = runs(tmp_path, blames, flaws=flaws, accusation=accusation)
+    assert {run.violated for run in done} == {found}
+
+
+def driven(folder, effects, shown=None):
+    spec, adapter = loaded(folder, Mistake("effects", CORE, ANSWER, f"return ({effects})"))
+    if shown:
+        state = adapter.session.state
+        adapter.session.state = lambda self: state(self) | shown(self)
+    instance = instantiate(spec.Mirror, {"servers": 1})
+    return conform(instance, adapter), instance, adapter
+
+
+SENDS = "Send(event.sender, Stored())"
+
+
+def test_a_message_before_its_write_diverges_also_in_a_replay(tmp_path):
+    found, instance, adapter = driven(tmp_path, f"{SENDS}, written")
+    (group,) = found.groups
+    assert "server1 can crash when it has sent Stored" in group.first.reason
+    assert (group.first.fields, len(group.trace)) == (("on_disk",), 3)
+    again = replay(
+        group.trace, instance.reference(), adapter, ir=instance.ir, universe=instance.universe
+    )
+    assert (again.outcome, again.reason) == (Outcome.UNEXPECTED_EFFECT, group.first.reason)
+
+
+def test_a_record_that_changes_nothing_may_come_late(tmp_path):
+    found, _, _ = driven(tmp_path, f"written, {SENDS}, written")
+    assert (found.agreement, found.tears > 0) == (Agreement.CONFORMS, True)
+
+
+def test_a_state_between_two_records_has_to_be_one_of_the_spec(tmp_path):
+    def shown(session):  # the data are erased, and then written
+        return {"on_disk": session.each(lambda site: any(e for _, e in site.log.durable()[-1:]))}
+
+    found, _, _ = driven(tmp_path, f"Append(b'', True), written, {SENDS}", shown)
+    assert "has written part of the step" in found.groups[0].first.reason
+
+
+@pytest.mark.parametrize(("asked_for", "overlooked"), [(int, ("str",)), (str, ())])
+def test_effects_that_nobody_looks_at_are_named(tmp_path, asked_for, overlooked):
+    def shown(session):
+        session.sites["server1"].past(asked_for)
+        return {}
+
+    assert driven(tmp_path, f"written, {SENDS}, 'done'", shown)[0].overlooked == overlooked
