@@ -16,6 +16,7 @@ from ..language.failures import UsageError
 from ..language.instance import Instance
 from ..reports.judged import Judged, Place, Standing
 from ..traces.adapter import Control
+from ..traces.document import Document
 from ..traces.reading import Mark, Reading, of_correct, reading
 from ..traces.replay import ReplayResult
 from ..traces.show import step_text
@@ -29,6 +30,7 @@ from .manifest import ImplementationEntry, InstanceEntry, Manifest
 from .named_code import replay_command
 from .places import entry_in
 from .registry import Model, from_manifest
+from .saving import in_memory
 from .settings import settle
 from .verdicts import code_key, keep_answer, kept
 
@@ -44,7 +46,7 @@ class CodeCase:
     manifest: Manifest
     entry: InstanceEntry
     code: ImplementationEntry
-    trace: Path | None = None
+    trace: Path | Document | None = None
 
     @property
     def engine(self) -> str:
@@ -87,9 +89,10 @@ def _tried(
     """The counterexamples of flaws, and of limits that the manifest says something about."""
     for one in judged:
         entry = manifest.instance(one.instance)
-        path = one.traces.get(entry.violates or "") if entry.expected == "violated" else None
-        if path is not None and (entry.flaws or _said(entry, code) or entry.name in code.mistakes):
-            yield CodeCase(manifest, entry, code, path)
+        trace = one.counterexamples.get(entry.violates or "")
+        wanted = entry.flaws or _said(entry, code) or entry.name in code.mistakes
+        if trace is not None and entry.expected == "violated" and wanted:
+            yield CodeCase(manifest, entry, code, trace)
 
 
 def _said(entry: InstanceEntry, code: ImplementationEntry) -> str | None:
@@ -146,7 +149,7 @@ def _keep(key: str, judged: Judged) -> None:
     """
     document = judged.document
     control = document.get("control") or document.get("with_flaws", {}).get("control")
-    if judged.standing is not Standing.EXPECTED or judged.traces or control != _HERE:
+    if judged.standing is not Standing.EXPECTED or judged.counterexamples or control != _HERE:
         return
     readings = [(one.mark.value, one.text) for one in judged.readings]
     keep_answer(key, {"document": dict(document), "readings": readings})
@@ -160,7 +163,7 @@ def _key(case: CodeCase, model: Model, limits: Limits, source: str) -> str:
     and how far it is driven.
     """
     entry, code = case.entry, case.code
-    trace = "" if case.trace is None else case.trace.read_text(encoding="utf-8")
+    trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
     known = code.expected, code.mistakes.get(entry.name), _said(entry, code)
     given = sorted(entry.parameters.items()), sorted(code.parameters.items())
     far = limits.max_states, limits.time_limit
@@ -203,6 +206,7 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
         surprises=() if case.code.expected == "diverges" else tuple(differs(report)),
         traces={} if saved is None else {case.code.name: saved},
         unsaved=unsaved,
+        in_memory={case.code.name: in_memory(group.trace, instance)} if saved is None else {},
     )
     return _with_lines(found, model, case, instance, group.trace)
 
@@ -224,9 +228,9 @@ def differs(report: conform.Report) -> Iterator[str]:
 # -- tried on the counterexamples of flaws --------------------------------------------------------
 
 
-def _replayed(case: CodeCase, model: Model, path: Path) -> Judged:
+def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
     began = time.perf_counter()
-    loaded = replay.load(path, anywhere=True)  # the manifest names the code
+    loaded = replay.load(trace, anywhere=True)  # the manifest names the code
     name, about = case.code.name, loaded.trace.meta
     flawed = replay.run(loaded, name)
     correct = replay.run(loaded, f"{name}{replay.CORRECT}") if about.flaws else flawed
@@ -234,7 +238,7 @@ def _replayed(case: CodeCase, model: Model, path: Path) -> Judged:
     readings += [reading(about, flawed, correct)] if about.flaws else []
     document: dict[str, Any] = {
         "reason": "",
-        "command": replay_command(path, about.model, name),
+        "command": replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
         "seconds": time.perf_counter() - began,
         "with_flaws": replay.describe(loaded, flawed, name),
         "without_flaws": replay.describe(loaded, correct, f"{name}{replay.CORRECT}"),
@@ -252,7 +256,8 @@ def _replayed(case: CodeCase, model: Model, path: Path) -> Judged:
         case,
         document=document,
         surprises=surprises,
-        traces={name: path} if surprises else {},
+        traces={name: trace} if surprises and isinstance(trace, Path) else {},
+        in_memory={name: trace} if surprises and isinstance(trace, Document) else {},
         readings=tuple(readings),
     )
     if not surprises:

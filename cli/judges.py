@@ -235,7 +235,7 @@ class _Run:
 
     def _start(self, work: _Work, cases: tuple[AnyCase, ...]) -> None:
         ours, theirs = multiprocessing.Pipe(duplex=False)
-        said = tempfile.TemporaryFile()  # noqa: SIM115 - closed when the job is done
+        said = _scratch_file()
         # Code of users may start processes of its own, which a daemon may not.
         daemon = not any(isinstance(case, CodeCase) for case in cases)
         given = (theirs, said, work, cases, self._limits, self._folders[cases[0].manifest.path])
@@ -271,6 +271,14 @@ class _Run:
         job.process.join()
         job.answer.close()
         job.said.close()
+
+
+def _scratch_file() -> IO[bytes]:
+    """A file for the output of a process. On a full disk that output is dropped."""
+    try:
+        return tempfile.TemporaryFile()
+    except OSError:
+        return open(os.devnull, "w+b")
 
 
 def _received(job: _Job) -> _End:

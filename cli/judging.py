@@ -14,12 +14,14 @@ from ..language.declarations import mark_of
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
 from ..reports.judged import Claim, Judged, Place
+from ..traces.document import Document
 from .check import Report, build, document, run, status_of, unanswered
 from .engines import EXPLORE, Limits
 from .expectations import surprises
 from .manifest import DEADLOCK, InstanceEntry, Manifest
 from .places import entry_in, place_of, relative
 from .registry import Model, from_manifest
+from .saving import in_memory
 from .settings import Settings, settle
 from .status import Status
 from .verdicts import Known, Question, keep, keep_meaning, meaning_of_source, recall, source_of
@@ -111,8 +113,18 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
     if means is not None and not (limited or found or report.unsaved):
         keep(question, means, report)
     told = _told(case, question, Known(document(report), report.saved), found)
-    told = replace(told, unsaved=report.unsaved)
+    told = replace(told, unsaved=report.unsaved, in_memory=_not_saved(report))
     return replace(told, code=_code(case, model, report)) if found else told
+
+
+def _not_saved(report: Report) -> dict[str, Document]:
+    """The counterexamples without a file, by property: code must be tried on them all the same."""
+    found = {}
+    for one in (*report.result.unproved, *report.result.violations):
+        if one.trace is not None and one.property not in report.saved:
+            instance = build(report.model, one.trace.meta.parameters, report.settings.flaws)
+            found[one.property] = in_memory(one.trace, instance)
+    return found
 
 
 def _code(case: Case, model: Model, report: Report) -> dict[str, tuple[tuple[Place, ...], ...]]:

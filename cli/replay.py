@@ -104,13 +104,14 @@ def _document(
     return {"traces": documents, "against": against, "status": int(status)}
 
 
-def load(path: Path, model: str | None = None, *, anywhere: bool = False) -> Loaded:
+def load(path: Path | Document, model: str | None = None, *, anywhere: bool = False) -> Loaded:
     """Read a trace and build its instance, of the model that it names unless another is given.
 
     Code that only the trace names runs if it belongs to this project or to Quorate, or `anywhere`.
     Raises UsageError (TraceError), SpecErrors.
     """
-    document = read_document(path)
+    document = path if isinstance(path, Document) else read_document(path)
+    path = Path(document.path)
     header = document.required_header()
     try:
         known = _own(header.model, path, anywhere) if model is None else find(model)

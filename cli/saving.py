@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ..language.failures import UsageError
+from ..traces.document import Document, document_of
 from ..traces.trace import Setting, Trace
 from .engines import EXPLORE
 from .manifest import InstanceEntry
@@ -64,6 +65,13 @@ def save(
             for place in made:
                 place.rmdir()
     return saved, "; ".join(problems)
+
+
+def in_memory(trace: Trace, instance: Instance) -> Document:
+    """A counterexample that could not be saved, in a form that another process can replay."""
+    from ..traces import itf
+
+    return document_of(itf.encode(trace, instance.ir, instance.universe), "(not saved)")
 
 
 def say_unsaved(problem: str, chosen: Path | None, what: str = "counterexamples") -> None:

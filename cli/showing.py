@@ -18,6 +18,7 @@ from ..reports.counterexample import Counterexample, counterexample
 from ..reports.implementations import implementations, instances
 from ..reports.judged import Judged, Standing
 from ..reports.listing import Listing, listing
+from ..traces.document import Document
 from ..traces.reading import of_correct, reading, same_end
 from . import replay
 from .check import build
@@ -108,12 +109,13 @@ def _flaws(model: Model) -> dict[str, Flaw]:
 
 def _case(model: Model, judged: Judged, flaws: dict[str, Flaw], code: str | None) -> Case:
     entry = model.instance(judged.instance)
-    path = judged.traces.get(judged.violates or "") or next(iter(judged.traces.values()), None)
+    found = judged.counterexamples
+    trace = found.get(judged.violates or "") or next(iter(found.values()), None)
     return Case(
         judged=judged,
         flaws=tuple(flaws[name] for name in entry.flaws),
         control=entry.control,
-        shown=None if path is None else _shown(path, code),
+        shown=None if trace is None else _shown(trace, code),
     )
 
 
@@ -128,9 +130,9 @@ def _code_of(model: Model, instance: str, judged: Iterable[Judged]) -> str | Non
     return next((name for name in names if name), None)
 
 
-def _shown(path: Path, implementation: str | None) -> Counterexample:
+def _shown(trace: Path | Document, implementation: str | None) -> Counterexample:
     """A counterexample, replayed on an implementation if there is one."""
-    loaded = replay.load(path, anywhere=True)  # its code was judged just now
+    loaded = replay.load(trace, anywhere=True)  # its code was judged just now
     replays, readings = {}, {}
     about = loaded.trace.meta
     with contextlib.suppress(UsageError):  # said where the implementation is judged
@@ -171,7 +173,7 @@ def _conformed(judged: Judged) -> Conformed:
         return Conformed(name, judged.instance, "not driven", 0, 0, (judged.problem,))
     notes = [f"{group['count']} × {group['reason']}" for group in document.get("groups", ())]
     notes += [document["reason"]] if document["reason"] else []
-    path = judged.traces.get(name)
+    trace = judged.counterexamples.get(name)
     return Conformed(
         implementation=name,
         instance=judged.instance,
@@ -179,7 +181,7 @@ def _conformed(judged: Judged) -> Conformed:
         edges=document.get("edges", 0),
         driven=document.get("edges_driven", 0),
         notes=tuple(notes),
-        shown=None if path is None else _shown(path, name),
+        shown=None if trace is None else _shown(trace, name),
     )
 
 

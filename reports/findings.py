@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ..language.counting import counted
-from ..traces.document import read_document
+from ..traces.document import Document, read_document
 from ..traces.generic import as_trace
 from ..traces.trace import Trace, TraceError
 from .judged import Judged, Place, Standing
@@ -21,8 +21,9 @@ class Finding:
     """One thing that is wrong with a judged instance.
 
     `about` is a property, an implementation or `INSTANCE`, `text` says what is wrong, in lines of
-    which the first can stand alone. `path` is the counterexample, if there is one. An `open`
-    finding is that a limit was reached, and nothing is known to be wrong.
+    which the first can stand alone. `path` is the counterexample, if there is one, or `in_memory`
+    if it could not be saved. An `open` finding is that a limit was reached, and nothing is known to
+    be wrong.
     """
 
     judged: Judged
@@ -31,6 +32,7 @@ class Finding:
     place: Place | None = None
     path: Path | None = None
     open: bool = False
+    in_memory: Document | None = None
 
     @property
     def title(self) -> str:
@@ -52,7 +54,8 @@ class Finding:
     def trace(self) -> Trace | None:
         """The counterexample, as far as it can be read without its spec."""
         try:
-            return None if self.path is None else as_trace(read_document(self.path))
+            document = self.in_memory if self.path is None else read_document(self.path)
+            return None if document is None else as_trace(document)
         except TraceError:
             return None
 
@@ -84,7 +87,7 @@ def _of_code(judged: Judged) -> Iterator[Finding]:
             yield Finding(judged, name, reason, judged.place, open=True)
         case Standing.SURPRISING:
             told = "\n".join(judged.surprises)
-            yield Finding(judged, name, told, judged.place, judged.traces.get(name))
+            yield _shown_by(name, Finding(judged, name, told, judged.place))
 
 
 def _surprising(judged: Judged) -> Iterator[Finding]:
@@ -96,14 +99,18 @@ def _surprising(judged: Judged) -> Iterator[Finding]:
     for violation in unexpected:
         name, length = violation["property"], violation["length"]
         text = violation["message"] + (f" ({counted(length, 'state')})" if length else "")
-        path = judged.traces.get(name)
-        yield Finding(judged, name, f"{text}\n{details}", _place(judged, name), path)
+        yield _shown_by(name, Finding(judged, name, f"{text}\n{details}", _place(judged, name)))
     if not unexpected:
         wanted = judged.violates
         missed = wanted if wanted in judged.document["properties"] else None
-        path = judged.traces.get(wanted or "")
-        about = INSTANCE if path is not None or missed is None else missed
-        yield Finding(judged, about, details, _place(judged, wanted), path)
+        about = INSTANCE if wanted in judged.counterexamples or missed is None else missed
+        yield _shown_by(wanted or "", Finding(judged, about, details, _place(judged, wanted)))
+
+
+def _shown_by(name: str, finding: Finding) -> Finding:
+    """The finding with the counterexample of that name, if there is one."""
+    judged = finding.judged
+    return replace(finding, path=judged.traces.get(name), in_memory=judged.in_memory.get(name))
 
 
 def _place(judged: Judged, name: str | None) -> Place | None:

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.result import EVERY_STATE
+from ..traces.document import Document
 from ..traces.reading import Reading
 
 
@@ -58,7 +59,8 @@ class Judged:
     `cached` tells that the verdict is that of an earlier run of the same meaning. `actions` says
     where the steps of a counterexample are defined, `place` where the problem is, if it has one.
     `code` has, by property, the lines of an implementation that each step of the counterexample
-    runs through, where it was replayed on one. `unsaved` says why counterexamples have no file.
+    runs through, where it was replayed on one. `unsaved` says why counterexamples have no file,
+    and `in_memory` has those, by property.
 
     With an `implementation`, that is what was judged, on the instance: driven through its state
     graph (`conform`), or tried on its counterexample (`replay`), of which `readings` say what it
@@ -87,6 +89,12 @@ class Judged:
     implementation: str = ""
     readings: tuple[Reading, ...] = ()
     unsaved: str = ""
+    in_memory: Mapping[str, Document] = field(default_factory=dict)
+
+    @property
+    def counterexamples(self) -> Mapping[str, Path | Document]:
+        """All counterexamples by property, saved or not."""
+        return {**self.traces, **self.in_memory}
 
     @property
     def claims_nothing(self) -> bool:

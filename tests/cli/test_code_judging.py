@@ -313,3 +313,35 @@ def test_the_largest_small_instance_is_driven(quorate: Quorate) -> None:
     write(Path(), "specs/manifest.toml", MANIFEST + CODE + more)
     manifest = load(Path("specs/manifest.toml"))
     assert manifest.driven_on(manifest.implementations[0]).name == "small"
+
+
+@pytest.mark.parametrize(("code", "status"), [(ADAPTER, 0), (STEALS, 1), (KEEPS, 1)])
+def test_code_is_judged_where_no_counterexample_can_be_saved(
+    quorate: Quorate, code: str, status: int
+) -> None:
+    put(code)
+    Path("quorate-traces").write_text("no folder")
+    ran = quorate("ci", "--json", "out.json")
+    assert ran.status == status, ran.out
+    found = json.loads(Path("out.json").read_text())["implementations"]
+    assert [one["engine"] for one in found] == ["conform", "replay"]
+    assert ("initial state" in ran.out) is bool(status)
+    assert "quorate replay" not in ran.out
+
+
+def test_a_report_shows_counterexamples_that_cannot_be_saved(quorate: Quorate) -> None:
+    put(STEALS)
+    Path("quorate-traces").write_text("no folder")
+    assert quorate("report", "--out", "out.html").status == 1
+    assert '<article class="trace"' in Path("out.html").read_text()
+
+
+def test_code_is_judged_without_room_for_temporary_files(
+    quorate: Quorate, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    put(STEALS)
+    with monkeypatch.context() as patch:
+        patch.setattr("tempfile.tempdir", "nowhere")
+        ran = quorate("ci")
+    assert ran.status == 1, ran.err
+    assert FOLLOWS in ran.out
