@@ -7,13 +7,15 @@ gives one clear message for a file that is damaged, cut off, edited wrongly or n
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ..language.files import read_text
+from ..language.ir.nodes import TrapKind
+from ..language.labels import Label, Trap
 from .itf_values import Json, fail
-from .trace import PROPERTY_KINDS, Outcome, Setting, TraceError, TraceMeta
+from .trace import PROPERTY_KINDS, Outcome, Setting, TraceError, TraceMeta, TrapStep
 
 FORMAT = "quorate"
 VERSION = 1
@@ -46,6 +48,33 @@ class Document:
                 'replayed. A trace of Quorate has "format": "quorate" under "#meta".'
             )
         return self.header
+
+    def with_end(self, header: TraceMeta, label: Callable[[Json, str], Label]) -> TraceMeta:
+        """The header with the step after the last state: one that fails, or that the spec forbids.
+
+        `label` reads a step, given its place for messages. Raises TraceError.
+        """
+        if "trap" in self.meta:
+            where = f"{self.path}: #meta, trap"
+            item = object_at(self.meta["trap"], where)
+            step = label(item.get("step"), f"{where}, step")
+            header = replace(header, trap=TrapStep(step, _trap(item, where)))
+        if "forbidden" in self.meta:
+            step = label(self.meta["forbidden"], f"{self.path}: #meta, forbidden")
+            header = replace(header, forbidden=step)
+        return header
+
+
+def _trap(item: Mapping[str, Json], where: str) -> Trap:
+    kinds = [one.value for one in TrapKind]
+    kind = item.get("kind")
+    if kind not in kinds:
+        raise fail(f"{where}, kind", "one of " + ", ".join(kinds), kind)
+    line = item.get("line")
+    if line is not None and not is_index(line):
+        raise fail(f"{where}, line", "a line number or null", line)
+    subject, message = text_at(item, "subject", where), text_at(item, "message", where)
+    return Trap(TrapKind(kind), subject, message, line)
 
 
 def read_document(path: str | Path) -> Document:

@@ -38,14 +38,18 @@ def _as_trace(document: Document) -> Trace:
         tuple(untyped(state[name], f"{document.path}: state {index}, {name}") for name in names)
         for index, state in enumerate(document.states)
     )
-    labels = tuple(_label(document, index) for index in range(1, len(document.states)))
-    meta = document.header or TraceMeta(model=document.origin)
+    labels = tuple(
+        _label(document.state_meta[index], state, f"{document.path}: state {index}")
+        for index, state in enumerate(document.states[1:], start=1)
+    )
+    meta = TraceMeta(model=document.origin)
+    if document.header is not None:
+        meta = document.with_end(document.header, lambda item, where: _label(item, {}, where))
     return Trace(names, states, labels, meta, document.loop)
 
 
-def _label(document: Document, index: int) -> Label:
-    where = f"{document.path}: state {index}"
-    state, about = document.states[index], document.state_meta[index]
+def _label(item: Json, state: Mapping[str, Json], where: str) -> Label:
+    about = object_at(item, where)
     action = about.get("action", state.get(QUINT_ACTION, _STEP))
     if not isinstance(action, str):
         raise fail(f"{where}, action", "a name", action)

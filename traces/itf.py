@@ -10,15 +10,14 @@ import contextlib
 import json
 import os
 from collections.abc import Mapping
-from dataclasses import replace
 from pathlib import Path
 
-from ..language.ir.nodes import Action, Kind, SpecIR, TrapKind
-from ..language.labels import Label, Trap
+from ..language.ir.nodes import Action, Kind, SpecIR
+from ..language.labels import Label
 from ..language.values import State, Universe
-from .document import FORMAT, VERSION, Document, is_index, object_at, text_at
+from .document import FORMAT, VERSION, Document, object_at
 from .itf_values import Json, ValueCodec, fail
-from .trace import Trace, TraceError, TraceMeta, TrapStep
+from .trace import Trace, TraceError, TraceMeta
 from .var_types import apalache_type
 
 FORMAT_DESCRIPTION = "https://apalache-mc.org/docs/adr/015adr-trace.html"
@@ -155,11 +154,7 @@ def decode(document: Document, ir: SpecIR, universe: Universe) -> Trace:
             raise fail(f"{where}, index", f"{index} (a state is missing or moved)", about["index"])
         if index:
             labels.append(_decode_label(about, where, ir, codec))
-    meta = _decode_trap(document, header, ir, codec)
-    if "forbidden" in document.meta:
-        where = f"{document.path}: #meta, forbidden"
-        label = _decode_label(document.meta["forbidden"], where, ir, codec)
-        meta = replace(meta, forbidden=label)
+    meta = document.with_end(header, lambda item, where: _decode_label(item, where, ir, codec))
     names = tuple(variable.name for variable in ir.variables)
     trace = Trace(names, tuple(states), tuple(labels), meta, document.loop)
     trace.validate()
@@ -212,20 +207,3 @@ def _decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Labe
         raise fail(f"{where}, choices", "an array", choices)
     chosen = tuple(codec.recognise(one, f"{where}, choices") for one in choices)
     return Label(name, Kind(kind), parameters, chosen)
-
-
-def _decode_trap(document: Document, header: TraceMeta, ir: SpecIR, codec: ValueCodec) -> TraceMeta:
-    if "trap" not in document.meta:
-        return header
-    where = f"{document.path}: #meta, trap"
-    item = object_at(document.meta["trap"], where)
-    label = _decode_label(item.get("step"), f"{where}, step", ir, codec)
-    kinds = [one.value for one in TrapKind]
-    kind = item.get("kind")
-    if kind not in kinds:
-        raise fail(f"{where}, kind", "one of " + ", ".join(kinds), kind)
-    line = item.get("line")
-    if line is not None and not is_index(line):
-        raise fail(f"{where}, line", "a line number or null", line)
-    subject, message = text_at(item, "subject", where), text_at(item, "message", where)
-    return replace(header, trap=TrapStep(label, Trap(TrapKind(kind), subject, message, line)))

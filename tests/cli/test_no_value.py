@@ -134,3 +134,25 @@ def test_nothing_holds_where_there_is_no_initial_state(quorate: Quorate, counter
     ran = quorate("check", f"{counter}:Nowhere")
     assert (ran.status, ran.out) == (2, "")
     assert "Nowhere has no initial state: @start requires what never holds" in ran.err
+
+
+def test_a_step_that_leaves_a_bound_is_shown_without_the_spec(quorate: Quorate) -> None:
+    write(Path(), "up.py", UP)
+    assert quorate("check", "up.py", "--workers", "1").status == 2
+    (trace,) = Path("quorate-traces").iterdir()
+    drawn = quorate("export", trace, "--to", "mermaid").out
+    assert "x would be 2" in drawn
+    assert drawn == quorate("export", trace, "--to", "mermaid", "--model", "up.py").out
+
+
+UP = """
+from typing import Annotated
+from quorate.language import Spec, action, between
+
+class Up(Spec):
+    x: Annotated[int, between(0, 1)] = 0
+
+    @action
+    def up(self) -> None:
+        self.x += 1
+"""
