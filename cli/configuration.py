@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..language.failures import UsageError
+from .loading import PROJECT
 from .manifest import (
     MANIFEST,
     Manifest,
@@ -19,7 +20,6 @@ from .manifest import (
 )
 from .saving import DEFAULT_TRACE_DIR
 
-PROJECT = "pyproject.toml"
 _EXAMPLE = '[tool.quorate]\nmanifests = ["specs/**/manifest.toml"]'
 
 

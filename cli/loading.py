@@ -24,6 +24,7 @@ from .outputs import stdout_is_ours
 from .suggest import unknown
 
 SUITE = Path(__file__).resolve().parent.parent
+PROJECT = "pyproject.toml"
 
 
 def split(target: str) -> tuple[str, str]:
@@ -45,9 +46,7 @@ def load_module(place: str) -> ModuleType:
         return _load_file(Path(place))
     if not all(part.isidentifier() for part in place.split(".")):
         raise UsageError(f"{place!r} is neither a Python file (*.py) nor `package.module`")
-    here = os.getcwd()
-    if here not in sys.path:
-        sys.path.append(here)
+    _search_in(Path.cwd())
     return _import(place, f"the module {place!r}")
 
 
@@ -88,10 +87,38 @@ def _load_file(path: Path) -> ModuleType:
     folder, name = full.parent, full.stem
     while (folder / "__init__.py").exists():
         folder, name = folder.parent, f"{folder.name}.{name}"
-    if str(folder) not in sys.path:
-        sys.path.append(str(folder))
+    _search_in(folder)
     module = _import_exactly(name, full, path)
     return module if module is not None else _import_as(f"_quorate_spec_{full.stem}", full, path)
+
+
+def project_root(folder: Path) -> Path:
+    """The nearest folder with a `pyproject.toml` or a `.git`; without one, the folder itself."""
+    for place in (folder, *folder.parents):
+        if any(os.path.exists(place / mark) for mark in (PROJECT, ".git")):
+            return place
+    return folder
+
+
+def source_folders(folder: Path) -> list[str]:
+    """The root and `src` of a folder's project. Quorate's own is imported as `quorate` only."""
+    root = project_root(folder)
+    return [] if root == SUITE else [str(one) for one in (root, root / "src") if one.is_dir()]
+
+
+_project_folders: list[str] = []
+"""Entries of the search path that are there only as the root or `src` of a project."""
+
+
+def _search_in(folder: Path) -> None:
+    """Make the modules of a folder importable, and those of its project after all others."""
+    last = [one for one in sys.path if one in _project_folders]
+    sys.path[:] = [one for one in sys.path if one not in last]
+    if str(folder) not in sys.path:
+        sys.path.append(str(folder))
+    last += source_folders(folder)
+    _project_folders[:] = [one for one in dict.fromkeys(last) if one not in sys.path]
+    sys.path += _project_folders
 
 
 def _parse(path: Path) -> None:

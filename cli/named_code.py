@@ -12,8 +12,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from ..traces.trace import TraceError
-from .configuration import PROJECT
-from .loading import SUITE, is_file
+from .loading import SUITE, is_file, project_root, source_folders
 from .projects import project_of
 from .registry import Model, find, from_manifest, manifest_of, spec_place
 
@@ -33,7 +32,7 @@ class Named:
     @property
     def is_own(self) -> bool:
         """Whether all of it belongs to the project that we are in, or to Quorate."""
-        homes = (_root(), SUITE)
+        homes = (project_root(Path.cwd()), SUITE)
         full = [place.resolve() for place in self.places]
         return all(any(place.is_relative_to(home) for home in homes) for place in full)
 
@@ -74,16 +73,6 @@ def replay_command(trace: Path, model: str, against: str | None = None) -> str:
     return shlex.join(words)
 
 
-def _root() -> Path:
-    """The folder of the project that we are in: the nearest with a `pyproject.toml` or a `.git`;
-    without one, the folder that we are in.
-    """
-    here = Path.cwd().resolve()
-    marks = (PROJECT, ".git")
-    places = (here, *here.parents)
-    return next((one for one in places if any((one / mark).exists() for mark in marks)), here)
-
-
 def _file_of(file: str, trace: Path) -> Path | None:
     # Traces are written to a folder beside the spec unless another one is named.
     folders = (trace.parent, trace.absolute().parent.parent)
@@ -95,8 +84,9 @@ def _modules(name: str) -> tuple[Path, ...]:
     """Where a module and the packages that it is in may be; nowhere for one built into Python."""
     top, *below = name.split(".")
     found = None
+    searched = [str(Path.cwd()), *source_folders(Path.cwd())]
     with suppress(ValueError):  # a module that was made by hand
-        found = find_spec(top) or PathFinder.find_spec(top, [str(Path.cwd())])
+        found = find_spec(top) or PathFinder.find_spec(top, searched)
     if found is None:
         return ()
     folders = [Path(one) for one in found.submodule_search_locations or ()]

@@ -10,7 +10,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ..language.failures import UsageError
-from .configuration import PROJECT, configured, manifests_of
+from .configuration import configured, manifests_of
+from .loading import PROJECT
 from .manifest import MANIFEST, Manifest, ManifestError, describes_a_model, load
 
 

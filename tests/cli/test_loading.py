@@ -138,3 +138,20 @@ def test_a_file_that_does_not_parse(tmp_path: Path, importer: str | None) -> Non
         registry.find(f"{path}:Lock")
     assert f"{broken}:2:10" in str(refused.value)
     assert "Q101" in str(refused.value)
+
+
+@pytest.mark.parametrize("folder", [".", "src"])
+def test_a_file_imports_the_packages_of_its_project(tmp_path: Path, folder: str) -> None:
+    write(tmp_path, "pyproject.toml", "")
+    write(tmp_path, f"{folder}/service/__init__.py", "PLACE = 'project'")
+    path = write(tmp_path, "specs/mine.py", "from service import PLACE")
+    assert loading.load_module(str(path)).PLACE == "project"
+
+
+def test_the_project_hides_no_neighbour_of_a_later_file(tmp_path: Path) -> None:
+    write(tmp_path, "pyproject.toml", "")
+    write(tmp_path, "service.py", "PLACE = 'project'")
+    write(tmp_path, "adapters/service.py", "PLACE = 'beside'")
+    loading.load_module(str(write(tmp_path, "specs/first.py", "")))
+    path = write(tmp_path, "adapters/second.py", "from service import PLACE")
+    assert loading.load_module(str(path)).PLACE == "beside"
