@@ -12,7 +12,7 @@ from .manifest import InstanceEntry
 from .outputs import JsonOutput
 from .registry import Model, find, registered
 from .settings import stored
-from .status import Status, say, tell
+from .status import Status, say, tell, unread
 
 
 def list_models(*, json: str | None = None) -> Status:
@@ -29,7 +29,8 @@ def list_models(*, json: str | None = None) -> Status:
         except (UsageError, SpecErrors) as error:
             problems.append(f"{name}: {error}")
     if not output.on_stdout:
-        print_models([{"name": name, "title": one.title} for name, one in known.items()])
+        with unread():
+            print_models([{"name": name, "title": one.title} for name, one in known.items()])
     output.write({"models": documents})
     for problem in problems:
         say(f"error: {problem}")
@@ -41,7 +42,8 @@ def list_model(name: str, *, json: str | None = None) -> Status:
     output = JsonOutput(json)
     document = describe(find(name))
     if not output.on_stdout:
-        print_model(document)
+        with unread():
+            print_model(document)
     output.write({"models": [document]})
     return Status.HOLDS
 

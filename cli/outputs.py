@@ -19,7 +19,7 @@ from ..language.failures import UsageError
 from ..language.files import write_whole
 from ..language.plain import plain
 from .interrupts import answered
-from .status import say, unread
+from .status import result_is_in, say, unread
 
 
 @contextlib.contextmanager
@@ -80,6 +80,7 @@ class Output:
             except OSError as error:
                 say(f"error: {self._option} {self._path}: not written: {error.strerror}")
                 return False
+            result_is_in(str(self._path))
         return True
 
 

@@ -74,6 +74,13 @@ def prepare_process() -> None:
 
 _lost: list[OSError] = []
 """Why stdout does not have all that was written to it."""
+_files: list[str] = []
+"""Files that have the result of the command."""
+
+
+def result_is_in(file: str) -> None:
+    """Note that a file has the result: a lost stdout then leaves the exit status as it is."""
+    _files.append(file)
 
 
 @contextlib.contextmanager
@@ -102,14 +109,15 @@ def _drop_stdout() -> None:
 
 
 def quit_with(status: Status) -> NoReturn:
-    """End the process. Success without its whole output is none; other answers stand."""
+    """End the process. Success whose only output was lost is none; other answers stand."""
     end()
     answered()
     with unread():
         sys.stdout.flush()
-    if _lost and status is Status.HOLDS:
+    if _lost and not _files and status is Status.HOLDS:
         status = Status.USAGE
     _lost.clear()
+    _files.clear()
     sys.exit(int(status))
 
 

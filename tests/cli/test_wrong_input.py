@@ -270,3 +270,11 @@ def test_a_mistyped_annotation_is_named_with_its_line(
     assert (ran.status, ran.out) == (2, "")
     assert "the annotation of open cannot be evaluated" in ran.err
     assert "door.py:5:5" in ran.err
+
+
+@pytest.mark.skipif(not Path("/dev/full").exists(), reason="this machine has no /dev/full")
+def test_a_full_stdout_keeps_the_status_where_a_file_has_the_result(tmp_path: Path) -> None:
+    ran = run("$Q list consensus --json out.json >/dev/full", tmp_path)
+    assert ran.returncode == 0
+    assert "cannot write to stdout" in ran.stderr
+    assert "consensus" in (tmp_path / "out.json").read_text()
