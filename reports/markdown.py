@@ -28,8 +28,9 @@ def headline(judged: Sequence[Judged]) -> str:
     specs, code = instances(judged), implementations(judged)
     good = sum(one.standing is Standing.EXPECTED for one in specs)
     right = sum(one.standing is Standing.EXPECTED for one in code)
-    also = f" and {right:,} of {len(code):,} implementations" if code else ""
-    told = [f"{good:,} of {counted(len(specs), 'instance')}{also} are as expected"]
+    also = f" and {right:,} of {counted(len(code), 'implementation')}" if code else ""
+    verb = "is" if len(specs) == 1 and not code else "are"
+    told = [f"{good:,} of {counted(len(specs), 'instance')}{also} {verb} as expected"]
     counts = Counter([one.standing for one in specs] + [one.standing for one in code])
     told += [f"{counts[one]:,} {one.value}" for one in _WRONG if counts[one]]
     if silent := sum(one.claims_nothing for one in specs):
