@@ -12,7 +12,7 @@ from ..language.failures import UsageError
 from ..language.plain import plain
 from ..traces import itf
 from ..traces.interchange.reading import read_foreign
-from ..traces.interchange.recognising import recognised
+from ..traces.interchange.recognising import broken_earlier, recognised
 from ..traces.trace import TraceMeta
 from .check import build, instance_options, sign
 from .named_code import replay_command
@@ -50,5 +50,7 @@ def import_trace(path: Path, model: Model, settings: Settings, out: Path | None)
         sys.stdout.write(
             plain(f"{target}: {counted(len(trace), 'state')} of {model.name}{claim}\n")
         )
+        for name, index in broken_earlier(trace, instance).items():
+            sys.stdout.write(plain(f"{name} is violated at state {index}, before the end\n"))
         sys.stdout.write(plain(f"replay: {replay_command(target, model.name)}\n"))
     return Status.HOLDS

@@ -130,3 +130,13 @@ def test_wrong_use_is_told_in_a_sentence(
     ran = quorate(*words)
     assert (ran.status, ran.out) == (2, "")
     assert told in ran.err
+
+
+def test_a_violation_before_the_end_of_a_trace_is_said(quorate: Quorate) -> None:
+    found = json.loads(Path("found.itf.json").read_text())
+    assert "before the end" not in quorate("import", "found.itf.json", "--model", *LEASE).out
+    found["states"].append(found["states"][2])  # bob gives the lock back
+    Path("longer.itf.json").write_text(json.dumps(found))
+    ran = quorate("import", "longer.itf.json", "--model", *LEASE)
+    assert ran.status == 0
+    assert "exclusive is violated at state 3, before the end" in ran.out

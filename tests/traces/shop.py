@@ -11,6 +11,7 @@ from quorate.language import (
     Map,
     Node,
     Nodes,
+    OrderedNodes,
     Seq,
     Set,
     Spec,
@@ -129,3 +130,27 @@ class Ballot(Spec):
     def refuse(self) -> None:
         self.vote = Vote.NO
         self.command = NoOp()
+
+
+@record
+class Probe:
+    src_id: Node
+
+
+@record
+class Reply:
+    src_id: Node
+    is_up: bool
+
+
+class Bully(Spec):
+    """Nodes with an order, and records whose fields have two words."""
+
+    nodes: OrderedNodes
+    up: Set[Node] = empty()
+    last: Probe | Reply | None = None
+
+    @action
+    def join(self, n: Node) -> None:
+        require(all(n < other for other in self.up))
+        self.up.add(n)

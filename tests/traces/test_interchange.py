@@ -25,7 +25,7 @@ from quorate.language.ir.nodes import Const, SpecIR, Variable
 from quorate.language.ir.types import BOOL, NodeType
 from quorate.language.values import types_of
 from quorate.models.two_phase_commit.spec import TwoPhaseCommit
-from quorate.tests.traces.shop import Ballot, NoOp, Renamed, Shop
+from quorate.tests.traces.shop import Ballot, Bully, NoOp, Probe, Renamed, Reply, Shop
 from quorate.tests.traces.support import (
     TYPES,
     disagreement,
@@ -284,3 +284,44 @@ def test_a_shiviz_log_says_what_happened_before_what() -> None:
         assert own == list(range(1, len(own) + 1))
     # Receiving what rm1 sent comes after its first step.
     assert clocks[1][1]["rm1"] >= 1
+
+
+def joined(tmp_path: Path, names: list[object]) -> list[str]:
+    """The steps of a trace in which these of three ordered nodes join."""
+    states = [{"up": names[:count], "last": None} for count in range(len(names) + 1)]
+    path = tmp_path / "x.itf.json"
+    path.write_text(json.dumps({"vars": ["up", "last"], "states": states}))
+    return [str(label) for label in read(path, instantiate(Bully, {"nodes": 3})).labels]
+
+
+@pytest.mark.parametrize(
+    ("names", "numbers"),
+    [
+        ([2, 1], [2, 1]),
+        ([2, 0], [3, 1]),
+        (["p3", "p2"], [3, 2]),
+        (["node2", "node1", "node0"], [3, 2, 1]),
+        ([100, 20, 7], [3, 2, 1]),
+        ([1, 0, -1], [3, 2, 1]),
+    ],
+)
+def test_ordered_nodes_are_known_by_their_numbers(
+    tmp_path: Path, names: list[object], numbers: list[int]
+) -> None:
+    assert joined(tmp_path, names) == [f"join(node{number})" for number in numbers]
+
+
+@pytest.mark.parametrize("names", [[20, 7], ["bob", "alice"], ["a1", "b1"], [3, 0]])
+def test_the_order_of_nodes_is_not_guessed(tmp_path: Path, names: list[object]) -> None:
+    with pytest.raises(TraceError, match="expected one of node1, node2, node3"):
+        joined(tmp_path, names)
+
+
+def test_fields_are_read_in_any_case_and_tell_records_apart() -> None:
+    instance = instantiate(Bully, {"nodes": 1})
+    reader, kind = Reader(instance.ir, instance.universe), instance.ir.variable("last").type
+    (node,) = instance.universe.nodes["nodes"]
+    fields = {"srcId": 1, "isUp": True}
+    for item in (fields, {"tag": "Reply", "value": fields}, {"mtype": "reply", **fields}):
+        assert reader.value(item, kind, "here") == Reply(node, True)
+    assert reader.value({"src_id": 1}, kind, "here") == Probe(node)

@@ -6,7 +6,7 @@ there are several. Where there is none, the message says what comes nearest, and
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice, pairwise
 
@@ -21,6 +21,7 @@ from ..why_not import false_guards
 from .reading import Arrival, Foreign
 from .values import Reader, plain
 
+_WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 _MOST_BINDINGS = 200
 """Of an action that a file names and is not enabled: so many are looked at for a reason."""
 
@@ -44,6 +45,7 @@ class _Recognition:
 
     def trace(self, meta: TraceMeta) -> Trace:
         """The whole trace."""
+        self.reader.order_nodes(self.foreign.states)
         found = [self._state(index) for index in range(len(self.foreign.states))]
         self._require_initial(found[0])
         states, labels, places = [found[0]], [], [0]
@@ -54,7 +56,7 @@ class _Recognition:
                 labels.append(label)
             places.append(len(states) - 1)
         loop = None if self.foreign.loop is None else places[self.foreign.loop]
-        about = self._claimed(states, meta)
+        about = _claimed(states, self.instance, meta)
         trace = Trace(self.names, tuple(states), tuple(labels), about, loop)
         trace.validate()
         return trace
@@ -165,26 +167,36 @@ class _Recognition:
                 f"{self.instance.name}, in which{lines}"
             )
 
-    def _claimed(self, states: Sequence[State], meta: TraceMeta) -> TraceMeta:
-        """What the trace ends with: a property that breaks there, else a witness that is found."""
-        witnesses = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
-        items = [
-            one
-            for one in self.instance.ir.properties
-            if one.kind is not PropertyKind.ALWAYS_POSSIBLE
-        ]
-        for item in sorted(items, key=lambda one: one.kind in witnesses):
-            told = [self._holds(item, states, end) for end in range(1, len(states) + 1)]
-            wanted = item.kind in witnesses
-            if told[-1] is wanted and wanted not in told[:-1]:
-                return replace(meta, property=item.name, property_kind=item.kind.value)
-        return meta
 
-    def _holds(self, item: Property, states: Sequence[State], end: int) -> bool | None:
-        """Whether a property holds at the end of so many states; None where it says nothing."""
-        try:
-            if not item.kind.of_steps:
-                return self.semantics.holds(item.name, states[end - 1])
-            return self.semantics.holds(item.name, *states[end - 2 : end]) if end > 1 else None
-        except Trapped:
-            return None
+def broken_earlier(trace: Trace, instance: Instance) -> dict[str, int]:
+    """The properties that a trace breaks before its end, each with the first such state."""
+    return {
+        item.name: index
+        for item, index in _shown(trace.states, instance)
+        if item.kind not in _WITNESSES and index < len(trace) - 1
+    }
+
+
+def _claimed(states: Sequence[State], instance: Instance, meta: TraceMeta) -> TraceMeta:
+    """The claim of a trace: a property that first breaks at its end, else a witness found there."""
+    for item, index in _shown(states, instance):
+        if index == len(states) - 1:
+            return replace(meta, property=item.name, property_kind=item.kind.value)
+    return meta
+
+
+def _shown(states: Sequence[State], instance: Instance) -> Iterator[tuple[Property, int]]:
+    """Properties that are broken, then witnesses that are found, with the first such state."""
+    semantics = instance.reference()
+    for item in sorted(instance.ir.properties, key=lambda one: one.kind in _WITNESSES):
+        if item.kind is PropertyKind.ALWAYS_POSSIBLE:
+            continue
+        back = int(item.kind.of_steps)
+        for index in range(back, len(states)):
+            try:
+                holds = semantics.holds(item.name, *states[index - back : index + 1])
+            except Trapped:
+                continue
+            if holds is (item.kind in _WITNESSES):
+                yield item, index
+                break

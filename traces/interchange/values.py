@@ -5,6 +5,7 @@
 | int | a number |
 | enumeration | the member's name in any case, a model value, or a variant without payload |
 | node | its name or its number from 1; any other name, which then is one node's throughout |
+| ordered node | a number, alone or in a name: from 1, from 0, or any if all nodes occur |
 | option | null, a model value such as `None` or `NoOne`, or the value without anything around it |
 | record | an object, with or without a field that has the record's name; a tuple of its fields |
 | union | a variant, its name alone, a tuple that begins with it, or a record that only one can be |
@@ -16,8 +17,9 @@ What a partial map leaves out has nothing: None, or an empty collection.
 
 from __future__ import annotations
 
+import contextlib
 import re
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from ...language.counting import counted
@@ -66,6 +68,23 @@ class Reader:
         self._words = Vocabulary(ir)
         self.renamed: dict[str, dict[str, Node]] = {sort.name: {} for sort in ir.sorts}
         """Names of another tool, by sort, and the nodes that they stand for."""
+        self._ir = ir
+        self._collecting = False  # names of nodes, whatever their order
+
+    def order_nodes(self, states: Iterable[Mapping[str, Json]]) -> None:
+        """Match the names of ordered nodes before reading: only all names together tell how."""
+        ordered = [sort.name for sort in self._ir.sorts if sort.ordered]
+        if not ordered:
+            return
+        scout = Reader(self._ir, self._universe)
+        scout._collecting = True
+        for state in states:
+            for variable in self._ir.variables:
+                if (name := self.variable(variable.name, state)) is not None:
+                    with contextlib.suppress(TraceError):  # raised when the state is read
+                        scout.value(state[name], variable.type, "")
+        for sort in ordered:
+            self.renamed[sort] = _by_number(scout.renamed[sort], self._universe.nodes[sort])
 
     def variable(self, name: str, given: Collection[str]) -> str | None:
         """What a state calls a variable: as the exported module does, or much as the spec."""
@@ -140,7 +159,7 @@ class Reader:
         alike = [node for node in free.values() if number and node.index + 1 == int(number[0])]
         if item in free:
             known[item] = free[item]
-        elif sort.ordered and not (alike and item.isdigit()):
+        elif sort.ordered and not self._collecting and not (alike and item.isdigit()):
             raise fail(where, f"one of {', '.join(node.name for node in nodes)}", item)
         elif alike or free:
             known[item] = [*alike, *free.values()][0]
@@ -225,12 +244,14 @@ class Reader:
         """The type of a record: what is in it besides the fields says its name."""
         found = []
         for variant in variants:
-            fields = {self._words.field(variant, name) for name, _ in variant.fields}
+            fields = {self._written(name, variant, item) for name, _ in variant.fields}
             fields |= {name for name, _ in variant.fields if name in item}
             others = [value for name, value in item.items() if name not in fields]
             if all(self._meant(value, [variant.name]) for value in others):
                 found.append((len(others), variant))
         named = [variant for count, variant in found if count] or [one for _, one in found]
+        if len(named) > 1:
+            named = [one for one in named if self._has_fields(item, one)]
         if len(named) != 1:
             names = ", ".join(variant.name for variant in variants)
             raise fail(where, f"a record that says which it is: {names}", item)
@@ -241,7 +262,7 @@ class Reader:
         names = [name for name, _ in kind.fields]
         if not names and without_payload(item):
             return self._fields({}, kind, where)
-        if isinstance(item, dict) and all(self._written(name, kind, item) for name in names):
+        if isinstance(item, dict) and self._has_fields(item, kind):
             return self._fields(item, kind, where)
         parts = _tuple(item)
         if len(names) == 1:
@@ -255,9 +276,14 @@ class Reader:
             raise fail(f"{where}, {kind.name}", allowed, item)
         return self._fields(dict(zip(names, parts, strict=True)), kind, where)
 
+    def _has_fields(self, item: Mapping[str, Json], kind: RecordType) -> bool:
+        return all(self._written(name, kind, item) for name, _ in kind.fields)
+
     def _written(self, name: str, kind: RecordType, item: Mapping[str, Json]) -> str | None:
         """What a field is called in an object; None where it is not there."""
-        return next((one for one in (self._words.field(kind, name), name) if one in item), None)
+        exported = self._words.field(kind, name)
+        others = {other for other, _ in kind.fields} - {name}
+        return exported if exported in item else meant(name, item.keys() - others)
 
     def _fields(self, item: Mapping[str, Json], kind: RecordType, where: str) -> Value:
         values = {}
@@ -326,6 +352,20 @@ def meant(name: str, names: Iterable[str]) -> str | None:
     if name in alike:
         return name
     return alike[0] if len(alike) == 1 else None
+
+
+def _by_number(names: Collection[str], nodes: Sequence[Node]) -> dict[str, Node]:
+    """The ordered nodes that numbered names stand for; empty where the numbers do not tell."""
+    numbered = {}
+    for name in names:
+        if numbers := re.findall(r"(?:^-)?[0-9]{1,30}", _OF_SORT.sub("", name)):
+            numbered[int(numbers[-1])] = name
+    if len(numbered) != len(names):
+        return {}
+    for order in (range(1, len(nodes) + 1), range(len(nodes)), sorted(numbered)):
+        if len(order) == len(nodes) and all(number in order for number in numbered):
+            return {name: nodes[order.index(number)] for number, name in numbered.items()}
+    return {}
 
 
 def _is_nothing(item: Json) -> bool:
