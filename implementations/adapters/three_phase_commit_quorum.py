@@ -2,22 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Iterable, Mapping
+from typing import Any, TypeVar
 
 from ...models.three_phase_commit_quorum import spec
+from ...traces.adapter import StepRefused
 from .. import sessions
 from ..storage import Log
-from ..three_phase_commit import AskVote, CommitError, Decide, Vote, VoteCast
+from ..three_phase_commit import AskVote, CommitError, Decide, Notify, RemoteError, Vote, VoteCast
 from ..three_phase_commit import quorum as core
 from ..three_phase_commit import quorum_messages as wire
 
+N = TypeVar("N", bound=sessions.Network)
 T = "t"
 VOTES = {True: spec.Vote.YES, False: spec.Vote.NO}
 
 
-class QuorumSession(sessions.SidedSession[sessions.FifoNetwork]):
-    """Some sites, and channels between them that lose what a partition separates."""
+class QuorumSites(sessions.CoreSession[N]):
+    """The sites, on any network. A subclass says how they are elected."""
 
     vocabulary = sessions.Vocabulary(
         spec=spec.QuorumThreePhaseCommit,
@@ -26,6 +28,7 @@ class QuorumSession(sessions.SidedSession[sessions.FifoNetwork]):
         received=wire.QuorumReceived,
         persist=wire.persist,
         refusal=CommitError,
+        accusation=RemoteError,
         wire={
             Vote: lambda sender, to, vote: spec.VoteReply(VOTES[vote.yes]),
             wire.Inquire: spec.Inquiry,
@@ -38,6 +41,8 @@ class QuorumSession(sessions.SidedSession[sessions.FifoNetwork]):
             ),
             "elect": lambda self, given: self.elect(given["leader"].name),
         },
+        once=("begin",),
+        unprompted=("elect",),
         answers={AskVote: lambda _, given: VoteCast(T, given["vote"] is spec.Vote.YES)},
     )
 
@@ -49,9 +54,19 @@ class QuorumSession(sessions.SidedSession[sessions.FifoNetwork]):
         """The site from its log."""
         return core.QuorumSite.recover(name, wire.load(log), flaws=self.flaws)
 
-    def elect(self, name: str) -> None:
-        """The membership service tells who is connected to a leader."""
-        self.feed(name, wire.Elected(T, self.view(name)))
+    def effects(self) -> Iterable[str]:
+        """An application that was not told exactly the decision in its site's log."""
+        for name, site in self.sites.items():
+            decided = {core.DECIDED.get(last_record(site).state)} - {None}
+            if {one.decision for one in site.past(Notify)} != decided:
+                yield f"the notifications of {name} differ from its log"
+
+    def unsettled(self) -> str:
+        """A site that has voted Yes and not decided."""
+        for name, site in self.sites.items():
+            if last_record(site).state not in (wire.QuorumState.INITIAL, *core.DECIDED):
+                return f"{name} is undecided"
+        return ""
 
     def state(self) -> Mapping[str, Any]:
         """The spec's variables. What a role does not have is as in the beginning."""
@@ -62,6 +77,28 @@ class QuorumSession(sessions.SidedSession[sessions.FifoNetwork]):
             **self.each_field(role, reports={}, target=None, accepted=()),
             "vote": self.each(vote),
         }
+
+
+class QuorumSession(QuorumSites[sessions.FifoNetwork], sessions.SidedSession[sessions.FifoNetwork]):
+    """Some sites, and channels between them that lose what a partition separates."""
+
+    def elect(self, name: str) -> None:
+        """The membership service tells who is connected to a leader."""
+        if not self.due(name) or last_record(self.sites[name]).state is wire.QuorumState.INITIAL:
+            raise StepRefused(f"no election of {name} is due")
+        self.feed(name, wire.Elected(T, self.view(name)))
+
+    def due(self, name: str) -> bool:
+        """True once after each change of the connections."""
+        return self.sites[name].up and name in self.changed
+
+
+class SimulatedSession(QuorumSession):
+    """The same on a network that also loses messages between connected sites."""
+
+    def due(self, name: str) -> bool:
+        """True while a site is undecided."""
+        return bool(self.unsettled())
 
 
 def last_record(site: sessions.Site) -> wire.QuorumEntered:
@@ -90,4 +127,4 @@ def vote(site: sessions.Site) -> spec.Vote | None:
     return next((VOTES[cast.yes] for cast in site.past(VoteCast)), None)
 
 
-adapter = sessions.InProcess(QuorumSession)
+adapter = sessions.InProcess(QuorumSession, simulated=SimulatedSession)

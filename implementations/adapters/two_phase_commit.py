@@ -62,7 +62,16 @@ class TwoPhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def effects(self) -> Iterable[str]:
         """A decision that the coordinator has not said it is ready for: no driver asks for it."""
         ready = any(isinstance(one, core.DecisionReady) for one in self.sites[C].history)
-        return () if ready or self.label.action != "decide" else ("decides before it is ready",)
+        decides = self.label.action == "decide" and self.caused
+        return ("decides before it is ready",) if decides and not ready else ()
+
+    def unsettled(self) -> str:
+        """A running participant without a decision, or a coordinator that has not ended."""
+        for name, site in self.sites.items():
+            own = known(site)
+            if own and (name == C or not site.past(core.Decided) or own.decision is None):
+                return f"{name} has not finished the transaction"
+        return ""
 
     def state(self) -> Mapping[str, Any]:
         """The spec's variables. What a site knows while it is down is where the spec begins."""

@@ -4,6 +4,12 @@ E3PC (Keidar and Dolev, 'Increasing the Resilience of Distributed and Replicated
 JCSS 57(3), 1998), which is Skeen's quorum-based commit protocol (1982) with two counters, so that
 a quorum that is connected never blocks, whatever failed before. Time-outs play no part: a
 membership service says which sites are connected and who of them leads (`Elected`).
+
+Network contract. Messages may be lost, copied, reordered and delayed without bound, but not
+altered, and the membership service may be wrong: the sites still agree. The exception is a `Report`
+without a number, from an older release, which must not outlive its election. Nothing is sent twice,
+and a late message can stall an election, so the service must elect again while a member is
+undecided. One undisturbed election of a quorum ends the transaction for its members.
 """
 
 from __future__ import annotations
@@ -104,6 +110,7 @@ class QuorumParticipation:
 
 QUORUM_FLAWS = {
     "quorum3pc_lost_quorum_blocks": "Skeen's rule without the counters: a quorum can stay blocked",
+    "late_report_counts": "a leader counts a report of an earlier election",
 }
 
 _Step = tuple[QuorumParticipation, tuple[QuorumEffect, ...]]
@@ -122,11 +129,13 @@ class QuorumSite:
     """
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
-        unknown = sorted(set(flaws) - QUORUM_FLAWS.keys())
+        chosen = frozenset(flaws)
+        unknown = sorted(chosen - QUORUM_FLAWS.keys())
         if unknown:
             raise LocalError(f"unknown flaws {unknown}, the known ones are {sorted(QUORUM_FLAWS)}")
         self.site = site
-        self._counters = not set(flaws)
+        self._counters = "quorum3pc_lost_quorum_blocks" not in chosen
+        self._counts_late = "late_report_counts" in chosen
         self._transactions: dict[str, QuorumParticipation] = {}
 
     @classmethod
@@ -311,7 +320,8 @@ class QuorumSite:
     def _collect(self, name: str, known: QuorumParticipation, sender: str, report: Report) -> _Step:
         if known.state in DECIDED or not isinstance(known.role, Collecting):
             return known, ()
-        if sender not in known.role.awaited or report.number not in (None, known.last_elected):
+        late = report.number not in (None, known.last_elected)
+        if sender not in known.role.awaited or (late and not self._counts_late):
             return known, ()
         reports = {**known.role.reports, sender: report}
         missing = known.role.awaited - {sender}

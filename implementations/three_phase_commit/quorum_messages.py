@@ -50,7 +50,7 @@ class Report:
     """Answer to Number: the state, and the last attempt that the site took part in.
 
     `number` is that of the election: a report that comes late says nothing to a later one. None:
-    the site runs a release that does not tell, which needs a network that keeps the order.
+    the site runs a release that does not tell, and the report must not outlive its election.
     """
 
     transaction: str

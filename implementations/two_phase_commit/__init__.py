@@ -10,6 +10,14 @@ Database Systems" (1987), section 7.4, with cooperative termination. `Options` c
 abort or presumed commit (Mohan, Lindsay, Obermarck, "Transaction Management in the R* Distributed
 Database Management System", 1986), or the non-blocking variant that forwards decisions (Babaoglu,
 Toueg, "Non-Blocking Atomic Commitment", 1993).
+
+Network contract. With cooperative termination, messages may be lost, copied, reordered and delayed
+without bound, but not altered, and timers may run out at any time. Every transaction ends once all
+sites are up and messages arrive again. A transaction's name is used once. Two things need more:
+
+- `Forget(t, copies=False)` needs a bound on the lifetime of messages: see `Forget`.
+- `Termination.FORWARDING` needs no loss between running sites, and a bound on the delay of messages
+  and their copies. `Wait.DECISION` must outlast the coordinator's voting and all forwarding.
 """
 
 from .backup import BackupCoordinator

@@ -70,12 +70,15 @@ class CastVote:
 class Forget:
     """Every participant is known to have decided: the transaction may be forgotten.
 
-    Not before: a peer that is still uncertain would be told Abort by a participant that has
-    forgotten a commit. The coordinator's `Ended` says when, except under presumed commit.
+    The coordinator's `Ended` is permission too, except under presumed commit.
 
-    `copies`: whether a message of it may still arrive, late or once more. As long as one may, a
-    participant keeps the name, and needs its log entries after a crash: a vote request that it
-    took for a new one could end in the other decision. Say it again without, once none can.
+    A participant forgets in two steps. `Forget(t)` makes the outcome durable and keeps it, to
+    answer late messages; the log entries are still needed. After a crash, say it again.
+
+    `Forget(t, copies=False)` drops the outcome and answers `Ended`: discard the log entries then.
+    It is permitted once every participant has carried out the first step, the coordinator and any
+    backup have ended, and no message sent so far can still arrive. Any earlier, a late vote request
+    or inquiry looks like a new transaction, which can end in the other decision.
     """
 
     transaction: str

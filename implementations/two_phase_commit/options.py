@@ -49,6 +49,8 @@ class Flaw(Enum):
     PRESUMED_COMMIT_NO_COLLECTING_RECORD = "presumed_commit_no_collecting_record"
     DELIVER_BEFORE_FORWARD = "deliver_before_forward"
     BACKUP_TM_READS_STATE = "backup_tm_reads_state"
+    FORGET_DROPS_OUTCOME = "forget_drops_outcome"
+    FORGET_NOT_FORCED = "forget_not_forced"
 
 
 @dataclass(frozen=True)

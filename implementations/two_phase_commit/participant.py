@@ -12,6 +12,7 @@ from .effects import (
     CancelTimer,
     Decided,
     Effect,
+    Ended,
     Persist,
     ProceedWhenSent,
     Send,
@@ -75,8 +76,7 @@ class Participant:
         self._name = name
         self._options = options or Options()
         self._transactions: dict[str, ParticipantTransaction] = {}
-        self._forgotten: set[str] = set()
-        """Names of which copies of messages may still arrive."""
+        self._forgotten: dict[str, ParticipantTransaction] = {}
 
     @classmethod
     def recover(
@@ -123,34 +123,22 @@ class Participant:
         """The transactions not yet forgotten."""
         return MappingProxyType(self._transactions)
 
+    @property
+    def forgotten(self) -> Mapping[str, ParticipantTransaction]:
+        """The outcomes of forgotten transactions whose messages may still arrive."""
+        return MappingProxyType(self._forgotten)
+
     def handle(self, event: ParticipantEvent) -> tuple[Effect, ...]:
         """Take a step. Raises LocalError or RemoteError, with nothing changed."""
-        if event.transaction in self._forgotten and not isinstance(event, Enlist):
-            return self._late(event)
-        self._forgotten.discard(event.transaction)
-        state = self._transactions.get(event.transaction)
-        after, effects = self._step(event.transaction, state, event)
-        if isinstance(event, Forget) and event.copies:
-            self._forgotten.add(event.transaction)
-        if after is None:
-            self._transactions.pop(event.transaction, None)
-        else:
-            self._transactions[event.transaction] = after
+        transaction = event.transaction
+        table = self._forgotten if transaction in self._forgotten else self._transactions
+        after, effects = self._step(transaction, table.get(transaction), event)
+        if isinstance(event, Forget):
+            del table[transaction]
+            table = self._forgotten
+        if after is not None:
+            table[transaction] = after
         return effects
-
-    def _late(self, event: ParticipantEvent) -> tuple[Effect, ...]:
-        """What comes for a transaction that is forgotten: only an acknowledgement may be missed."""
-        match event:
-            case Received(sender, DecisionNotice(transaction, decision)):
-                unknown = ParticipantTransaction(ParticipantPhase.DECIDED)
-                return self._acknowledgement(transaction, unknown, sender, decision)
-            case Received():
-                return ()
-            case Forget(transaction, copies=False):
-                self._forgotten.discard(transaction)
-                return ()
-            case _:
-                raise LocalError(f"transaction {event.transaction!r} is forgotten here")
 
     def _step(
         self, transaction: str, state: ParticipantTransaction | None, event: ParticipantEvent
@@ -166,12 +154,28 @@ class Participant:
                 return self._time_out(transaction, state)
             case Proceed():
                 return self._proceed(transaction, state)
-            case Forget():
-                if state is None or state.phase is not ParticipantPhase.DECIDED:
-                    raise LocalError(f"transaction {transaction!r} is not decided here")
-                return None, ()
+            case Forget(copies=copies):
+                return self._forget(transaction, state, copies=copies)
             case _:
                 assert_never(event)
+
+    def _forget(
+        self, transaction: str, state: ParticipantTransaction | None, *, copies: bool
+    ) -> _Step:
+        """Keep only the outcome, durably; or nothing, once no message can arrive."""
+        if state is None or state.phase is not ParticipantPhase.DECIDED:
+            raise LocalError(f"transaction {transaction!r} is not decided here")
+        assert state.decision is not None
+        flaws = self._options.flaws
+        if not copies or Flaw.FORGET_DROPS_OUTCOME in flaws:
+            return None, (Ended(transaction),)
+        if transaction in self._forgotten:
+            raise LocalError(f"transaction {transaction!r} is forgotten already")
+        outcome = replace(state, participants=())
+        if self._forces(state, state.decision) or Flaw.FORGET_NOT_FORCED in flaws:
+            return outcome, ()
+        # A crash would make us uncertain again, and a peer that kept nothing would answer Abort.
+        return outcome, (Persist(DecisionRecord(transaction, state.decision), forced=True),)
 
     def _enlist(
         self, transaction: str, state: ParticipantTransaction | None, coordinator: str
@@ -421,16 +425,18 @@ class Participant:
         """Unilateral abort, in effect a No vote. Only before a Yes."""
         return self._decided(transaction, replace(state, vote=Vote.NO), Decision.ABORT)
 
-    def _decided(
-        self, transaction: str, state: ParticipantTransaction, decision: Decision
-    ) -> tuple[ParticipantTransaction, tuple[Effect, ...]]:
+    def _forces(self, state: ParticipantTransaction, decision: Decision) -> bool:
         # An acknowledgement promises the record, so it is forced. So is an abort without a yes
         # record: BHG leave it to a later force, but then a crash forgets that we aborted, and a
         # copy of the vote request would find us free to vote Yes.
-        forced = self._options.acknowledged(decision) or state.vote is not Vote.YES
+        return self._options.acknowledged(decision) or state.vote is not Vote.YES
+
+    def _decided(
+        self, transaction: str, state: ParticipantTransaction, decision: Decision
+    ) -> tuple[ParticipantTransaction, tuple[Effect, ...]]:
         after = replace(state, phase=ParticipantPhase.DECIDED, decision=decision)
         return after, (
-            Persist(DecisionRecord(transaction, decision), forced),
+            Persist(DecisionRecord(transaction, decision), self._forces(state, decision)),
             CancelTimer(transaction),
             Decided(transaction, decision),
         )

@@ -293,7 +293,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         require(self.state[participant] is not State.WORKING)
         if self.state[participant] is State.UNCERTAIN:
             self.send(VoteReply(participant, Vote.YES))
-        elif self.vote[participant] is not Vote.YES:
+        elif not self.remembers_yes(participant):
             self.send(VoteReply(participant, Vote.NO))
 
     @deliver
@@ -492,6 +492,10 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
     def reachable(self, participant: Node) -> bool:
         """Whether a message can be delivered to the participant."""
         return self.up[participant] and self.connected(participant)
+
+    def remembers_yes(self, participant: Node) -> bool:
+        """True if the participant, which has decided, knows that it voted Yes."""
+        return self.vote[participant] is Vote.YES
 
     def has_decided(self, participant: Node) -> bool:
         """Whether the participant knows the decision."""

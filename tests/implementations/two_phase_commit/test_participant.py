@@ -14,6 +14,7 @@ from quorate.implementations.two_phase_commit import (
     DecisionRecord,
     DecisionRequest,
     Effect,
+    Ended,
     Enlist,
     Flaw,
     Forget,
@@ -294,13 +295,25 @@ def test_a_forgotten_commit_is_acknowledged_and_a_late_abort_not_told_to_the_app
 def test_a_late_message_begins_nothing_that_is_forgotten() -> None:
     """Under presumed commit, whoever voted anew would be told Commit of what was aborted."""
     core = after(ASKED, Received("c", ABORT), Forget(T))
-    for late in (ASKED, Received("p2", DecisionRequest(T)), Received("p2", Uncertain(T))):
-        assert core.handle(late) == ()
-    with pytest.raises(LocalError, match="forgotten"):
-        core.handle(YES)
+    assert core.handle(Enlist(T, "c")) == (Decided(T, Decision.ABORT),)
+    assert core.handle(ASKED) == (Send("c", VoteReply(T, Vote.NO)),)
+    assert core.handle(YES) == ()
     assert not core.transactions
-    core.handle(Forget(T, copies=False))
+    assert core.handle(Forget(T, copies=False)) == (Ended(T),)
+    assert not core.forgotten
     assert VoteRequested(T) in core.handle(ASKED)
+
+
+def test_a_forgotten_outcome_is_still_told() -> None:
+    """A backup, or a recovered coordinator that forwards, would otherwise ask for ever."""
+    core = after(*UNCERTAIN, Received("c", COMMIT), Forget(T))
+    assert core.handle(Received("backup", DecisionRequest(T))) == (Send("backup", COMMIT),)
+
+
+def test_forgetting_forces_a_lazy_decision_record() -> None:
+    core = after(*UNCERTAIN, Received("c", COMMIT), options=Options(Presumption.COMMIT))
+    assert core.handle(Forget(T)) == (Persist(DecisionRecord(T, Decision.COMMIT), forced=True),)
+    assert after(*UNCERTAIN, Received("c", COMMIT)).handle(Forget(T)) == ()
 
 
 ILLEGAL: list[tuple[tuple[ParticipantEvent, ...], ParticipantEvent, type[Exception]]] = [
@@ -316,6 +329,7 @@ ILLEGAL: list[tuple[tuple[ParticipantEvent, ...], ParticipantEvent, type[Excepti
     (UNCERTAIN, Proceed(T), LocalError),
     (UNCERTAIN, Forget(T), LocalError),
     ((), Forget("u"), LocalError),
+    ((ASKED, NO, Forget(T)), Forget(T), LocalError),
     ((), Received("c", VoteRequest(T, ("p2", "p3"))), RemoteError),
     ((), Received("x", VoteRequest(T, BOTH)), RemoteError),
     ((), Received("c", COMMIT), RemoteError),

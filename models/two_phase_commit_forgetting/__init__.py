@@ -1,0 +1,1 @@
+"""Two-phase commit in which participants and coordinator forget a finished transaction."""
