@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from ..language.files import from_here, lines_of, read_python
-from ..language.ir.evaluator import Evaluator, Outcome, _Branch, _Then
+from ..language.ir.evaluator import Evaluator, _Branch
 from ..language.ir.expressions import Frame
 from ..language.ir.nodes import (
     Action,
@@ -142,10 +142,9 @@ class _Observer(Evaluator):
         for _ in self._outcomes(action.body, self._variables(state), parameters):
             pass
 
-    def _run(self, body: tuple[Stmt, ...], branch: _Branch, then: _Then) -> Iterator[Outcome]:
-        if body and isinstance(body[0], Require):
-            self._take_down(body[0], branch)
-        return super()._run(body, branch, then)
+    def _meet(self, stmt: Stmt, branch: _Branch) -> None:
+        if isinstance(stmt, Require):
+            self._take_down(stmt, branch)
 
     def _take_down(self, require: Require, branch: _Branch) -> None:
         for conjunct in _conjuncts(require.condition):

@@ -215,14 +215,18 @@ class Evaluator:
             if self._chooses(stmt):
                 yield from self._choice(stmt, body[position + 1 :], branch, then)
                 return
-            if not self._done(stmt, branch.frame):
+            if not self._done(stmt, branch):
                 return
         yield from then(branch)
+
+    def _meet(self, stmt: Stmt, branch: _Branch) -> None:
+        """Called before each statement runs, for subclasses that watch."""
 
     def _choice(
         self, stmt: Stmt, rest: tuple[Stmt, ...], branch: _Branch, then: _Then
     ) -> Iterator[Outcome]:
         """Run a statement with a choice in it, then the rest, for each way through."""
+        self._meet(stmt, branch)
         frame = branch.frame
         match stmt:
             case If(condition, arm, orelse):
@@ -252,8 +256,10 @@ class Evaluator:
             self._choosing[id(stmt)] = known
         return known
 
-    def _done(self, stmt: Stmt, frame: Frame) -> bool:
+    def _done(self, stmt: Stmt, branch: _Branch) -> bool:
         """Run a statement without a choice; False where the action is not enabled."""
+        self._meet(stmt, branch)
+        frame = branch.frame
         match stmt:
             case Require(condition, beyond=beyond):
                 if self._value(condition, frame):
@@ -263,12 +269,12 @@ class Evaluator:
                 return False
             case If(condition, arm, orelse):
                 chosen = arm if self._value(condition, frame) else orelse
-                return all(self._done(inner, frame) for inner in chosen)
+                return all(self._done(inner, branch) for inner in chosen)
             case For(binder, body):
                 for element in tuple(self._expressions.elements(binder.source, frame)):
                     frame.locals[binder.name] = element
                     admitted = binder.condition is None or self._value(binder.condition, frame)
-                    if admitted and not all(self._done(inner, frame) for inner in body):
+                    if admitted and not all(self._done(inner, branch) for inner in body):
                         return False
                 frame.locals.pop(binder.name, None)
             case Bind(name, _, value):

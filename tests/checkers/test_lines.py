@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated
 
@@ -23,7 +22,7 @@ from quorate.language import (
     invariant,
     require,
 )
-from quorate.language.ir.evaluator import Evaluator, Outcome
+from quorate.language.ir.evaluator import Evaluator
 from quorate.language.ir.nodes import Stmt
 from quorate.language.labels import Transition
 from quorate.language.values import State
@@ -87,10 +86,9 @@ class Follower(Evaluator):
                         self.counts.update(self.seen)
         return self.counts
 
-    def _run(self, body: tuple[Stmt, ...], branch: object, then: object) -> Iterator[Outcome]:
-        if body and body[0].span is not None:
-            self.seen.add(body[0].span.line)
-        return super()._run(body, branch, then)  # type: ignore[arg-type]
+    def _meet(self, stmt: Stmt, branch: object) -> None:
+        if stmt.span is not None:
+            self.seen.add(stmt.span.line)
 
 
 def test_lines_are_counted_as_a_walk_through_every_step_does() -> None:

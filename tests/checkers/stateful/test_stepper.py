@@ -12,7 +12,7 @@ from quorate.checkers.stateful.notes import Branch, noted
 from quorate.checkers.stateful.projection import projection
 from quorate.checkers.stateful.stepper import Stepper
 from quorate.language import Instance, instantiate
-from quorate.language.ir.evaluator import Evaluator, Outcome, _Branch, _Then
+from quorate.language.ir.evaluator import Evaluator, _Branch
 from quorate.language.ir.nodes import If, SpecIR, Stmt
 from quorate.language.ir.verifier import verify
 from quorate.language.labels import Label, Trap
@@ -40,11 +40,10 @@ class Watching(Evaluator):
         super().__init__(spec, instance.universe)
         self.arms: set[Branch] = set()
 
-    def _run(self, body: tuple[Stmt, ...], branch: _Branch, then: _Then) -> Iterator[Outcome]:
-        if body and isinstance(body[0], If):
-            holds = bool(self._value(body[0].condition, branch.frame))
-            self.arms.add(Branch(body[0].condition.span or body[0].span, holds))
-        return super()._run(body, branch, then)
+    def _meet(self, stmt: Stmt, branch: _Branch) -> None:
+        if isinstance(stmt, If):
+            holds = bool(self._value(stmt.condition, branch.frame))
+            self.arms.add(Branch(stmt.condition.span or stmt.span, holds))
 
 
 def compare(instance: Instance) -> int:
