@@ -69,19 +69,19 @@ class Expressions:
     def value(self, expr: Expr, frame: Frame) -> Value:
         """The value of an expression."""
         match expr:
+            case Apply():
+                return self._apply(expr, frame)
+            case Local():
+                return frame.locals[expr.name]
+            case Var():
+                if expr.after:
+                    assert frame.after is not None, "only step properties read the later state"
+                    return frame.after[expr.name]
+                return frame.variables[expr.name]
             case Const():
                 if isinstance(expr.type, EnumType):
                     return self.universe.enums[expr.type.name][str(expr.value)]
                 return expr.value
-            case Local(_, name):
-                return frame.locals[name]
-            case Var(_, name, after):
-                if after:
-                    assert frame.after is not None, "only step properties read the later state"
-                    return frame.after[name]
-                return frame.variables[name]
-            case Apply():
-                return self._apply(expr, frame)
             case Comprehension():
                 return self._comprehension(expr, frame)
             case Do():
@@ -134,6 +134,8 @@ class Expressions:
                     raise AssertionError(f"not a pure statement: {stmt!r}")
 
     def _apply(self, expr: Apply, frame: Frame) -> Value:
+        if simple := _SIMPLE.get(expr.op):
+            return simple(*[self.value(arg, frame) for arg in expr.args])
         match expr.op:
             case Op.AND:
                 return all(self.value(arg, frame) for arg in expr.args)
@@ -145,10 +147,7 @@ class Expressions:
             case Op.DOMAIN:
                 assert isinstance(expr.type, SetType)
                 return frozenset(values_of(expr.type.element, self.universe))
-        args = [self.value(arg, frame) for arg in expr.args]
-        if expr.op in _SIMPLE:
-            return _SIMPLE[expr.op](*args)
-        return self._typed(expr, args)
+        return self._typed(expr, [self.value(arg, frame) for arg in expr.args])
 
     def _typed(self, expr: Apply, args: list[Value]) -> Value:
         """The operators that need a name, a type or the universe, or that can trap."""

@@ -52,6 +52,7 @@ class Finite:
         self.theory = Theory(lifted(self.instance, self.resized))
         self.world = self.theory.world()
         self._values: dict[str, list[z3.ExprRef]] = {}
+        self._grounded = {}
 
     def resized(self, sizes: Mapping[str, Any]) -> Instance:
         return build(self.model, {**self.sizes, **sizes}, ())
@@ -177,6 +178,12 @@ class Finite:
 
     def grounded(self, formula: z3.ExprRef) -> z3.BoolRef:
         """A formula with its quantifiers written out over the values of this size."""
+        key = formula.get_id()
+        if key not in self._grounded:  # the formula is kept, so that its id stays its own
+            self._grounded[key] = formula, self._written_out(formula)
+        return self._grounded[key][1]
+
+    def _written_out(self, formula: z3.ExprRef) -> z3.BoolRef:
         if z3.is_quantifier(formula):
             ranges = [self.values(formula.var_sort(i)) for i in range(formula.num_vars())]
             parts = [
