@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ..language.failures import UsageError
+from ..language.failures import FileError, UsageError
 from ..language.files import LARGEST_WRITTEN, read_text
 from ..traces.trace import Outcome, Setting
 from .suggest import unknown
@@ -35,7 +35,7 @@ SMALL = 1_000
 """Distinct states of an instance that an implementation is driven through in seconds."""
 
 
-class ManifestError(UsageError):
+class ManifestError(FileError):
     """A manifest that cannot be used; the message says which file, which entry and why."""
 
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
-from ..language.failures import UsageError
+from ..language.failures import FileError
 from ..language.labels import Label, Trap
 from ..language.values import State
 
@@ -54,7 +54,7 @@ _CLAIMS = {
 }
 
 
-class TraceError(UsageError):
+class TraceError(FileError):
     """A trace that cannot be read, written or used; the message says what, where and why."""
 
 

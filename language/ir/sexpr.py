@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from ..failures import abridged
+
 WIDTH = 100
 
 _TOKEN = re.compile(
@@ -26,8 +28,7 @@ class IRSyntaxError(Exception):
     """IR text that cannot be read. Line and column count characters from 1."""
 
     def __init__(self, message: str, line: int, column: int) -> None:
-        if len(message) > LONGEST:
-            message = f"{message[: LONGEST // 2]}...{message[-LONGEST // 2 :]}"
+        message = abridged(message, LONGEST)
         super().__init__(f"line {line}, column {column}: {message}")
         self.message = message
         self.line = line

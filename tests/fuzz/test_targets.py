@@ -23,3 +23,14 @@ def test_a_parser_reads_a_text_or_says_what_is_wrong(name: str) -> None:
     for _ in range(TEXTS):
         refused += target.try_it(mutated(chance.choice(seeds), seeds, chance))
     assert TEXTS / 4 < refused < TEXTS, "the mistakes are too few, or too many to reach anything"
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("log", '{"event": "put", "parameters": {"LONG": 1}}'),
+        ("manifest", '[model]\nname = "m"\nspec = "m:M"\ntitle = LONG'),
+    ],
+)
+def test_a_message_does_not_repeat_a_huge_value(name: str, text: str) -> None:
+    assert TARGETS[name].try_it(text.replace("LONG", "9" * 3000))
