@@ -25,6 +25,7 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         received=core.Received,
         journal=core.Journal,
         refusal=core.ProtocolError,
+        accusation=core.RemoteError,
         timers=sessions.TimerWords(
             core.SetTimer, core.CancelTimer, core.TimedOut, lasts={core.Timer.HEARTBEAT: 20}
         ),
@@ -67,6 +68,26 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         elected, term = self.common.get("elected", {}), site.core.current_term
         if site.core.role is core.Role.LEADER and site.name not in elected.get(term, ()):
             self.common["elected"] = elected | {term: {*elected.get(term, ()), site.name}}
+
+    def serving(self) -> list[core.Raft]:
+        """The servers that have to get along once faults have stopped."""
+        return [site.core for site in self.sites.values() if site.up]
+
+    def unsettled(self) -> str:
+        """A leader returns, and its members follow it up to its commitIndex."""
+        cores = self.serving()
+        up = [name for name, site in self.sites.items() if site.up]
+        if not up or not all(one.configuration.has_quorum(up) for one in cores):
+            return ""  # too many are down for good
+        leaders = [one for one in cores if one.role is core.Role.LEADER]
+        if not leaders:
+            return "there is no leader"
+        leader = max(leaders, key=lambda one: one.current_term)
+        for one in cores:
+            follows = one.leader == leader.name and one.commit_index >= leader.commit_index
+            if one.name in leader.match_index and not follows:
+                return f"{one.name} has not caught up with {leader.name}"
+        return ""
 
     def image(self, sender: str, to: str, message: core.Message) -> Any:
         """A message with entries as the spec writes them."""

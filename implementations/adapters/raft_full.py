@@ -11,6 +11,7 @@ from ...models.raft_reads.spec import Reads
 from .. import raft as core
 from .. import sessions
 from .raft import RaftSession
+from .raft_cluster import ChangingCluster
 from .raft_membership import MembershipSession
 from .raft_prevote import PreVoteSession
 from .raft_reads import ReadsSession
@@ -48,4 +49,8 @@ class FullSession(MembershipSession, SnapshotSession, ReadsSession, PreVoteSessi
         return {**shown, "hears_leader": self.each(lambda site: False)}
 
 
-adapter = sessions.InProcess(FullSession)
+class FullCluster(ChangingCluster, FullSession):
+    """The same servers in a simulation."""
+
+
+adapter = sessions.InProcess(FullSession, simulated=FullCluster)

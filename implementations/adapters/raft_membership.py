@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from copy import deepcopy
 from dataclasses import replace
 from typing import Any
 
+from ...language.ir.nodes import Kind
 from ...language.labels import Label
 from ...models.raft.spec import Entry
 from ...models.raft_membership import spec
-from ...traces.adapter import IGNORE, Named
+from ...traces.adapter import IGNORE, Named, StepRefused
 from .. import raft as core
 from .. import sessions
 from .raft import RaftSession
+from .raft_cluster import ChangingCluster
 
 KINDS = dict(zip(spec.Membership, core.Membership, strict=True))
 
@@ -38,6 +41,7 @@ class MembershipSession(RaftSession):
                 lambda members, *_: core.Reconfigure(tuple(one.name for one in members))
             ),
             "apply_committed": core.ApplyCommitted(),
+            "crash_between_records": lambda self, given: self.tear(given),
         },
     )
 
@@ -50,6 +54,7 @@ class MembershipSession(RaftSession):
         """The variant that all servers run; no empty entries, as the spec has none."""
         kind, late = KINDS[self.parameters["membership"]], self.parameters["max_applied"] > 0
         waits = {"configuration_at_apply": late, "lazy_apply": late}
+        waits["elects_by_log"] = self.parameters["elects_by_log"]
         return replace(super().options(), membership=kind, no_op=False, **waits)
 
     def apply(self, label: Label, before: Named, after: Named) -> None:
@@ -78,22 +83,49 @@ class MembershipSession(RaftSession):
         if again:
             self.wipe(peer.name)
 
+    def tear(self, given: sessions.Given) -> None:
+        """Entries arrive; the server crashes before its last record. Refused if they are lost."""
+        letter = deepcopy(self.network).receive(given)
+        site, trial = self.sites[letter.to], deepcopy(self.sites[letter.to])
+        effects = trial.core.handle(core.Received(letter.sender, letter.message))
+        records = tuple(one for one in effects if isinstance(one, core.Persist))[:-1]
+        self.persist(trial, records)
+        recovered = self.recover(site.name, trial.log)[0]
+        if not site.up or recovered.log == site.core.log:
+            raise StepRefused("the entries do not count without the last record of their step")
+        self.network.receive(given)
+        self.persist(site, records)
+        self.crash(site.name)
+        self.taken[Kind.CRASH] += 1
+        site.core = recovered
+
     def entries(self, entries: Iterable[Any]) -> tuple[Any, ...]:
         """Entries as the spec writes them: a configuration, too, is a value."""
         if not self.changes:
             return super().entries(entries)
         return tuple(Entry(e.term, self.meanings.value[content(e.payload)]) for e in entries)
 
+    def share(self, site: sessions.Site) -> Mapping[str, Any]:
+        """Where configurations wait: what is applied, and the commitIndex that survives a crash."""
+        shown = {**super().share(site), "applied": 0}
+        if self.parameters["max_applied"] == 0:
+            return shown
+        if site.up:
+            return shown | {"applied": site.core.last_applied}
+        return shown | {"commit_index": self.recover(site.name, site.log)[0].commit_index}
+
     def state(self) -> Mapping[str, Any]:
         """The spec's variables: what `raft` has, and configurations."""
-        late = self.parameters["max_applied"] > 0
         return {
             **super().state(),
             "configurations": dict.fromkeys(self.parameters["values"], ()) | self.meanings.of,
             "command": self.meanings.value.get(()),
             "first": [self.members] * self.changes if self.members else IGNORE,
-            "applied": self.each(lambda site: site.core.last_applied if late and site.up else 0),
         }
 
 
-adapter = sessions.InProcess(MembershipSession)
+class MembershipCluster(ChangingCluster, MembershipSession):
+    """The same servers in a simulation."""
+
+
+adapter = sessions.InProcess(MembershipSession, simulated=MembershipCluster)

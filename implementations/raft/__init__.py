@@ -5,6 +5,14 @@ order, each completely before the next: a forced `Persist` has returned from the
 `Send` behind it leaves. After a crash, and at the first start, `Raft.recover` makes the core from
 the log. Time and chance come from the driver: it decides when timers run out.
 
+Network: messages may be lost, duplicated, reordered and delayed without limit, across restarts too;
+they are not forged or altered. A leader returns once a majority is up and exchanges messages well
+within an election time-out. Only `Reads.LEASE` rests on clocks, within `Options.clock_drift`.
+
+Disk: a crash may come between any two effects. It leaves a prefix of the records, each whole and
+with all its fields, up to the last forced one at least. The records of one step count together or
+not at all. A server that has lost its log must not come back under its name.
+
 The protocol is that of Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm
 (Extended Version)" (2014), Figures 2 and 13. `Options` add, each by itself, what Ongaro's
 dissertation, "Consensus: Bridging Theory and Practice" (2014), describes: pre-votes, a leader that

@@ -41,8 +41,8 @@ from .messages import (
     Snapshot,
     TimeoutNow,
 )
-from .options import Options, Reads
-from .records import CheckpointRecord, EntriesRecord, Record, TermRecord
+from .options import Flaw, Options, Reads
+from .records import CheckpointRecord, EntriesRecord, Record, TermRecord, completed
 from .server import Role, Server
 
 
@@ -75,7 +75,7 @@ class Raft:
         core = cls(name, voters, options)
         server = core._server
         server.now = now
-        for record in records:
+        for record in completed(records):
             _replay(server, record)
             if server.options.sticky:
                 server.quiet_until = now + server.options.election_timeout  # NOTE(promise)
@@ -86,12 +86,13 @@ class Raft:
             server.sessions = dict(server.snapshot.sessions)
             server.effects.append(Restore(server.snapshot))
         server.commit_index = max(server.last_applied, server.commit_index)
-        if server.options.configuration_at_apply:
+        forgets = server.has_flaw(Flaw.COMMIT_INDEX_WRITTEN_APART)
+        if server.options.configuration_at_apply and not forgets:
             server.commit_index = max(server.commit_index, membership.known_committed(server))
         if not server.options.lazy_apply:
             commitment.apply_all(server)
         server.set_timer(Timer.ELECTION)
-        return core, core._taken()
+        return core, server.end_step()
 
     # What it knows
 
@@ -157,8 +158,18 @@ class Raft:
 
     @property
     def configuration(self) -> Configuration:
-        """The configuration in force."""
-        return self._server.configuration
+        """The last configuration in the log; with `configuration_at_apply`, the last applied."""
+        server = self._server
+        late = server.options.configuration_at_apply
+        return server.configuration_at(server.last_applied if late else server.log.last_index)
+
+    @property
+    def removed(self) -> tuple[str, ...]:
+        """The servers whose removal is known to be committed: they may be switched off.
+
+        Without `Options.elects_by_log`, wait until a majority of the remaining servers says so.
+        """
+        return self._server.configuration_at(self._server.commit_index).retired
 
     @property
     def votes(self) -> tuple[str, ...]:
@@ -204,7 +215,7 @@ class Raft:
             case _:
                 self._lead(event)
         self._settle()
-        return self._taken()
+        return server.end_step()
 
     def _lead(
         self,
@@ -309,11 +320,6 @@ class Raft:
             server.become_follower(None)
         reads.release(server)
         server.flush()
-
-    def _taken(self) -> tuple[Effect, ...]:
-        effects = tuple(self._server.effects)
-        self._server.effects.clear()
-        return effects
 
 
 def _replay(server: Server, record: Record) -> None:

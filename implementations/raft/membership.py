@@ -89,8 +89,8 @@ def has_to_retire(server: Server) -> bool:
 def known_committed(server: Server) -> int:
     """The last entry that the log itself says is committed, whatever a crash kept from the disk.
 
-    A configuration follows another one only once that is committed. Whoever has both, and would
-    still count votes by what was before, could elect itself past everybody who has moved on.
+    A configuration follows another one only once that is committed. This repairs logs of earlier
+    versions, whose records have no `part`: a crash could leave entries without their commit index.
     """
     settled = [index for index, _ in server.log.configurations[:-1]]
     return max(settled, default=0)

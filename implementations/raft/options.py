@@ -80,6 +80,7 @@ class Flaw(Enum):
     JOINT_QUORUM_OVER_UNION = "joint_quorum_over_union"
     IDENTITY_REUSED_AFTER_WIPE = "identity_reused_after_wipe"
     PREMATURE_RETIREMENT = "premature_retirement"
+    COMMIT_INDEX_WRITTEN_APART = "commit_index_written_apart"  # with `configuration_at_apply`
 
     # Snapshots; the first two mask each other, as do "off by one" and "prev0"
     SNAPSHOT_DROPS_SUFFIX = "snapshot_drops_suffix"
@@ -129,10 +130,13 @@ class Options:
     """Ticks: how much less one clock may show than another over an election time-out."""
     membership: Membership = Membership.NONE
     configuration_at_apply: bool = False
-    """A configuration counts once applied, not once in the log; and nobody campaigns between.
+    """A configuration counts once applied, not once in the log; and nobody campaigns between."""
+    elects_by_log: bool = True
+    """With `configuration_at_apply`, only the leader that appended a configuration waits for it.
 
-    Servers that have left stay up until a majority of the others has applied that: until then, it
-    takes their votes to elect somebody.
+    A candidate goes by the last one in its log, and keeps it as leader: it cannot know whether that
+    one is committed and the removed servers are gone. False is etcd's rule, by which every server
+    waits. It is as safe, but a cluster may then stay without a leader after a removal.
     """
     snapshot_chunk: int | None = None
     """Bytes of a snapshot that one InstallSnapshot carries at most; None: all of them."""

@@ -2,18 +2,26 @@
 
 The newest `TermRecord` holds; an `EntriesRecord` replaces the Raft log from `first` on; a
 `CheckpointRecord` replaces everything before it.
+
+NOTE(one-write): a step may write several records: a term, entries, a commit index. Each says which
+`part` of how many it is, and recovery takes all of them or none. A crash between two therefore
+leaves the state before the step, which the specs have too.
 """
 
 from __future__ import annotations
 
 import json
 from base64 import b64decode, b64encode
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from .configuration import Configuration
 from .errors import DamagedRecordError
 from .messages import Command, Entry, NoOp, Payload, Snapshot
+
+WHOLE = (1, 1)
+"""The `part` of a record that counts by itself."""
 
 
 @dataclass(frozen=True)
@@ -27,6 +35,7 @@ class TermRecord:
     term: int
     voted_for: str | None
     commit: int = 0
+    part: tuple[int, int] = WHOLE
 
 
 @dataclass(frozen=True)
@@ -35,6 +44,7 @@ class EntriesRecord:
 
     first: int
     entries: tuple[Entry, ...]
+    part: tuple[int, int] = WHOLE
 
 
 @dataclass(frozen=True)
@@ -49,6 +59,24 @@ class CheckpointRecord:
 
 
 Record: TypeAlias = TermRecord | EntriesRecord | CheckpointRecord
+
+
+def completed(records: Iterable[Record]) -> Iterator[Record]:
+    """The records of the steps that were written to the end. Raises DamagedRecordError."""
+    step: list[Record] = []
+    for record in records:
+        number, parts = _part_of(record)
+        if number == 1:
+            step = []
+        elif not step or _part_of(step[-1]) != (number - 1, parts):
+            raise DamagedRecordError(f"part {number} of {parts} of a step lacks the part before it")
+        step.append(record)
+        if number == parts:
+            yield from step
+
+
+def _part_of(record: Record) -> tuple[int, int]:
+    return WHOLE if isinstance(record, CheckpointRecord) else record.part
 
 
 def encode(record: Record) -> bytes:
@@ -75,6 +103,8 @@ def encode(record: Record) -> bytes:
                 },
                 "entries": [_entry(entry) for entry in entries],
             }
+    if (part := _part_of(record)) != WHOLE:
+        fields["part"] = part
     return json.dumps(fields, sort_keys=True, separators=(",", ":")).encode()
 
 
@@ -85,10 +115,15 @@ def decode(entry: bytes) -> Record:
         match fields["record"]:
             case "term":
                 return TermRecord(
-                    _number(fields["term"]), _name(fields["voted_for"]), _number(fields["commit"])
+                    _number(fields["term"]),
+                    _name(fields["voted_for"]),
+                    _number(fields["commit"]),
+                    _part(fields),
                 )
             case "entries":
-                return EntriesRecord(_number(fields["first"]), _entries(fields["entries"]))
+                return EntriesRecord(
+                    _number(fields["first"]), _entries(fields["entries"]), _part(fields)
+                )
             case "checkpoint":
                 return CheckpointRecord(
                     _number(fields["term"]),
@@ -101,6 +136,13 @@ def decode(entry: bytes) -> Record:
                 raise ValueError(f"unknown kind {other!r}")
     except (ValueError, KeyError, TypeError, AttributeError) as error:
         raise DamagedRecordError(f"not a record: {entry[:80]!r} ({error})") from error
+
+
+def _part(fields: dict[str, Any]) -> tuple[int, int]:
+    number, parts = map(_number, fields.get("part", WHOLE))
+    if not 1 <= number <= parts:
+        raise ValueError(f"there is no part {number} of {parts}")
+    return number, parts
 
 
 def _entry(entry: Entry) -> dict[str, object]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from .configuration import Configuration
@@ -114,6 +114,8 @@ class Server:
 
     # The step that is being taken
     unsaved: bool = False
+    written: int = 0
+    """The number of records among the effects."""
     effects: list[Effect] = field(default_factory=list)
 
     def has_flaw(self, flaw: Flaw) -> bool:
@@ -123,9 +125,19 @@ class Server:
 
     @property
     def configuration(self) -> Configuration:
-        """The configuration in force: the last in the log, committed or not (4.1)."""
-        late = self.options.configuration_at_apply
-        return self.configuration_at(self.last_applied if late else self.log.last_index)
+        """The configuration in force: the last in the log, committed or not (4.1).
+
+        With `configuration_at_apply`, the last that waits for nothing: see `Options.elects_by_log`.
+        """
+        options = self.options
+        if not options.configuration_at_apply:
+            return self.configuration_at(self.log.last_index)
+        if options.elects_by_log and not self.has_flaw(Flaw.CONFIG_AT_APPLY_TIME_WITHOUT_GUARD):
+            for index, configuration in reversed(self.log.configurations):
+                own = self.role is Role.LEADER and self.log.term_at(index) == self.current_term
+                if index <= self.last_applied or not own:
+                    return configuration
+        return self.configuration_at(self.last_applied)
 
     def configuration_at(self, index: int) -> Configuration:
         """The last configuration at or before an index that is not compacted."""
@@ -218,11 +230,48 @@ class Server:
             self.unsaved = True
         self.commit_index = index
 
+    def end_step(self) -> tuple[Effect, ...]:
+        """Hand out the effects of the step."""
+        if self.written > 1:
+            self._join_records()
+        effects = tuple(self.effects)
+        self.effects.clear()
+        self.written = 0
+        return effects
+
+    def _join_records(self) -> None:
+        """Number the records of the step, and move them up to the first. See NOTE(one-write).
+
+        A checkpoint holds the whole state, and only a flaw leaves a record unforced.
+        """
+        records = {
+            at: one.record
+            for at, one in enumerate(self.effects)
+            if isinstance(one, Persist)
+            and one.forced
+            and not isinstance(one.record, CheckpointRecord)
+        }
+        if len(records) < self.written:
+            return
+        apart = self.has_flaw(Flaw.COMMIT_INDEX_WRITTEN_APART) and self.role is Role.FOLLOWER
+        if apart and isinstance(records[max(records)], TermRecord):
+            records.popitem()
+        first = min(records)
+        self.effects = [one for at, one in enumerate(self.effects) if at not in records]
+        self.effects[first:first] = [
+            Persist(replace(record, part=(number, len(records))), forced=True)
+            for number, record in enumerate(records.values(), 1)
+        ]
+
     @property
     def _durable_commit(self) -> int:
-        return self.commit_index if self.options.configuration_at_apply else 0
+        """The index of the last committed configuration, where a restart has to know it."""
+        if not self.options.configuration_at_apply:
+            return 0
+        return max((at for at, _ in self.log.configurations if at <= self.commit_index), default=0)
 
     def _persist(self, record: Record, *, forced: bool = True) -> None:
+        self.written += 1
         self.effects.append(Persist(record, forced))
 
     def _term_and_vote(self) -> tuple[int, str | None]:

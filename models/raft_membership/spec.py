@@ -16,6 +16,8 @@ from ...language import (
     at_most,
     between,
     choose,
+    crash,
+    deliver,
     each,
     empty,
     flaw,
@@ -30,7 +32,7 @@ from ...language import (
     within,
     witness,
 )
-from ..raft.spec import Entry, Raft, Value
+from ..raft.spec import AppendEntries, Entry, Raft, Value
 
 
 class Membership(Enum):
@@ -61,6 +63,7 @@ class RaftMembership(Raft):
     membership: Membership = parameter(Membership.NONE)
     newcomers: int = parameter(0, at_least=0, at_most=8)  # servers that are to join later
     max_applied: int = parameter(0, at_least=0, at_most=15)  # 0: configurations need not be applied
+    elects_by_log: bool = parameter(False)  # only the leader that appended one waits for that
 
     config_before_own_term_commit: bool = flaw(
         "R37: a leader changes the members before it has committed an entry of its term"
@@ -77,6 +80,9 @@ class RaftMembership(Raft):
     premature_retirement: bool = flaw(
         "R41: a leader that is to leave does so before that is committed"
     )
+    commit_index_written_apart: bool = flaw(
+        "a crash keeps a follower's new entries, and loses the commitIndex that came with them"
+    )
 
     @assume
     def somebody_founds(self) -> bool:
@@ -91,11 +97,9 @@ class RaftMembership(Raft):
         )
 
     @assume
-    def nothing_applied_is_lost(self) -> bool:
-        """Configurations wait for being applied (max_applied) where members change, not crash."""
-        return self.max_applied == 0 or (
-            self.membership is not Membership.NONE and self.max_crashes == 0
-        )
+    def only_changes_wait(self) -> bool:
+        """Configurations wait for being applied (max_applied) only where members change."""
+        return self.max_applied == 0 or self.membership is not Membership.NONE
 
     # What values stand for: a configuration each, but one for a command
     configurations: Map[Value, Configuration] = each(empty())
@@ -180,6 +184,7 @@ class RaftMembership(Raft):
     @action
     def apply_committed(self, server: Node) -> None:
         """A server applies an entry, where configurations count from then on."""
+        require(self.up[server])
         require(self.applied[server] < min(self.commit_index[server], len(self.log[server])))
         within(self.applied[server] < self.max_applied, "more applied entries")
         before = self.peers(server)
@@ -187,6 +192,31 @@ class RaftMembership(Raft):
         if self.leads(server):
             self.keep_track(server, before)
             self.settle(server)
+
+    @crash
+    def crash_node(self, node: Node) -> None:
+        """A server crashes. Where configurations wait, it has stored the last committed one."""
+        stored = self.last_change(node, self.commit_index[node]) if self.max_applied > 0 else 0
+        super().crash_node(node)
+        self.commit_index[node] = stored
+
+    @deliver
+    def crash_between_records(self, message: AppendEntries) -> None:
+        """A follower crashes after it has written new entries, before it writes commitIndex.
+
+        Without the flaw, the records of a step count together: the crash is one before the step.
+        """
+        self.receive(message)
+        require(self.commit_index_written_apart and self.max_applied > 0)
+        server = message.to
+        known = self.commit_index[server]
+        last_new = message.prev_log_index + len(message.entries)
+        old_term = self.term_at(server, last_new)
+        self.handle_append_entries(message)
+        require(self.term_at(server, last_new) != old_term)
+        require(self.last_change(server, self.commit_index[server]) > known)
+        self.commit_index[server] = known
+        self.crash_node(server)
 
     def peers(self, server: Node) -> Set[Node]:
         """The other servers in the configuration that it uses (4.1)."""
@@ -221,14 +251,37 @@ class RaftMembership(Raft):
     def configuration(self, server: Node) -> Configuration:
         """The configuration that a server uses: the latest in its log, committed or not (4.1).
 
-        Where configurations wait for being applied: the latest that it has applied.
+        Where configurations wait for being applied: the latest that it has applied. With
+        `elects_by_log`, only those wait that it has appended as the leader of its term.
         """
-        used = self.first
         reached = len(self.log[server]) if self.max_applied == 0 else self.applied[server]
+        if self.elects_by_log and not self.config_at_apply_time_without_guard:
+            inherited = sum(
+                1
+                for entry in self.log[server]
+                if entry.term < self.current_term[server] or not self.leads(server)
+            )
+            return self.configuration_at(server, max(reached, inherited))
+        return self.configuration_at(server, reached)
+
+    def configuration_at(self, server: Node, reached: int) -> Configuration:
+        """The latest configuration in its log up to an index."""
+        used = self.first
         for entry in self.log[server][:reached]:
             if len(self.configurations[entry.value]) > 0:
                 used = self.configurations[entry.value]
         return used
+
+    def last_change(self, server: Node, reached: int) -> int:
+        """The index of that configuration; 0 for the first."""
+        return max(
+            (
+                position + 1
+                for position in range(min(reached, len(self.log[server])))
+                if len(self.configurations[self.log[server][position].value]) > 0
+            ),
+            default=0,
+        )
 
     def members(self, server: Node) -> Set[Node]:
         """Everybody in the configuration that a server uses."""
@@ -368,6 +421,59 @@ class RaftMembership(Raft):
     def not_beyond(self, term: int) -> Set[Node]:
         """Who has not seen a later term."""
         return {server for server in self.servers if self.current_term[server] <= term}
+
+    @invariant
+    def one_change_pending(self) -> bool:
+        """Where configurations wait, a server knows all in its log but the last to be committed.
+
+        A server two changes behind could be elected by a majority that the current one misses.
+        """
+        return self.max_applied == 0 or all(
+            sum(
+                1
+                for entry in self.log[server][self.commit_index[server] :]
+                if len(self.configurations[entry.value]) > 0
+            )
+            <= 1
+            for server in self.servers
+        )
+
+    @invariant
+    def removed_not_needed(self) -> bool:
+        """Once a removal is committed, the remaining servers can elect one of them (4.1)."""
+        return self.membership is Membership.NONE or all(
+            self.can_elect(self.servers - self.removed(server)) for server in self.servers
+        )
+
+    def removed(self, server: Node) -> Set[Node]:
+        """The servers whose removal it knows to be committed."""
+        committed = self.commit_index[server]
+        ever = {member for part in self.first for member in part} | {
+            member
+            for entry in self.log[server][:committed]
+            for part in self.configurations[entry.value]
+            for member in part
+        }
+        return ever - {one for part in self.configuration_at(server, committed) for one in part}
+
+    def can_elect(self, group: Set[Node]) -> bool:
+        """One of these would win with their votes, after it has applied what it can."""
+        by_log = self.max_applied == 0 or self.elects_by_log
+        return any(
+            all(
+                is_quorum({one for one in group & part if self.is_as_recent(server, one)}, part)
+                for part in self.configuration_at(
+                    server, len(self.log[server]) if by_log else self.commit_index[server]
+                )
+            )
+            for server in group
+        )
+
+    def is_as_recent(self, server: Node, other: Node) -> bool:
+        """The server's log is at least as up-to-date as the other's (5.4.1)."""
+        own = self.term_at(server, len(self.log[server]))
+        theirs = self.term_at(other, len(self.log[other]))
+        return own > theirs or (own == theirs and len(self.log[server]) >= len(self.log[other]))
 
     @witness
     def change_committed(self) -> bool:

@@ -166,8 +166,8 @@ class RaftSnapshots(Raft):
     def recover(self, node: Node) -> None:
         """The state machine starts from the snapshot: that much is committed and applied (7)."""
         super().recover(node)
-        self.commit_index[node] = self.snapshot_index[node]
-        self.restore(node, self.snapshot_index[node])
+        self.commit_index[node] = max(self.commit_index[node], self.snapshot_index[node])
+        self.restore(node, self.commit_index[node])
 
     def wipe(self, server: Node) -> None:
         """Without what it had stored, a server has no snapshot either."""

@@ -6,8 +6,10 @@ from quorate.implementations.raft import (
     AddServer,
     ApplyCommitted,
     Flaw,
+    Journal,
     LocalError,
     Membership,
+    Raft,
     Reconfigure,
     RemoveServer,
     Role,
@@ -97,3 +99,18 @@ def leader_removes_itself(c: Cluster) -> object:
     c.copy(1, 2)
     c.step(1, RemoveServer("1"))
     return c[1].role
+
+
+@shows(
+    Flaw.COMMIT_INDEX_WRITTEN_APART,
+    (2, 0),
+    (3, 0),
+    options={"membership": Membership.JOINT, "configuration_at_apply": True},
+)
+def crash_before_the_last_record(c: Cluster) -> object:
+    c.elect(1, 2)
+    c.step(1, Reconfigure(("1", "2")))
+    c.copy(1, 2)
+    c.copy(1, 2)
+    core, _ = Raft.recover("2", "123", Journal(c.logs["2"]).load()[:-1], c.options)
+    return core.last_index, core.commit_index

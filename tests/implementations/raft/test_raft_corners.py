@@ -249,7 +249,7 @@ def test_a_crash_between_two_records_brings_no_configuration_back() -> None:
     records = [effect.record for effect in of_kind(effects, Persist)]
     recovered = [Raft.recover("b", "abc", records[:n], options)[0] for n in range(len(records) + 1)]
     voters = ["".join(one.configuration.voters) for one in recovered]
-    assert voters == ["abc", "abc", "abcd", "abcde"]
+    assert voters == ["abc", "abc", "abc", "abcde"]
 
 
 def test_to_commit_a_configuration_that_counts_already_writes_nothing() -> None:

@@ -25,6 +25,7 @@ VARIANTS = {
     "single": Options(membership=Membership.SINGLE, snapshot_chunk=3, **CALM),
     "single at apply": Options(membership=Membership.SINGLE, configuration_at_apply=True, **CALM),
     "joint": Options(membership=Membership.JOINT, snapshot_chunk=3, **CALM),
+    "joint at apply": Options(membership=Membership.JOINT, configuration_at_apply=True, **CALM),
     "everything": Options(
         max_in_flight=3,
         max_batch=2,

@@ -23,7 +23,7 @@ from quorate.tests.reference_search import reference_search
 from quorate.traces import Setting, check_adapter
 
 MODEL = registry.find("raft-membership")
-FLAWED = [entry for entry in MODEL.instances if entry.expected == "violated"]
+FLAWED = [entry for entry in MODEL.instances if entry.expected == "violated" and entry.flaws]
 
 
 def cluster(servers: int = 3, **given: Any) -> tuple[RaftMembership, list[Node], list[Any]]:
@@ -254,8 +254,9 @@ MORE: dict[str, Setting] = {
         {"membership": "single_server", "max_crashes": 1},
         {"membership": "joint", "max_crashes": 1},
         {"membership": "single_server", "max_applied": 4},
+        {"membership": "joint", "max_applied": 4, "max_crashes": 1, "elects_by_log": True},
     ],
-    ids=["single", "joint", "late"],
+    ids=["single", "joint", "late", "late-by-log"],
 )
 def test_the_implementation_follows_the_spec(given: dict[str, Setting]) -> None:
     """Random runs; the flawed one follows the flawed spec along the traces of the corpus."""
