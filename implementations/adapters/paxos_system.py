@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping
 from typing import Any
 
 from ...models.paxos_system import spec
@@ -12,6 +12,8 @@ from .. import sessions
 from ..storage import Log
 
 T = "t"
+RESENDS = 3
+"""Time-outs of a simulated proposer, after which it asks again only while that is of use."""
 
 
 class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
@@ -96,4 +98,39 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         return len(learned) > 1
 
 
-adapter = sessions.InProcess(PaxosSession)
+class PaxosCluster(PaxosSession):
+    """The same sites in a simulation. A run ends with its ballots, so that many runs are made."""
+
+    def run_out(self, name: str, key: Hashable = None) -> None:
+        """Nobody tells a proposer what is chosen here: it would ask again for ever."""
+        if len(self.sites[name].past(core.TimedOut)) >= RESENDS and not self.unsettled():
+            raise StepRefused("nothing is left to ask for")
+        super().run_out(name, key)
+
+    def state(self) -> Mapping[str, Any]:
+        """Learners crash here, and votes may be stored but never sent: history keeps both."""
+        return {
+            **super().state(),
+            "decided": self.each(sessions.ever(core.Learned, "value"), of="learners"),
+            "votes": self.each(votes, of="acceptors"),
+        }
+
+    def unsettled(self) -> str:
+        """The highest ballot succeeds, unless a crash or the loss of a promise has ended it."""
+        name, _ = max(self.used(), key=lambda one: one[1].round, default=("", None))
+        phase = self.proposer(self.sites[name]).phase if name else None
+        asks_again = phase is core.Phase.PREPARING and self.parameters["promises_again"]
+        if self.parameters["crash_stop"] or not (asks_again or phase is core.Phase.PROPOSING):
+            return ""
+        learners = self.translation.names("learners")
+        waiting = [one for one in learners if not self.sites[one].past(core.Learned)]
+        return f"{waiting[0]} has learned nothing" if waiting else ""
+
+
+def votes(acceptor: sessions.Site) -> list[Any]:
+    """All votes that an acceptor has sent or forced to its log."""
+    stored: list[Any] = [one.record for one in acceptor.past(core.Persist) if one.forced]
+    return [*acceptor.sent(core.Accepted), *(one.vote for one in stored if one.vote)]
+
+
+adapter = sessions.InProcess(PaxosSession, simulated=PaxosCluster)

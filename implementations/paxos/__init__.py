@@ -6,6 +6,13 @@ effects in order, each completely before the next: a forced `Persist` has return
 before the `Send` behind it leaves. After a crash, `recover` makes a core anew from its log; a
 learner has no log, it asks the acceptors.
 
+Network: messages may be lost, duplicated, reordered and delayed without limit, across restarts too;
+they are not forged or altered. Safety does not rest on clocks.
+
+Disk: a crash may come between any two effects. It leaves a prefix of the records, each whole, up to
+the last forced one at least. An acceptor or proposer that has lost its log must not come back under
+its name.
+
 The protocol is that of Lamport, "Paxos Made Simple" (2001), section 2. Progress needs what section
 2.4 says: that one proposer at last is left alone by the others for long enough.
 """
