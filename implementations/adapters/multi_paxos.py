@@ -17,6 +17,7 @@ from ...traces.adapter import StepRefused
 from .. import multi_paxos as core
 from .. import sessions
 from ..storage import Log
+from .multi_paxos_cluster import Cluster
 
 LEADERS = tuple(f"leader{ballot}" for ballot in range(4))
 UNSPECIFIED = (core.Refused, core.Chosen, core.Heartbeat, core.Behind, core.Snapshot, core.Forward)
@@ -96,4 +97,4 @@ def executed(replica: sessions.Site) -> list[core.Command | None]:
     return [commands.get(slot) for slot in sorted(ledger.chosen) if slot <= ledger.executed]
 
 
-adapter = sessions.InProcess(MultiPaxosSession)
+adapter = sessions.InProcess(MultiPaxosSession, simulated=Cluster)

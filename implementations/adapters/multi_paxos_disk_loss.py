@@ -13,10 +13,12 @@ from typing import Any
 from ...language.ir.nodes import Kind
 from ...models.multi_paxos.spec import Accept
 from ...models.multi_paxos_disk_loss import spec
+from ...traces.adapter import StepRefused
 from .. import multi_paxos as core
 from .. import sessions
 from ..storage import MemoryLog
 from .multi_paxos import LEADERS, MultiPaxosSession
+from .multi_paxos_cluster import Cluster
 
 
 class DiskLossSession(MultiPaxosSession):
@@ -77,4 +79,29 @@ class DiskLossSession(MultiPaxosSession):
         }
 
 
-adapter = sessions.InProcess(DiskLossSession)
+class DiskLossCluster(Cluster):
+    """The simulated cluster, in which `max_losses` disks are lost."""
+
+    vocabulary = replace(
+        Cluster.vocabulary,
+        spec=spec.MultiPaxosDiskLoss,
+        actions={
+            **Cluster.vocabulary.actions,
+            "lose_disk": lambda self, given: self.lose_disk(given["acceptor"].name),
+        },
+        unprompted=("lose_disk",),
+    )
+    losses = 0
+
+    def lose_disk(self, name: str) -> None:
+        """An acceptor that has voted starts again, with an empty log."""
+        site = self.sites[name]
+        if self.losses == self.parameters["max_losses"] or not (site.up and site.core.ledger.votes):
+            raise StepRefused(f"{name} keeps its disk")
+        self.losses += 1
+        site.log = MemoryLog()
+        site.core, effects = self.recover(name, site.log, disk_lost=True)
+        self.carry_out(site, effects)
+
+
+adapter = sessions.InProcess(DiskLossSession, simulated=DiskLossCluster)

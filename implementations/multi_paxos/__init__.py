@@ -5,6 +5,14 @@ and carries out the effects in order, each completely before the next: a forced 
 returned from the device before the `Send` behind it leaves. The application executes commands as
 `Execute` brings them, hands over a `Checkpoint` now and then, and answers clients.
 
+Network: messages may be lost, duplicated, reordered and delayed without limit, across restarts too;
+they are not forged or altered. Safety does not rest on clocks. A leader returns once a majority of
+the acceptors is up and exchanges messages well within an election time-out.
+
+Disk: a crash may come between any two effects. It leaves a prefix of the records and discards, each
+whole, up to the last forced record at least. A replica that has lost its log, acceptor or not, must
+be recovered with `disk_lost`.
+
 The protocol is that of Lamport, "Paxos Made Simple" (2001), section 3: phase 1 once for all slots,
 re-proposals slot by slot, no-ops in gaps. Leaders are found by time-out, replicas that lag ask
 whoever is ahead, and a client's command is executed once, however often it is submitted. Which

@@ -18,6 +18,7 @@ MODELS = (
     "paxos-system",
     "multi-paxos",
     "multi-paxos-disk-loss",
+    "multi-paxos-system",
 )
 QUICK = [
     (model, entry)

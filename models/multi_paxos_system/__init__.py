@@ -1,0 +1,1 @@
+"""Multi-Paxos with crashes and refusals."""
