@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import copy
 import dataclasses
+import re
 import types
 import typing
 from collections.abc import Mapping
@@ -74,6 +75,7 @@ class Resolver:
         self.enums: dict[str, type[Enum]] = {}
         self.records: dict[str, type] = {}
         self.record_types: dict[str, RecordType] = {}
+        self.scaled: dict[str, str] = {}  # names in bounds of ints with * or //, and such a bound
         self._open: list[type] = []
 
     def within(self, owner: type | None) -> Resolver:
@@ -248,6 +250,9 @@ class Resolver:
                 raise AnnotationError(f"between({low}, {high}) is empty")
             if low < -MAX_INT or high > MAX_INT:
                 raise AnnotationError(f"between({low}, {high}) is beyond what engines compute with")
+            written = f"between({ranges[0].low!r}, {ranges[0].high!r})"
+            if "*" in written or "//" in written:
+                self.scaled.update(dict.fromkeys(re.findall(r"\w+", written), written))
             return IntType(low, high)
         if len(limits) != 1:
             return self.resolve(base)

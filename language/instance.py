@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from .assumptions import Assumption
@@ -19,6 +19,15 @@ from .semantics import Semantics
 from .shape import DeclarationError, DeclarationErrors, Shape, flaws_of, shape_of
 from .spec import Spec, sizes
 from .values import Universe
+
+
+@dataclass(frozen=True)
+class _Origin:
+    """An IR, and the inputs of its translation."""
+
+    ir: SpecIR
+    shape: Shape
+    properties: Mapping[str, tuple[Callable[..., Any], type | None]]
 
 
 @dataclass(frozen=True)
@@ -38,6 +47,7 @@ class Instance:
     universe: Universe
     assumptions: tuple[Assumption, ...] = ()
     _reference: Semantics | None = field(default=None, compare=False, repr=False)
+    _origin: _Origin | None = field(default=None, compare=False, repr=False)
 
     @classmethod
     def from_ir(cls, ir: SpecIR) -> Instance:
@@ -51,6 +61,22 @@ class Instance:
     def evaluator(self) -> Semantics:
         """The semantics of the IR."""
         return Evaluator(self.ir, self.universe)
+
+    def unfolded(self, sizes: Iterable[str]) -> SpecIR:
+        """The IR with every use of these sizes still in it: `terms > 200` has not become False.
+
+        IR from text, or edited IR, is returned as it is. Raises SpecErrors.
+        """
+        if self._origin is None or self._origin.ir is not self.ir:
+            return self.ir
+        shape, sink = replace(self._origin.shape, unfolded=frozenset(sizes)), Diagnostics()
+        ir = build_ir(shape, self._origin.properties, Sources(), sink, followed=True)
+        sink.raise_if_any()
+        return ir
+
+    def scaled_bound(self, parameter: str) -> str | None:
+        """A `between(...)` of the spec that names the parameter, and multiplies or divides."""
+        return None if self._origin is None else self._origin.shape.resolver.scaled.get(parameter)
 
 
 def instantiate(
@@ -93,6 +119,7 @@ def instantiate(
         shape.universe,
         shape.assumptions,
         reference,
+        _Origin(ir, shape, found),
     )
 
 

@@ -90,6 +90,7 @@ class Shape:
     methods: tuple[Method, ...]
     resolver: Resolver
     universe: Universe
+    unfolded: frozenset[str] = frozenset()  # sizes that translation computes nothing from
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:

@@ -188,7 +188,8 @@ def _len(body: Body, node: ast.Call, expected: Type | None) -> Expr:
         collection = construct.domain(collection.type.key)
     if not isinstance(collection.type, SetType | SeqType | BagType):
         body.fail(Code.TYPE, f"{describe(collection.type)} has no length", argument)
-    return construct.size(collection, body.span(node))
+    size = construct.size(collection, body.span(node))
+    return construct.opaque(size) if body.shape.unfolded else size
 
 
 def _generator(body: Body, node: ast.Call) -> ast.GeneratorExp:

@@ -21,6 +21,11 @@ def integer(value: int, span: Span | None = None) -> Const:
     return Const(IntType(value, value), value, span)
 
 
+def opaque(expr: Expr) -> Expr:
+    """The same value in a form that is not folded into the expression around it."""
+    return Apply(expr.type, Op.COERCE, (expr,), span=expr.span) if isinstance(expr, Const) else expr
+
+
 def truth(value: bool, span: Span | None = None) -> Const:
     """A bool literal."""
     return Const(BOOL, value, span)

@@ -345,7 +345,8 @@ def _spec_attribute(body: Body, base: SpecObject, node: ast.Attribute) -> Expr:
     if name in shape.variables:
         return Var(shape.variables[name].type, name, base.after, body.span(node))
     if name in shape.parameters:
-        return constant(body, shape.parameters[name], node)
+        value = constant(body, shape.parameters[name], node)
+        return construct.opaque(value) if name in shape.unfolded else value
     plain = getattr(shape.spec, name, None)
     if isinstance(plain, bool | int | Enum):
         return constant(body, plain, node)  # a class attribute that is no variable

@@ -1,11 +1,13 @@
 """What Python makes of a small, misleading spec is what every engine says of it, in every size.
 
 The states are those that stepping the class under CPython comes to. What an engine cannot
-translate, it refuses with a line or a reason.
+translate, it refuses with a line or a reason. `QUORATE_SPECS=1000` in the environment sets the
+number of specs.
 """
 
 from __future__ import annotations
 
+import os
 import random
 
 import pytest
@@ -21,17 +23,16 @@ from quorate.tests.generated.sources import instance_of
 from quorate.tests.generated.wild import wild_source
 from quorate.tests.reference_search import Found, reference_search
 
-SEEDS = range(24)
-"""Some thousand others were tried while this was written."""
+SEEDS = range(int(os.environ.get("QUORATE_SPECS", "60")))
 MOST = 300
 DEPTH = 4
 
 
 def wild_instance(seed: int) -> Instance:
-    """An instance of one to four nodes. Raises SpecErrors where it is refused."""
+    """An instance of one to five nodes. Raises SpecErrors where it is refused."""
     choice = random.Random(seed)
     source = wild_source(choice.randrange)
-    return instance_of(source, 1 + choice.randrange(4), size=1 + choice.randrange(2))
+    return instance_of(source, 1 + choice.randrange(5), size=1 + choice.randrange(2))
 
 
 def lasting(instance: Instance) -> Property:

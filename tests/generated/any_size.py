@@ -275,6 +275,15 @@ class _Source:
                 line = f"{pad}{name} = choose({self.nodes(1)})"
                 self.locals["node"].append(name)
                 return [line]
+        if kind == 4:  # A temporary number, which may lie beyond all terms.
+            name = f"near{len(self.locals.get('term', []))}_{depth}"
+            line = f"{pad}{name} = {self.term(0)} {self.one('+', '-')} 1"
+            self.locals.setdefault("term", []).append(name)
+            return [
+                line,
+                f"{pad}if {name} {self.one('<', '>', '==')} {self.term(1)}:",
+                f"{pad}    {self.change()}",
+            ]
         return [pad + self.change()]
 
     def change(self) -> str:

@@ -130,9 +130,15 @@ class Examples:
         found: dict[str, Broken] = {}
         actions = [action.name for action in steps.confirmed.instance.ir.actions]
         for claim in claims:
-            where = actions.index(claim.action), self.items.index(claim.item)
-            if steps.breaks(*where) is Answer.SAT:
-                self.shown.add(claim)
-                if claim.item.item.name not in found:
-                    found[claim.item.item.name] = steps.shown(*where)
+            if claim.action not in actions:  # These sizes may decide an action, or a conjunct.
+                continue
+            action, name = actions.index(claim.action), claim.item.item.name
+            own = [place for place, part in enumerate(steps.parts) if part.item.name == name]
+            same = [place for place in own if steps.parts[place].span == claim.item.span]
+            for place in same or own:
+                if steps.breaks(action, place) is Answer.SAT:
+                    self.shown.add(claim)
+                    if name not in found:
+                        found[name] = steps.shown(action, place)
+                    break
         return list(found.values())

@@ -44,6 +44,7 @@ from .values import (
     End,
     HowMany,
     Individual,
+    Loose,
     MapOf,
     Meaning,
     Number,
@@ -227,6 +228,14 @@ class Expressions:
                 return Point(parameter, low, term, offset + value)
             case Op.SUB, Point(parameter, low, term, offset), Number(value):
                 return Point(parameter, low, term, offset - value)
+            case (Op.ADD, End() | HowMany() as size, Number(value)) | (
+                Op.ADD,
+                Number(value),
+                End() | HowMany() as size,
+            ):
+                return replace(size, above=size.above + value)
+            case Op.SUB, End() | HowMany() as size, Number(value):
+                return replace(size, above=size.above - value)
             case Op.ADD, Number(value), Number(other):
                 return Number(value + other)
             case Op.SUB, Number(value), Number(other):
@@ -283,7 +292,7 @@ class Expressions:
             case MapType(_, inner), MapType(key, wanted):
                 assert isinstance(value, MapOf)
                 return MapOf(key, wanted, lambda k: self._coerced(value.get(k), inner, wanted))
-        if isinstance(value, Point | Number | End | HowMany | Count):
+        if isinstance(value, Point | Loose | Number | End | HowMany | Count):
             return value  # its bounds are looked at where it is stored
         raise Outside("a change of type")
 
@@ -291,12 +300,12 @@ class Expressions:
         """RECORD: numbers become points of the fields' types."""
         kind: Any = expr.type
         pairs = zip(args, kind.fields, strict=True)
-        return Tuple(tuple(self.fitted(arg, field) for arg, (_, field) in pairs))
+        return Tuple(tuple(self.fitted(checked(arg)[1], field) for arg, (_, field) in pairs))
 
     def fitted(self, value: Meaning, kind: Any) -> Meaning:
         """A value as one of the type of the place where it is stored."""
         match kind, value:
-            case Ordered(), (Point() | Number() | End() | HowMany() | Count()):
+            case Ordered(), (Point() | Loose() | Number() | End() | HowMany() | Count()):
                 return self.meanings.point(value, kind)
             case OptionType(inner), Optional(present, content) if content is not None:
                 return Optional(present, self.fitted(content, inner))
@@ -369,7 +378,7 @@ class Expressions:
     def _range(self, expr: Apply, args: list[Meaning]) -> Meaning:
         first, last = args
         element = element_of(expr.type)
-        if not isinstance(element, Ordered):
+        if not isinstance(element, Ordered) or any(isinstance(end, Loose) for end in args):
             raise Outside("a range of numbers that are not ordered values of a parameter")
         extent = self.meanings.extents[element.parameter]
         if element.low < extent.low or element.above > extent.above:
@@ -474,6 +483,16 @@ class Expressions:
 
         cases = self.meanings.cases(source.element, first.name, exactly=source.whole)
         return bits.some(holds(case) for case in cases)
+
+
+def checked(value: Meaning) -> tuple[Bit, Meaning]:
+    """A value that goes into a variable or a record: a condition for it to fit, and the value."""
+    match value:
+        case Loose(point, inside):
+            return inside, point
+        case Optional(present, Loose(point, inside)):
+            return bits.implies(present, inside), Optional(present, point)
+    return True, value
 
 
 def united(first: SetOf, second: SetOf) -> SetOf:

@@ -1,25 +1,26 @@
 """A spec without its sizes: what the IRs of instances of different sizes have in common.
 
-Parameters are literals in the IR, so the IR is taken at several sizes and compared: the smallest,
-those around the one at hand, a large one, and numbers that the source mentions. A type of integers
-whose upper end moves with a parameter becomes an ordered type (`Ordered`), of which only the order
-counts; a literal that moves with a size becomes `LIMIT`, one that depends on it in any other way is
-of the type `Unsteady`.
-A spec that means something else when a node set grows is no spec for any number of nodes, and that
-is said.
+Sizes are literals in the IR, so the IR is taken at several sizes and compared: the smallest, the
+next larger one, and a much larger one. A type of integers whose upper end moves with a parameter
+becomes an ordered type (`Ordered`), of which only the order counts; a literal that moves with a
+size becomes `LIMIT`, one that depends on it in any other way is of the type `Unsteady`.
+
+No sample shows what `terms > 200` does. So the IRs are translated without folding the sizes
+(`Instance.unfolded`): the comparison only has to find the literals that are sizes.
 """
 
 from __future__ import annotations
 
-import ast
+import contextlib
 import dataclasses
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
+from itertools import islice
 from typing import Any
 
 from ....language.declarations import ParameterDeclaration
-from ....language.diagnostics import SpecErrors, read_source
+from ....language.diagnostics import SpecErrors
 from ....language.failures import UsageError
 from ....language.instance import Instance
 from ....language.ir.nodes import Apply, Const, Expr, Op, Span, SpecIR
@@ -28,12 +29,8 @@ from ....language.shape import parameter_attributes
 
 LIMIT = "limit"
 """The value of a literal that is the parameter plus a number: the `above` of its type."""
-FAR = 13
-"""A size to compare with: what changes between it and the one at hand is seen."""
-MENTIONED = 100
-"""Numbers up to this one that the source mentions are sizes to compare with, and the next larger
-ones: `if terms == 7`, `if terms > 7`.
-"""
+FAR = 10
+"""Distance from the size at hand to the largest sample."""
 
 
 @dataclass(frozen=True)
@@ -80,9 +77,6 @@ Build = Callable[[Mapping[str, Any]], Instance]
 """The instance with other values of some parameters."""
 
 
-BuildIR = Callable[[Mapping[str, int]], SpecIR]
-
-
 @dataclass(frozen=True)
 class _Sample:
     """The spec with other sizes, and by how much these are larger."""
@@ -98,31 +92,39 @@ def lifted(instance: Instance, build: Build, properties: Sequence[str] | None = 
     """
     nodes = tuple(sort.name for sort in instance.ir.sorts)
     sizes = {name: value for name, value in instance.parameters.items() if type(value) is int}
-    mentioned = _mentioned(instance)
-    samples: dict[str, list[_Sample]] = {}
-    reasons: dict[str, str | None] = {}
+    least = _declared_least(instance)
+    resized: dict[str, list[Instance]] = {}
+    reasons: dict[str, str] = {}
 
-    def build_ir(sizes: Mapping[str, int]) -> SpecIR:
-        return _provable(build(sizes).ir, properties)
+    def sample(other: Instance, ir: SpecIR) -> _Sample:
+        more = {name: other.parameters[name] - size for name, size in sizes.items()}
+        return _Sample({name: by for name, by in more.items() if by}, _provable(ir, properties))
 
-    ours = _provable(instance.ir, properties)
     for name, size in sizes.items():
-        found = _samples(build_ir, name, size, mentioned | {*sizes.values()})
+        found = _resized(build, name, size)
+        why = None
         if name not in nodes:
-            reasons[name] = _why_fixed(ours, found, name, size)
-            if reasons[name] is None:
-                samples[name] = found
-        else:
-            if not found:
-                raise NotGeneric(f"{name} can have no other size than {size}")
-            samples[name] = found
-    together = _sample(build_ir, sizes, {name: sizes[name] + 1 for name in samples})
-    others = [one for found in samples.values() for one in found]
-    ir = _Lift(sizes, [*others, *together], nodes).spec(ours)
-    fixed = {name: value for name, value in instance.parameters.items() if name not in samples}
-    ordered = tuple(name for name in samples if name not in nodes)
-    told = {name: reason for name, reason in reasons.items() if reason}
-    return Lifted(ir, nodes, ordered, fixed, told, _declared_least(instance))
+            here, *there = (sample(one, one.ir) for one in (instance, *found))
+            bound = instance.scaled_bound(name)
+            why = f"{bound} is not linear" if bound else _why_fixed(here.ir, there, name, size)
+        elif not found:
+            raise NotGeneric(f"{name} can have no other size than {size}")
+        elif least.get(name, 1) < 1:
+            raise NotGeneric(f"{name} may be empty (at_least={least[name]})")
+        if why is None:
+            resized[name] = found
+        elif why:
+            reasons[name] = why
+    every = [instance, *(one for found in resized.values() for one in found)]
+    try:
+        ours, *others = (sample(one, one.unfolded(resized)) for one in every)
+    except SpecErrors as errors:
+        first = errors.diagnostics[0]
+        raise NotGeneric(f"in another size, {first.message}{_at(first.span)}") from None
+    ir = _Lift(sizes, others, nodes).spec(ours.ir)
+    fixed = {name: value for name, value in instance.parameters.items() if name not in resized}
+    ordered = tuple(name for name in resized if name not in nodes)
+    return Lifted(ir, nodes, ordered, fixed, reasons, least)
 
 
 def _declared_least(instance: Instance) -> dict[str, int]:
@@ -143,50 +145,19 @@ def _provable(ir: SpecIR, properties: Sequence[str] | None) -> SpecIR:
     return dataclasses.replace(ir, refinements=(), constraint=None, properties=tuple(asked))
 
 
-def _samples(build: BuildIR, name: str, size: int, mentioned: set[int]) -> list[_Sample]:
-    """The spec with other values of one parameter, as far as it allows them."""
-    least = next((other for other in range(size) if _sample(build, {name: size}, {name: other})), 0)
-    near = {least, size - 1, size + 1, FAR, *mentioned, *(other + 1 for other in mentioned)}
-    return [
-        sample
-        for other in sorted(near - {size})
-        if other >= least
-        for sample in _sample(build, {name: size}, {name: other})
-    ]
+def _resized(build: Build, name: str, size: int) -> list[Instance]:
+    """Instances with other values of one parameter, as far as the spec allows them."""
+
+    def allowed(values: Iterable[int]) -> Iterator[Instance]:
+        for value in values:
+            with contextlib.suppress(UsageError, SpecErrors):
+                yield build({name: value})
+
+    return [*islice(allowed(range(size)), 1), *allowed((size + 1, size + FAR))]
 
 
-def _sample(build: BuildIR, sizes: Mapping[str, int], other: Mapping[str, int]) -> list[_Sample]:
-    """The spec with other sizes; nothing where it does not allow them."""
-    try:
-        ir = build(other)
-    except (UsageError, SpecErrors):
-        return []
-    return [_Sample({name: value - sizes[name] for name, value in other.items()}, ir)]
-
-
-def _mentioned(instance: Instance) -> set[int]:
-    """Small numbers that the files mention that a spec and its properties are from."""
-    files = {span.file for span in _spans(instance.ir) if span is not None}
-    found: set[int] = set()
-    for file in files:
-        try:
-            tree = ast.parse(read_source(file))
-        except (OSError, SyntaxError, ValueError):
-            continue
-        numbers = (node.value for node in ast.walk(tree) if isinstance(node, ast.Constant))
-        found |= {one for one in numbers if type(one) is int and 1 < one <= MENTIONED}
-    return found
-
-
-def _spans(root: Any) -> Iterator[Span | None]:
-    """The places of all that an IR consists of."""
-    if isinstance(root, tuple):
-        for item in root:
-            yield from _spans(item)
-    elif hasattr(root, "__dataclass_fields__") and not isinstance(root, Span):
-        yield getattr(root, "span", None)
-        for name in root.__dataclass_fields__:
-            yield from _spans(getattr(root, name))
+def _at(span: Span | None) -> str:
+    return "" if span is None else f" ({span.file}, line {span.line})"
 
 
 def _why_fixed(ours: SpecIR, samples: Sequence[_Sample], name: str, size: int) -> str | None:
@@ -316,7 +287,7 @@ class _Lift:
         changed = {
             f.name: self._same(getattr(one, f.name), [getattr(o, f.name) for o in others], span)
             for f in dataclasses.fields(one)
-            if f.name != "span"
+            if f.name not in ("span", "beyond")
         }
         return dataclasses.replace(one, **changed)
 
@@ -358,11 +329,10 @@ class _Lift:
                 raise self._differs(place, span)
 
     def _differs(self, place: int, span: Span | None) -> NotGeneric:
-        where = "" if span is None else f" ({span.file}, line {span.line})"
         more = self._samples[place].more
         other = ", ".join(f"{name}={self._sizes[name] + by}" for name, by in more.items())
         here = ", ".join(f"{name}={self._sizes[name]}" for name in more)
-        return NotGeneric(f"the spec means something else with {other} than with {here}{where}")
+        return NotGeneric(f"the spec means something else with {other} than with {here}{_at(span)}")
 
 
 def _plain(expr: Any) -> Any:

@@ -15,6 +15,7 @@ from .values import (
     End,
     HowMany,
     Individual,
+    Loose,
     MapOf,
     Meaning,
     Number,
@@ -38,6 +39,8 @@ class Meanings(Unknowns):
         match first, second:
             case Individual(_, term), Individual(_, other):
                 return _same_term(term, other)
+            case (Loose() as loose, other) | (other, Loose() as loose):
+                return bits.both(loose.inside, self.equal(loose.point, self._beside(loose, other)))
             case ((Point() | Number() | End()), (Point() | Number() | End())):
                 return self._same_point(first, second)
             case (Count(), _) | (_, Count()) | (HowMany(), _) | (_, HowMany()):
@@ -88,6 +91,11 @@ class Meanings(Unknowns):
         match first, second:
             case Number(value), Number(other):
                 return value < other
+            case Loose(point, inside, high), _:
+                below = self.less(point, self._beside(first, second))
+                return bits.chosen(inside, below, bits.negation(high))
+            case _, Loose(point, inside, high):
+                return bits.chosen(inside, self.less(self._beside(second, first), point), high)
             case (Count() | HowMany(), _) | (_, Count() | HowMany()):
                 return bits.negation(self._as_many(first, second))
             case Individual(sort, term), Individual(_, other):
@@ -115,6 +123,19 @@ class Meanings(Unknowns):
             case End(parameter, above), End(other, more) if parameter == other:
                 return above < more
         raise Outside("numbers of different kinds compared")
+
+    def _beside(self, loose: Loose, other: Meaning) -> Point:
+        """A number that meets a temporary one, as a value of the same parameter."""
+        return self.point(other, self.extents[loose.point.parameter])
+
+    def _chosen_loose(self, condition: Bit, then: Loose, other: Meaning) -> Loose:
+        if not isinstance(other, Loose):
+            other = Loose(self._beside(then, other), True, False)
+        return Loose(
+            self._beside(then, self.chosen(condition, then.point, other.point)),
+            bits.chosen(condition, then.inside, other.inside),
+            bits.chosen(condition, then.above, other.above),
+        )
 
     def _earlier(self, sort: str, first: z3.ExprRef, second: z3.ExprRef) -> Bit:
         """Whether a node has a lower rank, or a member of an enumeration stands before another."""
@@ -170,9 +191,9 @@ class Meanings(Unknowns):
                 return above == 0 and self.for_all(of.element, of.contains)
             case HowMany(sort, above), HowMany(other, more) if sort == other:
                 return above >= more
-            case HowMany(_, above), Number(value) if value <= above + 1:
+            case HowMany(sort, above), Number(value) if value <= above + self.least.get(sort, 1):
                 return True
-            case Number(value), HowMany(_, above) if value <= above:
+            case Number(value), HowMany(sort, above) if value < above + self.least.get(sort, 1):
                 return False
         raise Outside("how many elements a set has, other than none or all")
 
@@ -196,6 +217,10 @@ class Meanings(Unknowns):
                     raise Outside("two ordered values of which one has a number added")
                 merged = _chosen_term(condition, term, other)
                 return Point(parameter, min(low, other_low), merged, offset)
+            case Loose(), _:
+                return self._chosen_loose(condition, then, otherwise)
+            case _, Loose():
+                return self._chosen_loose(bits.negation(condition), otherwise, then)
             case Point(parameter), Number(value):
                 return self.chosen(condition, then, self.certain(parameter, value))
             case Number(value), Point(parameter):

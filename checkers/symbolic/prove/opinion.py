@@ -24,8 +24,8 @@ SECONDS = 3.0
 """For all sizes together."""
 STATES = 50_000
 """States of an instance that are looked at."""
-MOST = 6
-"""Sizes that are tried."""
+LEAST, MOST = 2, 6
+"""Sizes that are tried: the smallest and a larger one even on a slow machine."""
 
 
 def second_opinion(
@@ -39,7 +39,8 @@ def second_opinion(
     own = Clock(SECONDS)
     for other in _others(build, sizes):
         try:
-            seconds = [left for left in (own.left(), clock.left()) if left is not None]
+            budget = own.left() if len(found) >= LEAST else SECONDS / LEAST
+            seconds = [left for left in (budget, clock.left()) if left is not None]
             instance = build(other)
         except OutOfTime:
             break

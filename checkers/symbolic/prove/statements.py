@@ -26,13 +26,13 @@ from ....language.ir.nodes import (
     Span,
     Stmt,
 )
-from ....language.ir.types import SetType
+from ....language.ir.types import MapType, OptionType, SetType
 from .. import bits
 from ..bits import Bit
-from .expressions import Expressions, Frame, united
+from .expressions import Expressions, Frame, checked, united
 from .lifting import Ordered
 from .meanings import Meanings
-from .values import MapOf, Meaning, Number, Outside, SetOf
+from .values import Loose, MapOf, Meaning, Number, Optional, Outside, SetOf
 
 
 @dataclass(frozen=True)
@@ -78,24 +78,33 @@ class Statements:
             there, point = self._meanings.numbered(kind.parameter, value.value)
             made.enabled.append(bits.implies(bits.every(self._path), there))
             return point
+        fits, value = checked(value)
+        made.enabled.append(bits.implies(bits.every(self._path), fits))
         return self._expressions.fitted(value, kind)
 
     def _run(self, body: tuple[Stmt, ...], made: Body) -> None:
         for stmt in body:
-            match stmt:
-                case Require(condition):
-                    for part in _parts(condition):
-                        self._require(part, made)
-                case If(condition, then, orelse):
-                    self._branch(self._condition(condition, made), then, orelse, made)
-                case Choose():
-                    self._choose(stmt, made)
-                case Bind(name, kind, value):
-                    made.frame = made.frame.binding(name, self._stored(value, kind, made))
-                case Assign() | Mutate():
-                    self._store(stmt, made)
-                case For():
-                    raise Outside("a loop that changes the state step by step", stmt.span)
+            try:
+                self._statement(stmt, made)
+            except Outside as outside:
+                outside.span = outside.span or stmt.span
+                raise
+
+    def _statement(self, stmt: Stmt, made: Body) -> None:
+        match stmt:
+            case Require(condition):
+                for part in _parts(condition):
+                    self._require(part, made)
+            case If(condition, then, orelse):
+                self._branch(self._condition(condition, made), then, orelse, made)
+            case Choose():
+                self._choose(stmt, made)
+            case Bind(name, kind, value):
+                made.frame = made.frame.binding(name, self._temporary(value, kind, made))
+            case Assign() | Mutate():
+                self._store(stmt, made)
+            case For():
+                raise Outside("a loop that changes the state step by step", stmt.span)
 
     def _require(self, condition: Expr, made: Body) -> None:
         try:
@@ -125,6 +134,32 @@ class Statements:
         except Outside as outside:
             made.left_out.append(LeftOut(str(outside), "it may be any value", outside.span))
             return self._meanings.unknown(kind, self._fresh("any"))
+
+    def _temporary(self, value: Expr, kind: Any, made: Body) -> Meaning:
+        """The same for a local, which no declared bound applies to."""
+        try:
+            found = self._expressions.value(value, made.frame)
+            if checked(found)[1] is found:  # A loose number stays one.
+                found = self._expressions.fitted(found, kind)
+            self._meanings.require_words(found)
+            return found
+        except Outside as outside:
+            span = outside.span or value.span
+            made.left_out.append(LeftOut(str(outside), "it may be any value", span))
+            return self._unbounded(kind)
+
+    def _unbounded(self, kind: Any) -> Meaning:
+        """Any value of a local; its integers may lie outside the values of their parameter."""
+        if not _has_integers(kind):
+            return self._meanings.unknown(kind, self._fresh("any"))
+        there = bits.fresh_bit(self._fresh("there"))
+        match kind:
+            case OptionType(inner):
+                return Optional(there, self._unbounded(inner))
+            case Ordered():
+                point = self._meanings.point(self._meanings.unknown(kind, self._fresh("any")), kind)
+                return Loose(point, there, bits.fresh_bit(self._fresh("above")))
+        raise Outside("a temporary collection of computed numbers")
 
     def _branch(
         self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], made: Body
@@ -202,6 +237,14 @@ class Statements:
             kind.element,
             lambda x: bits.both(old.contains(x), bits.negation(self._meanings.equal(x, item))),
         )
+
+
+def _has_integers(kind: Any) -> bool:
+    """True for a type with ordered values outside records, whose fields have bounds."""
+    match kind:
+        case OptionType(inner) | SetType(inner) | MapType(_, inner):
+            return _has_integers(inner)
+    return isinstance(kind, Ordered)
 
 
 def _parts(condition: Expr) -> list[Expr]:

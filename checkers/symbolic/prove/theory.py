@@ -42,7 +42,7 @@ class Theory:
     def __init__(self, lifted: Lifted) -> None:
         self.lifted = lifted
         self.logic = Logic()
-        self.meanings = Meanings(self.logic, extents(lifted.ir))
+        self.meanings = Meanings(self.logic, extents(lifted.ir), lifted.least)
         for kind in declared(lifted.ir):  # it has values in every size, so its first one is there
             least = lifted.least.get(kind.parameter, kind.low - kind.above)
             self.logic.certain(kind.parameter, max(kind.low, least + kind.above))

@@ -27,6 +27,7 @@ from .values import (
     Case,
     End,
     Individual,
+    Loose,
     MapOf,
     Meaning,
     Number,
@@ -48,12 +49,16 @@ MOST = 9
 class Unknowns(ABC):
     """Values by type: unknowns, the forms they have, all values.
 
-    `extents` has the values of each ordered parameter, over all declared types.
+    `extents` has the values of each ordered parameter, over all declared types; `least` the
+    smallest sizes that the spec declares.
     """
 
-    def __init__(self, logic: Logic, extents: Mapping[str, Ordered]) -> None:
+    def __init__(
+        self, logic: Logic, extents: Mapping[str, Ordered], least: Mapping[str, int] | None = None
+    ) -> None:
         self.logic = logic
         self.extents = extents
+        self.least = least or {}
 
     # --- Ordered values ---
 
@@ -195,6 +200,8 @@ class Unknowns(ABC):
             case Ordered(parameter), Number(number):
                 there, point = self.numbered(parameter, number)
                 yield there, "", (point.term,)
+            case Ordered(), Loose(point, inside):
+                yield inside, "", (self.point(point, kind).term,)
             case Ordered(), _:
                 yield True, "", (self.point(value, kind).term,)
             case OptionType(inner), Optional(present, content):

@@ -52,6 +52,18 @@ class Point:
     offset: int = 0
 
 
+@dataclass(frozen=True, eq=False)
+class Loose:
+    """A temporary integer: `point` if it is `inside` the values of a parameter.
+
+    Otherwise it is `above` them all, or below.
+    """
+
+    point: Point
+    inside: Bit
+    above: Bit
+
+
 @dataclass(frozen=True)
 class Number:
     """An integer that is known."""
@@ -126,6 +138,7 @@ Meaning: TypeAlias = (
     Bit
     | Individual
     | Point
+    | Loose
     | Number
     | End
     | HowMany

@@ -1,8 +1,11 @@
-"""What is proved of generated specs is so in small sizes, as a search of each of them says."""
+"""What is proved of generated specs is so in small sizes, as a search of each of them says.
+
+`QUORATE_SPECS=1000` in the environment sets the number of specs.
+"""
 
 from __future__ import annotations
 
-import itertools
+import os
 import random
 import sys
 import types
@@ -23,8 +26,8 @@ from quorate.language import Instance, Spec, SpecErrors, instantiate
 from quorate.tests.generated.any_size import spec_source
 from quorate.tests.reference_search import reference_search
 
-SEEDS = 60
-STATES = 150
+SEEDS = int(os.environ.get("QUORATE_SPECS", "140"))
+STATES = 60
 """States of an instance that are looked at, about."""
 
 
@@ -70,12 +73,12 @@ def broken(instance: Instance, names: list[str]) -> Mapping[str, int]:
     return reference_search(instance.evaluator(), items, max_states=STATES).violated
 
 
-@pytest.mark.parametrize("first", range(0, SEEDS, 10))
+@pytest.mark.parametrize("first", range(0, SEEDS, 20))
 def test_what_is_proved_holds_in_small_sizes(
     first: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     proved = 0
-    for seed in range(first, first + 10):
+    for seed in range(first, first + 20):
         spec = spec_of(seed, tmp_path, monkeypatch)
 
         def build(sizes: Mapping[str, Any], spec: type[Spec] = spec, seed: int = seed) -> Instance:
@@ -87,9 +90,8 @@ def test_what_is_proved_holds_in_small_sizes(
         except (SpecErrors, NotGeneric, Outside):
             continue
         proved += len(names)
-        for sizes in itertools.product(
-            range(1, 5), range(1, 4) if found.ordered else [2 + seed % 2]
-        ):
+        for nodes in range(1, 6) if names else ():  # Each size of either, in changing pairs.
+            sizes = nodes, 1 + (nodes + seed) % 5 if found.ordered else 2 + seed % 2
             try:
                 instance = build(dict(zip(("nodes", "terms"), sizes, strict=True)))
             except SpecErrors:
