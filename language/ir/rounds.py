@@ -181,15 +181,14 @@ class Rounds:
 
     def _named(self, name: str, touched: Touched) -> Trouble:
         kept = [write for write in touched.writes if self._keeps_one(write)]
-        shown = f"self.{name}" if name in self._changed else name
         if not kept:
-            return Trouble(shown, touched.writes[0].span)
+            return Trouble(name, touched.writes[0].span)
         whole = self.loop.binder.source
         everybody = isinstance(whole, Apply) and whole.op is Op.DOMAIN
         write = next((one for one in kept if self._happens(one, name)), None)
         if write is None or not everybody:
-            return Trouble(shown, kept[0].span, kept=True)
-        return Trouble(shown, write.span, kept=True, surely=True)
+            return Trouble(name, kept[0].span, kept=True)
+        return Trouble(name, write.span, kept=True, surely=True)
 
     def _keeps_one(self, write: Write) -> bool:
         """Whether a change stores the element itself, but in an entry of its own."""
@@ -226,7 +225,7 @@ class Rounds:
         match stmt:
             case Assign(place, value):
                 keys = self._place(place, known)
-                self._store(place.var, keys, value, known, stmt.span, _steps(place))
+                self._store(f"self.{place.var}", keys, value, known, stmt.span, _steps(place))
                 return known.changed(place.var)
             case Mutate():
                 return self._mutate(stmt, known, None)
@@ -272,7 +271,7 @@ class Rounds:
         kept: Assign | Bind
         match stmt:
             case If(condition, (Assign(place, value) as kept,), ()) if _is_entry(place):
-                name, keys = place.var, tuple(known.plain(key) for key in _keys(place))
+                name, keys = f"self.{place.var}", tuple(known.plain(key) for key in _keys(place))
             case If(condition, (Bind(name, _, value) as kept,), ()) if name in self.carried:
                 pass
             case _:
@@ -310,7 +309,9 @@ class Rounds:
         if not _has_room(stmt, room, known):
             self._fails.append(stmt.span)
         steps = _steps(stmt.place)
-        self._note(stmt.place.var, Write(keys, form, value, self._guards, stmt.span, steps, room))
+        self._note(
+            f"self.{stmt.place.var}", Write(keys, form, value, self._guards, stmt.span, steps, room)
+        )
         return known.changed(stmt.place.var)
 
     def _store(
@@ -496,7 +497,10 @@ def _entry(expr: Expr) -> tuple[Expr, Keys]:
 
 
 def _name(expr: Expr) -> str | None:
-    return expr.name if isinstance(expr, Var | Local) else None
+    """The name as it is written: a local may be called like a variable."""
+    if isinstance(expr, Var):
+        return f"self.{expr.name}"
+    return expr.name if isinstance(expr, Local) else None
 
 
 def _steps(place: Path) -> tuple[bool, ...]:

@@ -393,6 +393,18 @@ class RefiningOrder(Base):
         return OwnedByOrder(nodes=self.nodes, owner=self.owner)
 
 
+class SumOfLocal(Base):
+    """The local has the name of the variable, and the last round wins."""
+
+    total: Annotated[int, between(0, 2)] = 0
+
+    @action
+    def add_up(self) -> None:
+        total = 0
+        for n in self.nodes:
+            self.total = total + self.term[n]
+
+
 # --- REFUSED --------------------------------------------------------------------------------------
 
 
@@ -429,6 +441,6 @@ WATCHED = [OneLeader, FirstOfOne, LatestVote]
 OPEN = [
     *(OneOfSeveral, FirstRisen, FlagStops, OneAfterAnother, RoomForSome, RoomInSet, Overwritten),
     *(StopsBeforeNothing, Constrained, StepOfFirst, StaysPossible, Refining, RefiningOrder),
-    CountedMeanwhile,
+    *(CountedMeanwhile, SumOfLocal),
 ]
 REFUSED = [First, Last, Listed]
