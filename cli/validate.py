@@ -196,6 +196,9 @@ def _print(report: Report) -> None:
 
 def _print_states(states: Sequence[Mapping[str, str]], count: int) -> None:
     """The states that are possible: first what they have in common."""
+    if not states:
+        tell("\nthe spec has no initial state")
+        return
     tell(f"\n{count:,} state{'s are' if count > 1 else ' is'} possible there")
     width = max(map(len, states[0]), default=0)
     common = [name for name in states[0] if len({state[name] for state in states}) == 1]

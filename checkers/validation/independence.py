@@ -144,14 +144,19 @@ class Independence:
             unseen = bool(event.before) or len(event.candidates) > 1
             steps = (*event.candidates, *event.before)
             found = {touch for one in steps for touch in self._of_step(one, unseen)}
-            found.update(map(self._of_told, event.told))
+            is_open = unseen or any(map(self._is_open, steps))
+            found.update(self._of_told(one, is_open) for one in event.told)
             touches = frozenset(found)
             self._touches[event.line] = self._same.setdefault(touches, touches)
         return self._touches[event.line]
 
-    def _of_told(self, told: Told) -> _Touch:
-        use = _Use.HAS if told.variable in self._growing else _Use.READS
+    def _of_told(self, told: Told, is_open: bool) -> _Touch:
+        asks = _Use.DRAWS if is_open else _Use.HAS
+        use = asks if told.variable in self._growing else _Use.READS
         return _Touch(told.variable, use, tuple(map(Exact, told.at)))
+
+    def _is_open(self, step: Candidate) -> bool:
+        return not step.is_whole or self._uses[step.action.name].chooses
 
     def _of_step(self, step: Candidate, is_open: bool) -> Iterator[_Touch]:
         """What a step touches; `is_open`: the event may also be another step."""
@@ -159,7 +164,7 @@ class Independence:
         if name not in self._uses:
             self._uses[name] = _Uses(self._actions[name], self._universe, self._growing)
         uses = self._uses[name]
-        is_open |= not step.is_whole or uses.chooses
+        is_open |= self._is_open(step)
         for touch in uses.touches(step.parameters):
             if touch.use is not _Use.HAS:
                 yield touch
@@ -220,6 +225,8 @@ class _Uses:
                 puts = change in _PUTS
                 where = () if change is Change.UNITE else args
                 yield name, _Use.PUTS if puts else _Use.TAKES, where
+                if change is Change.REMOVE:
+                    yield name, _Use.HAS, where
             case Assign(place) | Mutate(_, place):
                 yield place.var, _Use.WRITES, tuple(_keys(place))
         for child in children(node):
@@ -267,7 +274,7 @@ def _keys(place: Path) -> Iterator[Expr]:
 
 def _field(told: Pattern | None, name: str) -> Pattern | None:
     match told:
-        case Exact(value):
+        case Exact(value) if hasattr(value, name):  # Another variant never comes to read it.
             return Exact(getattr(value, name))
         case Fields(parts, kind) if kind is not None:
             return dict(parts).get(name)

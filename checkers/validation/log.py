@@ -19,18 +19,18 @@ from __future__ import annotations
 import difflib
 import json
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ...language.instance import Instance
-from ...language.ir.nodes import Action, Kind, Parameter
+from ...language.ir.nodes import Action, Kind
 from ...language.ir.types import MapType, NodeType, RecordType, Type, UnionType
 from ...language.values import Value
 from ...traces.itf_values import fail
 from ...traces.log_map import Line, LogMap
 from ...traces.trace import TraceError
 from ..memory import machine_memory, peak_memory, without_collector
-from .patterns import Exact, Fields, Includes, Pattern, Reader
+from .patterns import Exact, Fields, Includes, Pattern, Reader, addressed, hides_adds
 
 UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
 """What the network does: no node could log it."""
@@ -54,11 +54,11 @@ class Candidate:
 
 @dataclass(frozen=True)
 class Told:
-    """What the log tells of a variable after an event; `at`: of its value at this key only."""
+    """What the log tells of a variable after an event; `at`: of its value at these keys only."""
 
     variable: str
     position: int
-    at: tuple[()] | tuple[Value]  # None is a key, too
+    at: tuple[Value, ...]
     pattern: Pattern
 
     def admits(self, state: tuple[Value, ...]) -> bool:
@@ -68,12 +68,15 @@ class Told:
     def value(self, state: tuple[Value, ...]) -> Value:
         """What the log speaks of."""
         value = state[self.position]
-        return value[self.at[0]] if self.at else value
+        for key in self.at:
+            value = value[key]
+        return value
 
     def changed(self, state: tuple[Value, ...], value: Value) -> tuple[Value, ...]:
         """A state with another value there."""
         if self.at:
-            value = state[self.position].with_item(self.at[0], value)
+            outer = replace(self, at=self.at[:-1])
+            return outer.changed(state, outer.value(state).with_item(self.at[-1], value))
         return (*state[: self.position], value, *state[self.position + 1 :])
 
 
@@ -218,19 +221,19 @@ class _EventReader:
             for one in action.parameters
         ]
         if item.get("node"):
-            self._place(action.parameters, told, item["node"], where)
+            self._place(action, told, item["node"], where)
         return Candidate(action, tuple(told))
 
     def _place(
         self,
-        parameters: tuple[Parameter, ...],
+        action: Action,
         told: list[Pattern | None],
         node: str,
         where: str,
     ) -> None:
         """What `node` says of the parameters, unless one of them says it already."""
         asked: list[str] = []
-        for number, one in enumerate(parameters):
+        for number, one in enumerate(action.parameters):
             kind = one.type if isinstance(one.type, NodeType) else self._values.receiver(one.type)
             if kind is None:
                 continue
@@ -238,7 +241,9 @@ class _EventReader:
             if node in names:
                 value = Exact(names[node])
                 if kind is not one.type:
-                    told[number] = self._values.received(one.type, value, told[number])
+                    message = self._values.received(one.type, value, told[number])
+                    arrives = action.kind is Kind.DELIVER and len(told) == 1
+                    told[number] = addressed(message, value) if arrives else message
                 elif told[number] is None:
                     told[number] = value
                 return
@@ -266,18 +271,26 @@ class _EventReader:
                     assert isinstance(kind, MapType)
                     kind = kind.value
                 pattern = self._values.read(value, kind, f"{where}, {name}")
-                if key is None and isinstance(kind, MapType) and isinstance(pattern, Fields):
-                    yield from (
-                        Told(name, position, (inner,), part) for inner, part in pattern.parts
-                    )
-                else:
-                    yield Told(name, position, () if key is None else (key,), pattern)
+                told = Told(name, position, () if key is None else (key,), pattern)
+                yield from (told,) if isinstance(pattern, Exact) else _by_key(told, where)
 
     def _own(self, kind: Type, node: str) -> Value | None:
         """The key of the node's own value, where a variable has one for each node."""
         if isinstance(kind, MapType) and isinstance(kind.key, NodeType):
             return self._values.names(kind.key).get(node)
         return None
+
+
+def _by_key(told: Told, where: str) -> Iterator[Told]:
+    """Split a map that is told in part into its entries, at any depth."""
+    if isinstance(told.pattern, Fields) and told.pattern.kind is None:
+        for key, part in told.pattern.parts:
+            yield from _by_key(replace(told, at=(*told.at, key), pattern=part), where)
+    elif hides_adds(told.pattern):
+        places = "a set or bag that is a variable, or a value of a map"
+        raise TraceError(f'{where}, {told.variable}: "adds" is for {places}; write "includes"')
+    else:
+        yield told
 
 
 def is_declared(instance: Instance, action: str) -> bool:

@@ -38,7 +38,10 @@ class Runs:
 
     def __init__(self, events: Sequence[Event], order: Order) -> None:
         self.order = order
-        self.events = tuple(_sorted(events, order))
+        ordered = _sorted(events, order)
+        # Times always have an order, and so have clocks that agree with the log.
+        self._doubtful = order is Order.CLOCK and ordered is not events
+        self.events = tuple(ordered)
         self.before = _BEFORE[order]
         alone = order is Order.LOG
         rows: dict[str, list[Event]] = {}
@@ -67,6 +70,8 @@ class Runs:
 
     def contradiction(self) -> Event | None:
         """An event that can never come: what the log says of the order contradicts itself."""
+        if not self._doubtful:
+            return None
         cut = self.start
         while (step := next(self.next(cut), None)) is not None:
             cut = step[1]
@@ -152,7 +157,7 @@ def _is_causal(events: Sequence[Event]) -> bool:
         if count < own.get(event.node, count):
             raise UsageError(f"line {event.line}: the clock of {event.node} goes back to {count}")
         own[event.node] = count
-        causal = causal and heard.get(event.node, count - 1) < count
+        causal = causal and heard.get(event.node, 0) < count
         for node, known in clock.items():
             if node != event.node:
                 heard[node] = max(known, heard.get(node, known))

@@ -21,7 +21,7 @@ The forms of ITF are read as well: `{"#bigint": "3"}`, `{"#set": [...]}`, `{"tag
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ...language.ir.types import (
@@ -98,15 +98,27 @@ class Includes:
     def admits(self, value: Value) -> bool:
         """Whether the log may speak of this value."""
         if isinstance(value, FrozenBag | LargeBag) and len(self.elements) > 1:
-            return all(
-                sum(copies for element, copies in value.items() if one.admits(element))
-                >= self.elements.count(one)
-                for one in self.elements
-            )
+            most = len(self.elements)
+            return self.matches([one for one, n in value.items() for _ in range(min(n, most))])
         return all(
             one.value in value if isinstance(one, Exact) else any(map(one.admits, value))
             for one in self.elements
         )
+
+    def matches(self, copies: Sequence[Value]) -> bool:
+        """True where each told element can have one of the copies to itself."""
+        owners: dict[int, Pattern] = {}
+
+        def seat(told: Pattern, tried: set[int]) -> bool:
+            for place in sorted(range(len(copies)), key=owners.__contains__):  # free ones first
+                if place not in tried and told.admits(copies[place]):
+                    tried.add(place)
+                    if place not in owners or seat(owners[place], tried):
+                        owners[place] = told
+                        return True
+            return False
+
+        return all(seat(one, set()) for one in self.elements)
 
 
 @dataclass(frozen=True)
@@ -132,6 +144,37 @@ class Present:
 
 
 Pattern = Exact | Fields | Ends | Includes | OneOf | Present
+
+
+def hides_adds(told: Pattern) -> bool:
+    """True where `adds` stands inside a pattern, at no place that a step could be watched at."""
+    inner: Sequence[Pattern]
+    match told:
+        case Includes(inner) | OneOf(inner):
+            pass
+        case Fields(parts):
+            inner = [part for _, part in parts]
+        case Present(only) | Ends(_, only) if only is not None:
+            inner = [only]
+        case _:
+            return False
+    return any(
+        (isinstance(one, Includes) and one.added) or hides_adds(one)
+        for one in inner
+        if not isinstance(one, Exact)
+    )
+
+
+def addressed(message: Pattern, node: Exact) -> Pattern:
+    """A message whose `to` is told, as far as that can be this node."""
+    match message:
+        case Exact(value) if value.to == node.value:
+            return message
+        case Fields(parts, kind) if dict(parts)["to"].admits(node.value):
+            return Fields(tuple((dict(parts) | {"to": node}).items()), kind)
+        case OneOf(patterns):
+            return OneOf(tuple(addressed(one, node) for one in patterns))
+    return OneOf(())
 
 
 class Reader:
@@ -275,7 +318,9 @@ class Reader:
         )
         if numeric and name.removeprefix("-").isdecimal():
             return int(name)
-        return name == "true" if isinstance(kind, BoolType) else name
+        return (
+            {"true": True, "false": False}.get(name, name) if isinstance(kind, BoolType) else name
+        )
 
     def _collection(self, item: Json, kind: SetType | SeqType | BagType, where: str) -> Pattern:
         if isinstance(item, dict):

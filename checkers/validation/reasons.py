@@ -135,7 +135,7 @@ def _told(event: Event, before: State, after: State) -> Iterator[str]:
 
 
 def _name(told: Told) -> str:
-    return f"{told.variable}[{show(told.at[0])}]" if told.at else told.variable
+    return told.variable + "".join(f"[{show(key)}]" for key in told.at)
 
 
 def _apart(told: Pattern, old: Value, new: Value, name: str) -> Iterator[str]:
@@ -154,7 +154,7 @@ def _apart(told: Pattern, old: Value, new: Value, name: str) -> Iterator[str]:
                 f"{copies} copies of {told_text(one)}" if copies > 1 else told_text(one)
                 for one, copies in Counter(elements).items()
                 if not Includes((one,) * copies).admits(new)
-            ]
+            ] or [f"copy for each of {told_text(told)}"]
             comes = f"; the step adds {short(show(frozenset(map(plain, added))))}"
             yield f"{name}: has no {short(' and no '.join(lacks))}{comes if added else ''}"
         case Ends():

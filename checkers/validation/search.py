@@ -121,10 +121,18 @@ class Search:
         """
         self._window = self.limits.window
         self.ways = [self._start()]
+        for state in self.ways[0].states:
+            self._look(state)
         try:
             return self._abreast()
         except _TooManyError:
             return self._in_depth()
+
+    def _afresh(self) -> None:
+        """Reset the limits; states that one has cut off stay lost unless the search goes back."""
+        self.effort = 0
+        if self.unlogged or self.runs.order is not Order.LOG:
+            self._cut_short = ""
 
     def _start(self) -> Position:
         return Position(self.runs.start, self.steps.initial_states(), 0)
@@ -137,7 +145,7 @@ class Search:
 
     def _in_depth(self) -> Event | None:
         """The same, a state at a time, from the earliest position with all its states."""
-        self.effort, self._cut_short = 0, ""
+        self._afresh()
         if self.runs.order is not Order.LOG:
             self.ways = [self._start()]
         depth = DepthFirst(self, Renaming(self.steps.ir, self.steps.universe))
@@ -176,7 +184,7 @@ class Search:
     def _abreast(self) -> Event | None:
         """The way of all possible states at once. Raises _TooManyError."""
         while True:
-            self.effort, self._cut_short = 0, ""
+            self._afresh()
             self.watch()
             here = self.ways[-1]
             head = next(self.runs.next(here.cut), None)
@@ -259,11 +267,9 @@ class Search:
         held, new = map(place.value, ends)
         if not place.at and place.position not in way.stored:
             put = [one for one in way.put.get(place.position, ()) if one in new]
-            several = isinstance(new, FrozenBag | LargeBag)
-            return all(
-                sum(map(one.admits, put)) >= (told.elements.count(one) if several else 1)
-                for one in told.elements
-            )
+            if isinstance(new, FrozenBag | LargeBag):
+                return told.matches(put)
+            return all(any(map(one.admits, put)) for one in told.elements)
         there = {one for part in told.elements for one in _meant(part, held)}
         if not there:
             return True

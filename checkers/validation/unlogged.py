@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from ...language.ir.definedness import parts_of
+from ...language.ir.definedness import bound_here, parts_of
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -30,7 +30,8 @@ from ...language.ir.nodes import (
     Stmt,
     Var,
 )
-from ...language.ir.types import SetType, cardinality
+from ...language.ir.signatures import max_size
+from ...language.ir.types import BagType, SeqType, SetType, cardinality
 from .log import Event
 from .patterns import Includes
 
@@ -82,6 +83,7 @@ def _without_taking(
                 and isinstance(left[-1], Choose)
                 and set(_taken_from(then)) <= growing
                 and read[left[-1].binder.name] == 1
+                and _keeps_its_locals(then, read)
                 and _is_open(condition, left[-1])
             ):
                 left.pop()
@@ -91,6 +93,12 @@ def _without_taking(
             case _:
                 left.append(stmt)
     return tuple(left)
+
+
+def _keeps_its_locals(body: tuple[Stmt, ...], read: Mapping[str, int]) -> bool:
+    """True where no local that these statements set is read elsewhere."""
+    inside = Counter(part.name for part in parts_of(body) if isinstance(part, Local))
+    return all(read[name] == inside[name] for name in bound_here(body))
 
 
 def _is_open(condition: Expr, choice: Choose) -> bool:
@@ -129,7 +137,29 @@ def _room(variable: str, ir: SpecIR) -> float:
             match part:
                 case Apply(op=Op.LT, args=(size, Const(value=int(most)))) if _reads(size, variable):
                     sizes.append(most)
-    return min(sizes)
+    # A step that sends several messages may run out of room halfway.
+    return min(sizes) - max((_most_put(one.body, variable) for one in ir.actions), default=0)
+
+
+def _most_put(body: Iterable[Stmt], variable: str) -> int:
+    """An upper bound of the elements that statements put into a set."""
+    most = 0
+    for stmt in body:
+        match stmt:
+            case Mutate(Change.ADD, place) if place.var == variable:
+                most += 1
+            case Mutate(Change.UNITE, place, (more,)) if place.var == variable:
+                most += _most_elements(more)
+            case If(_, then, orelse):
+                most += max(_most_put(then, variable), _most_put(orelse, variable))
+            case For(binder, inner):
+                most += _most_elements(binder.source) * _most_put(inner, variable)
+    return most
+
+
+def _most_elements(collection: Expr) -> int:
+    assert isinstance(collection.type, SetType | SeqType | BagType)
+    return max_size(collection.type)
 
 
 def _taken_from(body: Iterable[Stmt]) -> Iterator[str | None]:

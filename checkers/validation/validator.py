@@ -76,18 +76,22 @@ def validate(
     """
     limits, log_map = limits or Limits(), log_map or LogMap()
     runs = Runs(events, chosen(events, order))
+    told = {one.variable for event in events for one in event.told}
+    untold = tuple(one.name for one in instance.ir.variables if one.name not in told)
+    if (never := runs.contradiction()) is not None:
+        starts = tuple(s for s in instance.evaluator().initial_states() if isinstance(s, tuple))
+        return Validation(
+            Verdict.INVALID, len(events), 0, starts, runs.order, (), untold, limits.window, never,
+            (_disorder(runs),),
+        )  # fmt: skip
     search, stuck, limit = _searched(instance, log_map, runs, limits, rooms(instance.ir, events))
     if stuck is not None and search.crowded:  # by what may have been lost
         begun = search.begun
         search, stuck, limit = _searched(instance, log_map, runs, limits, {}, begun)
     here = search.ways[-1]
-    contradiction = runs.contradiction() if limit else None
-    if contradiction is not None:
-        stuck, limit = contradiction, ""
-    elif limit:
+    if limit:
         stuck = next((event for event, _ in runs.next(here.cut)), None)
     states = search.possible or here.states
-    told = {one.variable for event in events for one in event.told}
     return Validation(
         Verdict.INCONCLUSIVE if limit else Verdict.VALID if stuck is None else Verdict.INVALID,
         len(events),
@@ -95,10 +99,10 @@ def validate(
         tuple(map(search.steps.plain, states)),
         runs.order,
         tuple(dict.fromkeys(one.action.name for one in search.unlogged)),
-        tuple(one.name for one in instance.ir.variables if one.name not in told),
+        untold,
         limits.window,
         stuck,
-        (_disorder(runs),) if contradiction else _reasons(search, states, stuck),
+        () if stuck is None else reasons(search, states, stuck),
         limit,
     )
 
@@ -119,7 +123,7 @@ def _searched(
     tried = tuple(action for action in wanted if not needless(action, growing))
     candidates = tuple(one for action in tried for one in _spelled(action, instance.universe))
     full: tuple[tuple[int, float], ...] = ()
-    if tried != wanted or ir != instance.ir:
+    if tried != wanted or ir != instance.ir or runs.order is not Order.LOG:
         sizes = [growing.get(one.name, math.inf) for one in ir.variables]
         full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
     steps = Steps(ir, instance.universe)
@@ -128,14 +132,6 @@ def _searched(
         return search, search.run(), ""
     except LimitReachedError as reached:
         return search, None, str(reached)
-
-
-def _reasons(search: Search, states: tuple[State, ...], stuck: Event | None) -> tuple[Reason, ...]:
-    if stuck is None:
-        return ()
-    if search.runs.waiting(search.ways[-1].cut) is not None:
-        return (_disorder(search.runs),)
-    return reasons(search, states, stuck)
 
 
 def _disorder(runs: Runs) -> Reason:

@@ -8,9 +8,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import permutations
 from typing import Any
 
 from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
 from quorate.language.labels import Label
 from quorate.language.values import FrozenBag, FrozenMap, Node, State, Value
 from quorate.traces import LogMap
@@ -149,7 +151,7 @@ def tells(line: Line, label: Label) -> bool:
     name, where = label.parameters[0]  # the first one says where
     to: Any = getattr(where, "to", where)
     known = name in told if isinstance(where, Node) else "to" in told.get(name, {})
-    return known or bool(to.name == line["node"])
+    return (known and label.kind is not Kind.DELIVER) or bool(to.name == line["node"])
 
 
 def is_before(lines: Sequence[Line], one: int, other: int, order: str) -> bool:
@@ -186,12 +188,10 @@ def fits(told: Any, value: Value) -> bool:
         case {"tag": name, "value": inner}, _:
             return type(value).__name__ == name and fits(inner, value)
         case (({"includes": some} | {"adds": some}), _):
-            copies = value if isinstance(value, FrozenBag) else Counter(value)
-            found = [sum(copies[v] for v in copies if fits(one, v)) for one in some]
-            several = isinstance(value, FrozenBag)
-            return all(
-                n >= (some.count(o) if several else 1) for n, o in zip(found, some, strict=True)
-            )
+            if not isinstance(value, FrozenBag):
+                return all(any(fits(one, v) for v in value) for one in some)
+            copies = Counter(dict(value)).elements()
+            return any(all(map(fits, some, taken)) for taken in permutations(copies, len(some)))
         case dict(), tuple():
             size, last = told.get("length", len(value)), told.get("last")
             return size == len(value) and (
