@@ -162,8 +162,8 @@ class Coordinator:
                 return self._answer(transaction, state, sender)
             case DecisionNotice(decision=decision):
                 return self._notice(transaction, state, sender, decision)
-            case Uncertain():
-                return state, ()
+            case Uncertain(recovered=recovered):
+                return self._stranded(transaction, state, sender) if recovered else (state, ())
             case VoteRequest():
                 raise RemoteError(f"{sender!r} asks the coordinator for a vote on {transaction!r}")
             case _:
@@ -231,10 +231,11 @@ class Coordinator:
             state.participants, CoordinatorPhase.DECIDED, acknowledged=state.no, decision=decision
         )
         notices = _notices(transaction, after)
+        record = self._decision_record(transaction, after)
         if self._options.termination is Termination.FORWARDING:
             after = replace(after, phase=CoordinatorPhase.FORWARDING)
-            return after, (CancelTimer(transaction), *notices, ProceedWhenSent(transaction))
-        record = self._decision_record(transaction, after)
+            early = record if decision is Decision.ABORT else ()  # see NOTE(total-failure)
+            return after, (*early, CancelTimer(transaction), *notices, ProceedWhenSent(transaction))
         # The flaw sends first, and leaves the record to a later force that a crash may forestall.
         if Flaw.DECISION_NOT_FORCED in self._options.flaws:
             first: tuple[Effect, ...] = (*notices, *record)
@@ -250,7 +251,8 @@ class Coordinator:
         if state.phase is not CoordinatorPhase.FORWARDING:
             raise LocalError(f"nothing is being forwarded for {transaction!r}")
         after = replace(state, phase=CoordinatorPhase.DECIDED)
-        record = self._decision_record(transaction, after)
+        logged = state.decision is Decision.ABORT
+        record = () if logged else self._decision_record(transaction, after)
         after_all, last = self._await_acknowledgements(transaction, after)
         return after_all, (*record, Decided(transaction, state.decision), *last)
 
@@ -321,6 +323,22 @@ class Coordinator:
                 f"{sender!r} knows {decision.value} of {transaction!r}, which nobody was told"
             )
         return state, ()
+
+    def _stranded(
+        self, transaction: str, state: CoordinatorTransaction | None, sender: str
+    ) -> _Step:
+        """FORWARDING: commit once every participant has recovered without a decision.
+
+        NOTE(total-failure): all have voted Yes then, and none will abort alone. Nobody has aborted
+        before, because every abort is forced to a log before anybody hears of it.
+        """
+        if state is None or state.phase is not CoordinatorPhase.ASKING:
+            return state, ()
+        _expect_participant(transaction, state, sender)
+        after = replace(state, yes=state.yes | {sender})
+        if after.yes < set(state.participants):
+            return after, ()
+        return self._conclude(transaction, after, Decision.COMMIT)
 
     def _recovered(self, transaction: str, records: list[Record]) -> _Step:
         participants: tuple[str, ...] = ()

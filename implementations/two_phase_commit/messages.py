@@ -64,6 +64,8 @@ class Uncertain:
     """The answer of a peer that voted Yes and does not know the decision either."""
 
     transaction: str
+    recovered: bool = False
+    """Forwarding only: the peer has crashed since its vote, so it will never abort alone."""
 
 
 Message: TypeAlias = (

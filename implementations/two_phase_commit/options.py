@@ -29,6 +29,7 @@ class Termination(Enum):
     FORWARDING: who learns a decision forwards it to all others before deciding, so a time-out
     means that nobody decided: Abort. Needs a synchronous network that loses nothing between
     running processes, and time-outs longer than the forwarding takes (Babaoglu and Toueg 1993).
+    The coordinator logs its start and its decision under every presumption.
     """
 
     COOPERATIVE = "cooperative"
@@ -66,11 +67,16 @@ class Options:
         """Whether the coordinator forces a start record before it asks for votes."""
         if Flaw.PRESUMED_COMMIT_NO_COLLECTING_RECORD in self.flaws:
             return False
-        return self.presumption is not Presumption.ABORT
+        return not self._saves_records
 
     def logs_decision(self, decision: Decision) -> bool:
         """Whether the coordinator forces a record of this decision."""
-        return self.presumption is not Presumption.ABORT or decision is Decision.COMMIT
+        return not self._saves_records or decision is Decision.COMMIT
+
+    @property
+    def _saves_records(self) -> bool:
+        # Forwarding sends Commit before it is logged, so an empty log would not imply Abort.
+        return self.presumption is Presumption.ABORT and self.termination is Termination.COOPERATIVE
 
     def acknowledged(self, decision: Decision) -> bool:
         """Whether participants acknowledge this decision, and the coordinator waits for it."""

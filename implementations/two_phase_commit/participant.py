@@ -307,7 +307,8 @@ class Participant:
                 after, effects = self._abort_alone(transaction, state)
                 return after, (*effects, Send(sender, DecisionNotice(transaction, Decision.ABORT)))
             case ParticipantPhase.UNCERTAIN | ParticipantPhase.FORWARDING:
-                return state, (Send(sender, Uncertain(transaction)),)
+                forwards = self._options.termination is Termination.FORWARDING
+                return state, (Send(sender, Uncertain(transaction, forwards and state.recovered)),)
             case ParticipantPhase.DECIDED:
                 assert state.decision is not None
                 return state, (Send(sender, DecisionNotice(transaction, state.decision)),)
@@ -426,6 +427,8 @@ class Participant:
         return self._decided(transaction, replace(state, vote=Vote.NO), Decision.ABORT)
 
     def _forces(self, state: ParticipantTransaction, decision: Decision) -> bool:
+        if self._options.termination is Termination.FORWARDING and decision is Decision.ABORT:
+            return True  # see NOTE(total-failure)
         # An acknowledgement promises the record, so it is forced. So is an abort without a yes
         # record: BHG leave it to a later force, but then a crash forgets that we aborted, and a
         # copy of the vote request would find us free to vote Yes.

@@ -302,6 +302,23 @@ def test_forwarding_asks_after_a_crash_because_somebody_may_have_been_told() -> 
     assert core.handle(Received("p2", COMMIT))[-1] == ProceedWhenSent(T)
 
 
+def test_forwarding_does_not_presume_abort_of_a_commit_that_it_may_have_told() -> None:
+    options = Options(Presumption.ABORT, Termination.FORWARDING)
+    core = Coordinator(options)
+    events = (Request(T, START.participants), *ALL_YES, Decide(T))
+    effects = [effect for event in events for effect in core.handle(event)]
+    assert Send("p1", COMMIT) in effects
+    core, _ = Coordinator.recover([e.record for e in effects if isinstance(e, Persist)], options)
+    assert core.handle(Received("p2", DecisionRequest(T))) == ()
+
+
+def test_forwarding_commits_once_all_have_recovered_uncertain() -> None:
+    core, _ = Coordinator.recover([START], FORWARDING)
+    assert core.handle(Received("p1", Uncertain(T, recovered=True))) == ()
+    assert core.handle(Received("p2", Uncertain(T))) == ()  # it may still time out and abort
+    assert Send("p1", COMMIT) in core.handle(Received("p2", Uncertain(T, recovered=True)))
+
+
 # idempotence and illegal events
 
 

@@ -46,7 +46,7 @@ def test_agreement_of_the_forwarding_variant(presumption: Presumption, restart: 
             faults,
             participants=3,
             transactions=2,
-        )
+        ).check_decided()
 
 
 @pytest.mark.parametrize("presumption", Presumption)
