@@ -4,6 +4,13 @@ Skeen, 'Nonblocking Commit Protocols' (SIGMOD 1981), as in Bernstein, Hadzilacos
 'Concurrency Control and Recovery in Database Systems' (1987), section 7.5, with the quorumless
 termination protocol: sites crash and recover, and time-outs tell who is down. It does not survive a
 network that partitions; `quorum.QuorumSite` (Skeen 1982, Keidar and Dolev 1998) does.
+
+Network contract (`quorum` has its own). Messages may be copied and reordered, and may arrive after
+their sender or receiver has crashed and restarted. None may be lost between running sites, or a
+transaction can block. `TimedOut` and `SiteDown` may come only if the awaited sites have crashed, or
+sites can disagree; a recovering site may time out at any time. With timers alone, that takes a
+bound on delays, and a follower must wait longer than its leader needs with all its own time-outs.
+Sites that never crashed decide without the others. The rest decide once all sites are up again.
 """
 
 from .coordinator import Coordination, Coordinator

@@ -48,7 +48,7 @@ class Coordination:
     """A transaction at its coordinator.
 
     1. `awaited` are the participants whose vote (in w) or acknowledgement (in p) is missing; a
-       recovering coordinator awaits them all, for the decision. A decided one awaits nobody.
+       recovering coordinator awaits those that may know the decision. A decided one awaits nobody.
     2. The timer runs exactly while somebody is awaited.
     """
 
@@ -65,18 +65,26 @@ class Coordinator:
     """The coordinating side of a site. One event at a time goes in, the effects come out.
 
     `handle` raises LocalError or RemoteError for an event that cannot be, and has then changed
-    nothing.
+    nothing. Without `total_recovery`, a transaction blocks if all sites fail before one decides.
     """
 
-    def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
+    def __init__(
+        self, site: str, *, flaws: Iterable[str] = (), total_recovery: bool = True
+    ) -> None:
         self.site = site
+        self._total_recovery = total_recovery
         check_flaws(frozenset(flaws))
         self._transactions: dict[str, Coordination] = {}
         self._timers: set[str] = set()
 
     @classmethod
     def recover(
-        cls, site: str, records: Iterable[Entered], *, flaws: Iterable[str] = ()
+        cls,
+        site: str,
+        records: Iterable[Entered],
+        *,
+        flaws: Iterable[str] = (),
+        total_recovery: bool = True,
     ) -> tuple[Coordinator, tuple[Effect, ...]]:
         """The core after a crash, from the records of its log, and what is to be done first.
 
@@ -84,7 +92,7 @@ class Coordinator:
         and Stonebraker 1983: the failure transition out of w). With it, participants may have
         decided either way while it was down, so it asks. A decision is sent out again.
         """
-        core = cls(site, flaws=flaws)
+        core = cls(site, flaws=flaws, total_recovery=total_recovery)
         for record in records:
             if record.coordinator == site:  # else of the site's participant, in a shared log
                 core._transactions[record.transaction] = _remembered(record)
@@ -184,6 +192,10 @@ class Coordinator:
                 return self._no_longer_await(name, known, frozenset({sender}))
             case Decide(_, decision):
                 return self._told(name, known, sender, decision)
+            case DecisionRequest() if known.recovering and self._total_recovery:
+                # Only a site that recovered undecided asks, and it never decides by itself. Once
+                # all have asked, nobody has decided or will, and all have voted yes: commit.
+                return self._no_longer_await(name, known, frozenset({sender}))
             case DecisionRequest():
                 made = decision_of(known.state)
                 return known, () if made is None else (Send(sender, Decide(name, made)),)

@@ -121,8 +121,8 @@ class Participant:
 
         A yes vote binds: in w and in p it must ask, for the others may have decided either way
         while it was down (Skeen and Stonebraker 1983: no independent recovery). If all sites
-        failed, it stays blocked until one that has decided is back: finding out who failed last
-        is not attempted.
+        failed, it stays blocked until one that has decided is back, or all are: finding out
+        which failed last is not attempted.
         """
         core = cls(site, flaws=flaws)
         for record in records:

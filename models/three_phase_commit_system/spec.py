@@ -174,6 +174,10 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
     participants: OrderedNodes
     prompt: bool = parameter(False)
     """Time-outs strike a participant only when it has received all that was sent to it."""
+    outlive_crashes: bool = parameter(False)
+    """Messages to a site that is down are not lost: they may arrive after its restart."""
+    total_recovery: bool = parameter(False)
+    """A recovering coordinator commits once all participants have asked it for the decision."""
 
     backup_skips_phase1: bool = flaw("D02: a prepared backup commits without preparing the others")
     uncertain_means_commit: bool = flaw("D03: the termination rule commits when all are uncertain")
@@ -181,7 +185,8 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
     recover_aborts: bool = flaw("D05: an undecided participant aborts alone when it recovers")
     mixed_means_abort: bool = flaw("the termination rule aborts when some are prepared, some not")
 
-    # The coordinator: its state, and whose vote (in w) or acknowledgement (in p) is missing.
+    # The coordinator: its state, and whose vote (in w) or acknowledgement (in p) is missing;
+    # with `total_recovery`, after a restart in p, whose request for the decision.
     coordinator: State = durable(State.INITIAL)
     coordinator_up: bool = True
     missing: Set[Node] = volatile(empty())
@@ -269,6 +274,8 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         participant = message.to
         require(self.reachable(participant))
         require(vote is Vote.NO or self.state[participant] is State.INITIAL)
+        if self.state[participant] is State.INITIAL:
+            self.failed_sites.discard(participant)  # it answers, so nobody may time out on it
         if self.vote[participant] is None:
             self.vote[participant] = vote
             self.state[participant] = State.UNCERTAIN if vote is Vote.YES else State.ABORTED
@@ -309,6 +316,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
             require(not contradicts(self.coordinator, message.decision))
             if self.coordinator is State.PREPARED and self.coordinator_has_failed:
                 self.coordinator = settled(message.decision)
+                self.missing = empty()
         else:
             participant = message.to
             require(self.reachable(participant))
@@ -402,6 +410,10 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
                 self.send_to(message.sender, DecisionNotice(message.sender, Decision.COMMIT))
             elif self.coordinator is State.ABORTED and message.sender is not None:
                 self.send_to(message.sender, DecisionNotice(message.sender, Decision.ABORT))
+            elif self.total_recovery and self.coordinator_has_failed and message.sender is not None:
+                self.missing.discard(message.sender)
+                if len(self.missing) == 0:
+                    self.coordinator_decides(Decision.COMMIT)
         else:
             participant = message.to
             require(self.reachable(participant))
@@ -420,7 +432,8 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         self.coordinator_up = False
         self.coordinator_has_failed = True
         self.lose_volatile()
-        self.network = Set(m for m in self.network if not addressed(m, None))
+        if not self.outlive_crashes:
+            self.network = Set(m for m in self.network if not addressed(m, None))
 
     @restart
     def restart_coordinator(self) -> None:
@@ -434,6 +447,8 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
             case State.COMMITTED:
                 self.coordinator_decides(Decision.COMMIT)
             case State.PREPARED:
+                if self.total_recovery:
+                    self.missing = self.participants
                 self.coordinator_asks()
             case State.INITIAL:
                 pass
@@ -444,7 +459,8 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         require(self.coordinator is not State.INITIAL)
         super().crash_node(node)
         self.failed_sites.add(node)
-        self.network = Set(m for m in self.network if not addressed(m, node))
+        if not self.outlive_crashes:
+            self.network = Set(m for m in self.network if not addressed(m, node))
 
     def recover(self, node: Node) -> None:
         """A yes vote binds, in w and in p alike: it asks for the decision."""
@@ -643,19 +659,23 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         for participant in self.participants:
             self.send_to(participant, DecisionRequest(None, participant))
 
+    def addressable(self, participant: Node) -> bool:
+        """True if a message that is sent to the participant now may ever arrive."""
+        return (self.up[participant] or self.outlive_crashes) and self.connected(participant)
+
     def send_to(self, participant: Node, message: Message) -> None:
-        """The coordinator sends; nothing is sent to a site that is down."""
-        if self.reachable(participant):
+        """The coordinator sends to a participant."""
+        if self.addressable(participant):
             self.send(message)
 
     def send_to_coordinator(self, participant: Node, message: Message) -> None:
         """A participant sends to the coordinator."""
-        if self.coordinator_up and self.connected(participant):
+        if (self.coordinator_up or self.outlive_crashes) and self.connected(participant):
             self.send(message)
 
     def send_between(self, participant: Node, other: Node, message: Message) -> None:
         """A participant sends to another."""
-        if self.connected(participant) and self.reachable(other):
+        if self.connected(participant) and self.addressable(other):
             self.send(message)
 
     # What the protocol implements, and what the properties of atomic commitment ask for
@@ -719,10 +739,11 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
     def tolerated(self) -> bool:
         """Not all sites have failed: what three-phase commit promises to survive.
 
-        With `crash_stop` failures are not repaired, and AC5 promises nothing.
+        With `crash_stop` failures are not repaired, and AC5 promises nothing. With
+        `total_recovery` all sites may fail.
         """
         total = self.coordinator_has_failed and self.failed_sites == self.participants
-        return not total and (self.crashes == 0 or not self.crash_stop)
+        return (self.total_recovery or not total) and (self.crashes == 0 or not self.crash_stop)
 
 
 def settled(decision: Decision) -> State:

@@ -180,6 +180,15 @@ class Cluster:
                 if unheard and COORDINATOR in self.ever_down:
                     self.give(site, GiveUp(name))
 
+    def repair(self) -> None:
+        """All sites restart, and those that recover ask again, twice over."""
+        for site in sorted(set(self.logs) - self.up):
+            self.restart(site)
+        for _ in range(2):
+            for step in filter(self.asks_again, self.steps(False, 0)):
+                self.take(step)
+            self.calm([])
+
     def asks_again(self, step: tuple[str, object]) -> bool:
         return step[0] == "time out" and not self.awaited(*step[1])  # type: ignore[misc]
 
@@ -226,6 +235,16 @@ def test_each_flaw_breaks_agreement_in_some_run(flaw: str) -> None:
     else:
         pytest.fail(f"6000 runs with {flaw} went well")
     assert "AC" in text or "decided" in text
+
+
+@pytest.mark.parametrize("size", [1, 2])
+def test_all_decide_once_all_are_back_after_a_total_failure(size: int) -> None:
+    for seed in range(300):
+        cluster = Cluster(seed, size)
+        cluster.run(transactions=1, crashes=size + 1)
+        cluster.repair()
+        cluster.judge(["t0"])
+        assert not cluster.timers, seed
 
 
 def test_the_same_seed_gives_the_same_events() -> None:
