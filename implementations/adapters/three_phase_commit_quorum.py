@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from functools import lru_cache
 from typing import Any, TypeVar
 
 from ...models.three_phase_commit_quorum import spec
 from ...traces.adapter import StepRefused
 from .. import sessions
-from ..storage import Log
+from ..storage import Log, MemoryLog
 from ..three_phase_commit import AskVote, CommitError, Decide, Notify, RemoteError, Vote, VoteCast
 from ..three_phase_commit import quorum as core
 from ..three_phase_commit import quorum_messages as wire
@@ -16,6 +17,7 @@ from ..three_phase_commit import quorum_messages as wire
 N = TypeVar("N", bound=sessions.Network)
 T = "t"
 VOTES = {True: spec.Vote.YES, False: spec.Vote.NO}
+NO_RECORD = wire.QuorumEntered(T, (), wire.QuorumState.INITIAL, 1, 0)
 
 
 class QuorumSites(sessions.CoreSession[N]):
@@ -103,8 +105,16 @@ class SimulatedSession(QuorumSession):
 
 def last_record(site: sessions.Site) -> wire.QuorumEntered:
     """The last record in the log of a site, or what it means to have none."""
-    begin = wire.QuorumEntered(T, (), wire.QuorumState.INITIAL, 1, 0)
-    return (begin, *wire.load(site.log))[-1]
+    entries = site.log.entries()
+    return decoded(*entries[-1]) if entries else NO_RECORD
+
+
+@lru_cache(maxsize=1024)
+def decoded(key: str, entry: bytes) -> wire.QuorumEntered:
+    """The record of a log entry; cached, as every step reads it many times."""
+    log = MemoryLog()
+    log.append(key, entry, forced=True)
+    return wire.load(log)[0]
 
 
 def role(site: sessions.Site) -> core.QuorumRole:

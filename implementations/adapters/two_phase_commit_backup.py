@@ -8,8 +8,10 @@ from typing import Any
 
 from ...models.two_phase_commit_backup import spec
 from ...models.two_phase_commit_system.spec import Decision
+from ...traces.adapter import StepRefused
 from .. import sessions
 from .. import two_phase_commit as core
+from ..storage import Log
 from .two_phase_commit import OUTCOMES, VOCABULARY, C, T, TwoPhaseCommitSession
 
 B = "backup"
@@ -23,9 +25,10 @@ class BackupSession(TwoPhaseCommitSession):
         VOCABULARY,
         spec=spec.TwoPhaseCommitBackup,
         others=(C, B),
+        unprompted=("take_over",),
         actions={
             **VOCABULARY.actions,
-            "take_over": lambda self, _: self.feed(B, core.TakeOver(T, self.names)),
+            "take_over": lambda self, _: self.take_over(),
             "time_out_reports": lambda self, _: self.run_out(B),
         },
     )
@@ -33,6 +36,16 @@ class BackupSession(TwoPhaseCommitSession):
     def create(self, name: str) -> Any:
         """The backup too."""
         return core.BackupCoordinator(self.options) if name == B else super().create(name)
+
+    def recover(self, name: str, log: Log) -> tuple[Any, tuple[core.Effect, ...]]:
+        """A simulation crashes the backup too. It has no log, and starts afresh."""
+        return (self.create(B), ()) if name == B else super().recover(name, log)
+
+    def take_over(self) -> None:
+        """Tell the backup that the coordinator is down."""
+        if self.sites[C].up:
+            raise StepRefused("the coordinator is up")
+        self.feed(B, core.TakeOver(T, self.names))
 
     def image(self, sender: str, to: str, message: core.Message) -> Any:
         """What the backup asks and is told has records of its own in the spec."""
