@@ -59,6 +59,11 @@ class TwoPhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         """The first vote is history: an abort before the vote is a No."""
         site.note(vote=getattr(site.core.transactions.get(T), "vote", None))
 
+    def crash(self, name: str) -> None:
+        """A vote counts even if the site crashes in the step that casts it."""
+        self.observe(self.sites[name])
+        super().crash(name)
+
     def effects(self) -> Iterable[str]:
         """A decision that the coordinator has not said it is ready for: no driver asks for it."""
         ready = any(isinstance(one, core.DecisionReady) for one in self.sites[C].history)
