@@ -14,7 +14,6 @@ from ...language import (
     durable,
     each,
     empty,
-    flaw,
     is_quorum,
     parameter,
     record,
@@ -147,8 +146,6 @@ class QuorumCommit(CrashRestart):
 
     sites: Nodes
     max_regroupings: int = parameter(2, at_least=0, at_most=6)
-
-    quorum3pc_lost_quorum_blocks: bool = flaw("D06: Skeen's rule, without the two counters")
 
     # What survives a crash: the state, the last election it took part in, the last attempt.
     state: Map[Node, State] = durable(each(State.INITIAL))
@@ -313,13 +310,17 @@ class QuorumCommit(CrashRestart):
             if goal is None:
                 self.leader[leader] = leader
             else:
-                if self.quorum3pc_lost_quorum_blocks:
+                if self.by_skeen():
                     self.accepted[leader] = there
                 self.attempt(leader, goal, Set(s for s in members if s != leader))
 
+    def by_skeen(self) -> bool:
+        """True if the sites follow Skeen's rule, which can block."""
+        return False
+
     def goal(self, leader: Node, members: Set[Node]) -> State | None:
         """Where the leader moves the members, as nobody has decided; None: it blocks."""
-        if self.quorum3pc_lost_quorum_blocks:
+        if self.by_skeen():
             return self.plain_rule(leader, members)
         return self.enhanced_rule(leader, members)
 
@@ -376,7 +377,7 @@ class QuorumCommit(CrashRestart):
 
     def movable(self, site: Node) -> bool:
         """Whether a leader's attempt moves the site; by Skeen's rule only the uncertain ones."""
-        return not self.quorum3pc_lost_quorum_blocks or self.state[site] is State.UNCERTAIN
+        return not self.by_skeen() or self.state[site] is State.UNCERTAIN
 
     def dispatch(self, sender: Node, to: Node, message: Message) -> None:
         """A site sends to another: defined by the spec that has the network."""

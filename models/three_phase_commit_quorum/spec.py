@@ -14,6 +14,7 @@ from ...language import (
     deliver,
     each,
     empty,
+    flaw,
     invariant,
     is_quorum,
     partition,
@@ -76,6 +77,8 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
     keeps what was sent before a change from arriving after the election (view synchrony; without it
     two leaders can come to wait for each other). Left out: electing again and again.
     """
+
+    quorum3pc_lost_quorum_blocks: bool = flaw("D06: Skeen's rule, without the two counters")
 
     # The environment: on which side a site is, and whether that changed since the last election.
     far_side: Set[Node] = empty()
@@ -189,6 +192,10 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
         """What is between two sites is lost."""
         self.channels[one][other] = empty()
         self.channels[other][one] = empty()
+
+    def by_skeen(self) -> bool:
+        """True with the flaw."""
+        return self.quorum3pc_lost_quorum_blocks
 
     def same_side(self, one: Node, other: Node) -> bool:
         """Whether no partition separates two sites."""
