@@ -69,15 +69,12 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         if site.core.role is core.Role.LEADER and site.name not in elected.get(term, ()):
             self.common["elected"] = elected | {term: {*elected.get(term, ()), site.name}}
 
-    def serving(self) -> list[core.Raft]:
-        """The servers that have to get along once faults have stopped."""
-        return [site.core for site in self.sites.values() if site.up]
-
     def unsettled(self) -> str:
         """A leader returns, and its members follow it up to its commitIndex."""
-        cores = self.serving()
-        up = [name for name, site in self.sites.items() if site.up]
-        if not up or not all(one.configuration.has_quorum(up) for one in cores):
+        cores = [site.core for site in self.sites.values() if site.up]
+        up = [one.name for one in cores]
+        enough = up and all(one.configuration.has_quorum(up) for one in cores)
+        if self.parameters["crash_stop"] and not enough:
             return ""  # too many are down for good
         leaders = [one for one in cores if one.role is core.Role.LEADER]
         if not leaders:

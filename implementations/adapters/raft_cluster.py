@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from copy import deepcopy
 
 from ...traces.adapter import StepRefused
 from ...traces.trace import Setting
@@ -15,10 +14,12 @@ from .raft import RaftSession
 class ChangingCluster(RaftSession):
     """Mixed into the sessions with changes of members. The first servers are the newcomers."""
 
+    switched_off: frozenset[str] = frozenset()
+
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
         """The servers start with the first configuration."""
         super().__init__(parameters, flaws)
-        self.switched_off: set[str] = set()
+        self.common["configurations"] = dict.fromkeys(self.parameters["values"], ())
         self.members = self.names
         if self.options().membership is not core.Membership.NONE:
             self.members = self.names[self.parameters["newcomers"] :]
@@ -30,7 +31,8 @@ class ChangingCluster(RaftSession):
         if self.options().membership is core.Membership.NONE or not {"value", "new"} & {*given}:
             super().step(given)
             return
-        known, self.meanings = self.meanings, deepcopy(self.meanings)
+        known, shown = self.meanings, self.common["configurations"]
+        self.meanings = sessions.Meanings(dict(known.of), dict(known.value))
         old = self.sites[given["server"].name].core.configuration.members
         try:
             if "new" in given:
@@ -40,19 +42,32 @@ class ChangingCluster(RaftSession):
             else:
                 meant = (old ^ {given["peer"].name},) if "peer" in given else ()
                 self.meanings.note(given["value"], meant)
+            self.common["configurations"] = shown | self.meanings.of
             super().step(given)
         except (StepRefused, core.ProtocolError):
-            self.meanings = known
+            self.meanings, self.common["configurations"] = known, shown
             raise
 
-    def feed(self, name: str, event: core.Event) -> None:
-        """A server that is switched off takes no event."""
+    def restart(self, name: str) -> None:
+        """A server that was switched off stays so."""
         if name in self.switched_off:
             raise StepRefused(f"{name} is switched off")
-        super().feed(name, event)
+        super().restart(name)
 
-    def serving(self) -> list[core.Raft]:
-        """Once faults have stopped, a server is switched off as soon as a core allows it."""
-        running = super().serving()
-        self.switched_off.update(*(one.removed for one in running))
-        return [one for one in running if one.name not in self.switched_off]
+    def observe(self, site: sessions.Site) -> None:
+        """A server that knows of its own removal stops at once."""
+        super().observe(site)
+        if site.name in site.core.removed:
+            self.switch_off(site.name)
+
+    def unsettled(self) -> str:
+        """Once faults have stopped, a server is switched off as soon as any core allows it."""
+        for name in {name for site in self.sites.values() for name in site.core.removed}:
+            self.switch_off(name)
+        return super().unsettled()
+
+    def switch_off(self, name: str) -> None:
+        """A server stops for good."""
+        self.switched_off |= {name}
+        if self.sites[name].up:
+            self.crash(name)

@@ -114,10 +114,10 @@ class MembershipSession(RaftSession):
             return shown | {"applied": site.core.last_applied}
         return shown | {"commit_index": self.recover(site.name, site.log)[0].commit_index}
 
-    def state(self) -> Mapping[str, Any]:
-        """The spec's variables: what `raft` has, and configurations."""
+    def environment(self) -> Mapping[str, Any]:
+        """The variables that belong to no server: those of `raft`, and the meaning of values."""
         return {
-            **super().state(),
+            **super().environment(),
             "configurations": dict.fromkeys(self.parameters["values"], ()) | self.meanings.of,
             "command": self.meanings.value.get(()),
             "first": [self.members] * self.changes if self.members else IGNORE,
