@@ -14,6 +14,7 @@ import types
 import typing
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -296,7 +297,12 @@ def describes_a_model(path: Path) -> bool:
 
     Raises ManifestError for a file that is not TOML.
     """
-    return "model" in read_table(path)
+    return _has_model(path, _text(path))
+
+
+@lru_cache(maxsize=256)
+def _has_model(path: Path, text: str) -> bool:
+    return "model" in _table(path, text)
 
 
 def _text(path: Path) -> str:

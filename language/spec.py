@@ -9,7 +9,7 @@ from .adopt import adopt, freeze
 from .collections import Nodes, copied
 from .ir.nodes import Durability
 from .ir.types import MapType, NodeType
-from .shape import Shape, shape_of
+from .shape import Shape, shape_of, variable_attributes
 from .values import Node, State
 
 
@@ -24,20 +24,13 @@ class Spec:
     __shape: Shape
 
     def __init__(self, **values: Any) -> None:
-        names = {name for name, value in values.items() if self._is_state(name)}
+        names = {one.name for one in variable_attributes(type(self))}
         shape = shape_of(type(self), {n: v for n, v in values.items() if n not in names})
         object.__setattr__(self, "_Spec__shape", shape)
         for name, value in shape.parameters.items():
             object.__setattr__(self, name, value)
         for name, variable in shape.variables.items():
             setattr(self, name, values.get(name, variable.initial))
-
-    @classmethod
-    def _is_state(cls, name: str) -> bool:
-        from .shape import attributes_of, parameter_attributes
-
-        parameters = {a.name for a in parameter_attributes(cls)}
-        return name not in parameters and name in {a.name for a in attributes_of(cls)}
 
     @classmethod
     def _from_state(cls, shape: Shape, state: State) -> Any:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator
+from functools import lru_cache
 
 from ..collections import Seq, Set
 from ..diagnostics import Code
@@ -92,7 +93,7 @@ def is_python_set(body: Body, node: ast.expr) -> bool:
 def is_range(body: Body, node: ast.expr) -> bool:
     """True for `range(...)`, and for a local that is set to one."""
     stored = isinstance(node, ast.Name) and node.id in assigned_names(body.node)
-    values = _stored_values(body.node, ast.unparse(node)) if stored else [node]
+    values = _stored_values(body.node, getattr(node, "id", "")) if stored else (node,)
     return any(isinstance(v, ast.Call) and getattr(v.func, "id", "") == "range" for v in values)
 
 
@@ -129,7 +130,12 @@ def _builtin(
     return isinstance(node, displays)
 
 
-def _stored_values(function: ast.FunctionDef, name: str) -> Iterator[ast.expr]:
+@lru_cache(maxsize=4096)
+def _stored_values(function: ast.FunctionDef, name: str) -> tuple[ast.expr, ...]:
+    return tuple(_stores(function, name))
+
+
+def _stores(function: ast.FunctionDef, name: str) -> Iterator[ast.expr]:
     for node in ast.walk(function):
         match node:
             case ast.Assign(targets=[ast.Name(id=target)], value=value) if target == name:

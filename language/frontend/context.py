@@ -61,6 +61,7 @@ class Unit:
 
     def __init__(self, ruled_out: frozenset[ast.stmt]) -> None:
         self._ruled_out = ruled_out
+        self.annotated: dict[tuple[ast.expr, type | None, bool], Type] = {}
         self.types: dict[str, Type] = {}
         self.hints: dict[str, Type] = {}  # what the author says of locals; Python does not check it
         self.followed: dict[str, Type] = {}  # all that was stored, by a round that followed it
@@ -188,6 +189,12 @@ class Body:
 
     def annotation(self, node: ast.expr, *, unbounded: bool = True) -> Type:
         """The type an annotation in the source means."""
+        key = node, self.owner, unbounded
+        if key not in self.unit.annotated:
+            self.unit.annotated[key] = self._resolved(node, unbounded)
+        return self.unit.annotated[key]
+
+    def _resolved(self, node: ast.expr, unbounded: bool) -> Type:
         if node not in self.file.annotations:
             self.file.annotations[node] = self._evaluated(node)
         value = self.file.annotations[node]
