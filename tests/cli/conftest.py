@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -13,6 +14,7 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner
 
+from quorate.cli import progress
 from quorate.cli.commands import app
 from quorate.tests.cli.specs import LOCK, write
 
@@ -65,6 +67,7 @@ def quorate(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Quorate:
     here.mkdir()
     write(tmp_path, "pyproject.toml", "")  # what a test writes is code of one project
     monkeypatch.chdir(here)
+    monkeypatch.setattr(progress, "_PLAIN_EVERY", math.inf)  # a slow machine says no more
 
     def run(*words: object) -> Ran:
         result = CliRunner().invoke(app, [str(word) for word in words])

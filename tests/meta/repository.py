@@ -11,6 +11,7 @@ import re
 import sys
 import tomllib
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
@@ -99,8 +100,15 @@ def imports_of(root: Path, path: Path) -> Iterator[Import]:
     Names of this project come out as `quorate.<module>`; for `from a import b`, b may be a
     module or a name in one, so both `a` and `a.b` are listed.
     """
-    package = path.relative_to(root).parent.parts
-    tree = ast.parse(path.read_text(encoding="utf-8"))
+    return iter(_imports(path.relative_to(root).parent.parts, path.read_text(encoding="utf-8")))
+
+
+@cache
+def _imports(package: tuple[str, ...], text: str) -> tuple[Import, ...]:
+    return tuple(_imported(package, ast.parse(text)))
+
+
+def _imported(package: tuple[str, ...], tree: ast.Module) -> Iterator[Import]:
     typing = {inner for block in ast.walk(tree) if _is_typing(block) for inner in ast.walk(block)}
     for node in ast.walk(tree):
         if isinstance(node, ast.Import):

@@ -173,7 +173,7 @@ def assert_same_start(instance: Instance) -> None:
     assert found == {s for s in expected if not isinstance(s, Trap)}
 
 
-LARGE = ("pysyncobj", "raft-full", "three-phase-commit-quorum")
+LARGE = ("pysyncobj", "raft-full", "three-phase-commit-late", "three-phase-commit-quorum")
 """Models whose formulas take long; the parts of their specs stand in others, too."""
 MODELS = [
     pytest.param(name, marks=pytest.mark.slow) if name in LARGE else name for name in manifests()
