@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
-from typing import Any, TextIO
+from typing import Any
 
 from ..checkers.validation import (
     Limits,
@@ -21,7 +21,7 @@ from ..checkers.validation import (
 )
 from ..language.counting import counted
 from ..language.failures import UsageError
-from ..language.files import decoded, opened
+from ..language.files import bounded_lines, decoded, opened
 from ..language.instance import Instance
 from ..traces.log_map import LogMap
 from ..traces.trace import Setting
@@ -112,10 +112,10 @@ def interrupted(log: str, model: str, json: str | None) -> None:
 
 
 @contextmanager
-def _opened(log: str) -> Iterator[TextIO]:
+def _opened(log: str) -> Iterator[Iterator[str]]:
     try:
         with decoded(sys.stdin.buffer) if log == "-" else opened(log) as file:
-            yield file
+            yield bounded_lines(file)
     except OSError as error:
         raise UsageError(f"{log}: {error.strerror}") from None
     except UnicodeDecodeError as error:

@@ -26,6 +26,8 @@ LARGEST = 100_000_000
 """Bytes of a file that is read as a whole: what is made of it takes up to twenty times as much."""
 LARGEST_WRITTEN = 10_000_000
 """Bytes of a file that somebody wrote by hand: a spec, a manifest."""
+LONGEST_LINE = 20_000_000
+"""Characters of a line in a file that is read line by line."""
 
 
 def from_here(file: str) -> str:
@@ -69,6 +71,14 @@ def decoded(file: BinaryIO) -> Iterator[TextIO]:
     finally:
         text.detach()
         buffered.detach()
+
+
+def bounded_lines(file: TextIO) -> Iterator[str]:
+    """The lines of a stream. Raises OSError at one that is too long, without reading all of it."""
+    for number, line in enumerate(iter(lambda: file.readline(LONGEST_LINE + 1), ""), 1):
+        if len(line) > LONGEST_LINE:
+            raise OSError(errno.EFBIG, f"line {number} is longer than {LONGEST_LINE // 10**6} MB")
+        yield line
 
 
 def _marked(start: bytes) -> str | None:

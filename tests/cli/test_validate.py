@@ -100,3 +100,10 @@ def test_wrong_input_is_named(
     assert (ran.status, ran.out) == (2, "")
     assert complaint in ran.err
     assert not Path("out.json").exists()
+
+
+def test_a_line_without_end_is_refused_before_it_is_read(quorate, lease) -> None:
+    with open("huge.ndjson", "wb") as file:
+        file.truncate(50_000_000)
+    ran = quorate("validate", "huge.ndjson", *lease)
+    assert (ran.status, ran.err) == (2, "error: huge.ndjson: line 1 is longer than 20 MB\n")
