@@ -16,6 +16,7 @@ from ..language.failures import UsageError
 from ..language.instance import Instance
 from ..reports.judged import Judged, Place, Standing
 from ..traces.adapter import Control
+from ..traces.compared import unshown_lines
 from ..traces.document import Document
 from ..traces.reading import Mark, Reading, of_correct, reading
 from ..traces.replay import ReplayResult
@@ -182,7 +183,8 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
     )
     report, unsaved = conform.run(model, settings, asked, trace_dir, quiet=True)
     result = report.result
-    document = {**conform.document(report), "reason": "; ".join(result.reasons)}
+    reason = "; ".join(result.reasons or unshown_lines(result.never_shown))
+    document = {**conform.document(report), "reason": reason}
     if document["verdict"] == "error":
         return case.failed(f"the adapter failed: {result.groups[0].first.reason}")
     if document["verdict"] == "inconclusive":

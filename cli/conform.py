@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 from ..language.counting import counted
 from ..language.failures import UsageError
 from ..language.ir.bounds import bounds
+from ..traces.compared import unshown_lines
 from ..traces.show import step_text
 from ..traces.trace import Setting
 from .check import build, instance_options, sign
@@ -244,8 +245,9 @@ def document(report: Report) -> dict[str, Any]:
         "bounded": result.bounded,
         "excused": dict(result.excused),
         "refused": dict(result.refused),
+        "refused_halfway": dict(result.halfway),
         "compared": dict(result.compared),
-        "never_shown": [*(n for n, times in result.compared.items() if not times), *result.hidden],
+        "never_shown": list(result.never_shown),
         "effects_not_looked_at": list(result.overlooked),
         "crashes_within_steps": result.tears,
         "graph_seconds": result.graph_seconds,
@@ -284,7 +286,7 @@ def interrupted(model: str, asked: Asked, json: str | None) -> None:
     about |= {"against": asked.against, "control": None, "cover": asked.cover}
     about |= {"verdict": "inconclusive", "reasons": ["interrupted"], "actions": {}, "groups": []}
     about |= {"not_driven": [], "never_shown": [], "excused": {}, "refused": {}, "compared": {}}
-    about |= {"effects_not_looked_at": [], "crashes_within_steps": 0}
+    about |= {"effects_not_looked_at": [], "crashes_within_steps": 0, "refused_halfway": {}}
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
     about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
@@ -353,10 +355,7 @@ def _summary(report: Report) -> str:
 def _unseen(report: Report) -> Iterator[str]:
     """What an agreement says nothing of."""
     result = report.result
-    never = [name for name, times in result.compared.items() if not times]
-    hidden = [*never, *result.hidden]
-    if hidden:
-        yield f"never shown by the adapter: {', '.join(hidden)}"
+    yield from unshown_lines(result.never_shown)
     if result.overlooked:
         yield f"effects that nobody looked at: {', '.join(result.overlooked)}"
     idle = [name for name, (driven, _) in result.actions.items() if not driven]
@@ -366,6 +365,9 @@ def _unseen(report: Report) -> Iterator[str]:
         yield "not tried: whether it refuses what the spec does not allow (--beyond)"
     elif missing := [name for name, times in result.refused.items() if not times]:
         yield f"never refused: {', '.join(missing)}"
+    if result.halfway:
+        steps = ", ".join(f"{name} ({_times(times)})" for name, times in result.halfway.items())
+        yield f"not judged, as refused after a part of the step changed the state: {steps}"
 
 
 def _figures(result: Conformance) -> Iterator[str]:

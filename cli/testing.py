@@ -12,6 +12,7 @@ from ..language.failures import UsageError
 from ..language.spec import Spec
 from ..reports.findings import findings
 from ..reports.judged import Judged
+from ..traces.compared import unshown_lines
 from ..traces.reading import Mark
 from ..traces.render import diagram_text
 from ..traces.trace import Setting
@@ -96,6 +97,8 @@ def conformed(
     report, _ = conform.run(model, settings, asked, trace_dir, quiet=True)
     if conform.status_of(report.result) is not Status.HOLDS:
         raise NotAsExpected("\n".join(_parted(report)))
+    for line in unshown_lines(report.result.never_shown):
+        warnings.warn(f"{against}: {line}", stacklevel=2)
     return report.result
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
@@ -44,7 +45,10 @@ class Implementation:
                 return "is not as expected"
         if any(one.expected == "wrong" for one in self.judged):
             return "is wrong where its manifest says so"
-        return "conforms"
+        hidden = (name for one in self.judged for name in one.document.get("never_shown", ()))
+        # Only the variables: the list of their hidden parts is too long for a summary.
+        names = ", ".join(dict.fromkeys(re.split(r"[\[. ]", one)[0] for one in hidden))
+        return f"conforms (not fully shown: {names})" if names else "conforms"
 
 
 def implementations(judged: Iterable[Judged]) -> list[Implementation]:

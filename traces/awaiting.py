@@ -8,10 +8,52 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Callable
+import threading
+import warnings
+from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterator
 from concurrent.futures import Future
+from contextlib import contextmanager
 from types import TracebackType
-from typing import Any, Self
+from typing import Any, Self, cast
+
+_UNAWAITED = "was never awaited"
+_dropped: dict[int, str] = {}
+"""By thread, Python's warning about a coroutine that the current call did not await."""
+
+
+def never_ran(result: object) -> str:
+    """The kind of a function that returned this without running its body; else empty."""
+    if result is None:
+        return ""
+    if isinstance(result, Coroutine):
+        result.close()
+        return "coroutine"
+    return "generator" if isinstance(result, Generator | AsyncGenerator) else ""
+
+
+@contextmanager
+def strict_awaiting() -> Iterator[None]:
+    """Make a call of a `Waiter` fail if it drops a coroutine, of which Python only warns."""
+    show = warnings.showwarning
+
+    def note(message: Any, category: Any, filename: str, lineno: int, *more: Any) -> None:
+        if category is RuntimeWarning and _UNAWAITED in str(message):
+            _dropped[threading.get_ident()] = f"{str(message).splitlines()[0]} (line {lineno})"
+        else:
+            show(message, category, filename, lineno, *more)
+
+    with warnings.catch_warnings():
+        warnings.filterwarnings("always", f"coroutine .* {_UNAWAITED}", RuntimeWarning)
+        warnings.showwarning = cast(Any, note)
+        try:
+            yield
+        finally:
+            _dropped.clear()
+
+
+def _require_awaited() -> None:
+    if _dropped and (warning := _dropped.pop(threading.get_ident(), "")):
+        raise RuntimeError(warning)
 
 
 class Waiter:
@@ -41,7 +83,10 @@ class Waiter:
     def result(self, function: Callable[[], Any]) -> Any:
         """What a function returns, or what that comes to."""
         found = function()
-        return self._runner.run(_finished(found)) if inspect.isawaitable(found) else found
+        if found is not None and inspect.isawaitable(found):
+            found = self._runner.run(_finished(found))
+        _require_awaited()
+        return found
 
     def serve(self, function: Callable[[], Any], future: Future[Any]) -> None:
         """Call a function, and give the future what comes of it.
@@ -52,6 +97,7 @@ class Waiter:
             result = function()
             if inspect.isawaitable(result):
                 result = self._runner.run(_awaited(result, future))
+            _require_awaited()
         except BaseException as error:  # noqa: BLE001 - handed to who waits for the result
             if not future.cancelled():
                 future.set_exception(error)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..language.values import Value
-from .adapter import IGNORE, Named
-from .compare import Difference, differences
+from .adapter import IGNORE, AnyOf, Named
+from .compare import Difference, differences, state_differences
 from .show import record_fields, show
 
 
@@ -19,6 +20,30 @@ class Compared:
     hidden: dict[str, frozenset[str]] = field(default_factory=dict)
     effects: dict[str, bool] = field(default_factory=dict)
     """Kinds of effect, each true if some session looked at it."""
+    stepped: set[str] = field(default_factory=set)
+    """The variables that were shown after a step, and not only at the start."""
+    changed: bool = False
+    """True once a step has changed the spec's state."""
+    moved: bool = False
+    """True once a step has changed something that was shown."""
+    halfway: Counter[str] = field(default_factory=Counter)
+    """By action, the forbidden steps that were refused after a part had changed the state."""
+
+    @property
+    def idle(self) -> bool:
+        """True if code that ignores every step would have agreed, too."""
+        return self.changed and not self.moved
+
+    def never_shown(self, variables: Iterable[str]) -> list[str]:
+        """The variables, and the parts of others, that were hidden in every state."""
+        whole = [name for name in variables if name not in self.times]
+        return whole + sorted(set().union(*self.hidden.values()))
+
+    def note_step(self, before: Named, after: Named, shown: Named) -> None:
+        """Take note of a step after which the states agree."""
+        self.stepped.update(n for n in shown.keys() - self.stepped if shows_anything(shown[n]))
+        if not self.moved and before != after:
+            self.changed, self.moved = True, bool(state_differences(before, shown))
 
     def note_effects(self, looked_at: Mapping[str, bool]) -> None:
         """Take note of the effects of a session."""
@@ -35,9 +60,8 @@ class Compared:
             if value == theirs:
                 self._note(name, frozenset())
                 continue
-            apart = tuple(differences(value, theirs, name))
-            found += apart
-            if not apart and shows_anything(theirs):
+            found += differences(value, theirs, name)
+            if shows_anything(theirs):
                 self._note(name, frozenset(_hidden(theirs, name)))
         return tuple(found)
 
@@ -50,15 +74,26 @@ class Compared:
     def add(self, other: Compared) -> None:
         """Take over what was compared elsewhere."""
         self.note_effects(other.effects)
+        self.stepped |= other.stepped
+        self.changed |= other.changed
+        self.moved |= other.moved
+        self.halfway += other.halfway
         for name, times in other.times.items():
             self.times[name] = self.times.get(name, 0) + times
             self.hidden[name] = self.hidden.get(name, other.hidden[name]) & other.hidden[name]
+
+
+def unshown_lines(hidden: Sequence[str]) -> tuple[str, ...]:
+    """The line with which every tool names hidden variables; none if there are none."""
+    return (f"never shown by the adapter: {', '.join(hidden)}",) if hidden else ()
 
 
 def shows_anything(value: Value) -> bool:
     """Whether a projected value shows anything."""
     if isinstance(value, Mapping) and value:
         return any(shows_anything(one) for one in value.values())
+    if fields := record_fields(value):
+        return any(shows_anything(one) for _, one in fields)
     return value is not IGNORE
 
 
@@ -66,6 +101,12 @@ def _hidden(value: Value, place: str) -> Iterator[str]:
     """The parts of a projected value that the adapter does not see."""
     if value is IGNORE:
         yield place
+    elif isinstance(value, AnyOf):
+        if len(value.values) > 1:
+            yield f"{place} exactly"
+    elif isinstance(value, tuple | list):
+        for position, one in enumerate(value):
+            yield from _hidden(one, f"{place}[{position}]")
     elif isinstance(value, Mapping):
         for key, one in value.items():
             yield from _hidden(one, f"{place}[{show(key)}]")

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import random
 from collections.abc import Mapping
+from dataclasses import replace
 
 from ..language.ir.nodes import SpecIR
 from ..language.labels import Label, Trap
 from ..language.semantics import Semantics
 from ..language.values import State
 from .adapter import AnyAdapter
-from .replay import ReplayResult, follow
+from .replay import NOTHING_SHOWN, ReplayResult, follow
 from .trace import Outcome, Setting, Trace, TraceMeta
 
 
@@ -60,4 +61,6 @@ def check_adapter(
         result = follow(trace, adapter, ir=ir, step_limit=step_limit)
         if result.outcome is not Outcome.REPRODUCED or result.notes:
             return trace, result
+        if trace.labels and not result.compared.times:
+            return trace, replace(result, outcome=Outcome.INCONCLUSIVE, reason=NOTHING_SHOWN)
     return None

@@ -51,6 +51,8 @@ class _Session:
             result = method(**dict(label.parameters))
             if inspect.isawaitable(result):
                 await result
+            elif inspect.isgeneratorfunction(method) or inspect.isasyncgenfunction(method):
+                raise TypeError(f"{label.action} is a generator, which nobody runs")
         except self._refusal as refused:
             raise StepRefused(str(refused)) from refused
 

@@ -16,8 +16,9 @@ from ..language.labels import Label, Transition, Trap
 from ..language.semantics import Semantics
 from ..language.values import State, Universe
 from .adapter import IGNORE, AnyAdapter, Control, Named
+from .awaiting import strict_awaiting
 from .compare import Difference, state_differences, unified
-from .compared import shows_anything
+from .compared import Compared, shows_anything, unshown_lines
 from .run import UNAIMED, Apart, Run, Stopped
 from .show import step_text
 from .shows import Shown, shows, variables_read
@@ -29,6 +30,8 @@ SPEC = "spec"
 IMPLEMENTATION = "implementation"
 ANYWHERE = "inductive"
 """The kind of property whose traces start in a state that need not be reachable."""
+
+NOTHING_SHOWN = "all steps were taken, but the adapter shows nothing to compare"
 
 PARTED = (Outcome.STATE_MISMATCH, Outcome.STEP_REFUSED, Outcome.UNEXPECTED_EFFECT)
 """Outcomes of code that does something else than the spec."""
@@ -64,6 +67,7 @@ class ReplayResult:
     allowed: bool = False
     shown: tuple[Named, ...] = field(default=(), repr=False, compare=False)
     blind: str = ""
+    compared: Compared = field(default_factory=Compared, repr=False, compare=False)
 
     @property
     def as_expected(self) -> bool:
@@ -115,7 +119,13 @@ def replay(
         told = changed(ended, on=IMPLEMENTATION, step=0, label=None, reason=reason)
         return changed(told, outcome=Outcome.INCONCLUSIVE)
     chosen = trace.meta.flaws if flaws is None else flaws
-    return _Implementation(trace, ir, adapter, judge, step_limit, semantics).replay(chosen)
+    result = _Implementation(trace, ir, adapter, judge, step_limit, semantics).replay(chosen)
+    if trace.meta.property or result.outcome is not Outcome.REPRODUCED:
+        return result
+    # This trace claims only that the states agree.
+    if not result.compared.times:
+        return changed(result, outcome=Outcome.INCONCLUSIVE, reason=NOTHING_SHOWN)
+    return _with_notes(result, unshown_lines(result.compared.never_shown(trace.variables)))
 
 
 def follow(
@@ -236,13 +246,16 @@ class _Implementation:
     def replay(self, flaws: tuple[str, ...]) -> ReplayResult:
         calls = Apart(self.limit)
         run = Run(self.adapter, self.trace.variables, calls, self.limit)
-        try:
-            result = self._steps(run, flaws)
-        finally:
-            problem = run.close()
-            calls.close()
+        with strict_awaiting():
+            try:
+                result = changed(self._steps(run, flaws), compared=run.compared)
+            finally:
+                problem = run.close()
+                calls.close()
         if not problem:
             return result
+        if result.outcome in (Outcome.REPRODUCED, Outcome.NOT_REPRODUCED):
+            return changed(result, outcome=Outcome.ADAPTER_ERROR, reason=problem)
         return _with_notes(result, (problem,))
 
     def _steps(self, run: Run, flaws: tuple[str, ...]) -> ReplayResult:
@@ -287,6 +300,9 @@ class _Implementation:
         except Stopped as stopped:
             ended = self._ended(stopped.outcome, last, stopped.reason, stopped.differences)
             return changed(ended, label=label, step=last + 1, steps=last)
+        if run.compared.halfway:
+            reason = f"all steps agree; {step_text(label)} is refused after a part of it was taken"
+            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
         reason = f"all steps agree, and nothing comes of {step_text(label)}, as in the spec"
         return self._agreed(Outcome.REPRODUCED, last, reason)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import queue
 import threading
 import time
-from collections.abc import AsyncGenerator, Callable, Generator, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Future, wait
 from typing import Any, Protocol, TypeVar, cast
 
@@ -28,7 +28,7 @@ from .adapter import (
     Tears,
     foreign,
 )
-from .awaiting import Waiter
+from .awaiting import Waiter, never_ran
 from .compare import Difference, first_text, state_differences
 from .compared import Compared
 from .raised import told
@@ -194,15 +194,18 @@ class Run:
             reason = f"start returned {made!r}, which has no {', '.join(missing)}"
             raise Stopped(Outcome.ADAPTER_ERROR, reason)
         self._hold(made)
-        if isinstance(made, Begins):
-            _done("begin", self._calls("begin", lambda: made.begin(dict(initial))))
+        begins: Begins | None = _having(made, "begin")
+        if begins is not None:
+            _done("begin", self._calls("begin", lambda: begins.begin(dict(initial))))
         self._settle("the start")
         return self._agreed(initial, self.project())
 
     def step(self, label: Label, before: Named, after: Named) -> Named:
         """Take a step of the spec; the state, which agrees with the one after it."""
         self.take(label, before, after)
-        return self._agreed(after, self.project(), self.effects())
+        shown = self._agreed(after, self.project(), self.effects())
+        self.compared.note_step(before, after, shown)
+        return shown
 
     def take(self, label: Label, before: Named, after: Named) -> None:
         """Take a step, whatever comes of it."""
@@ -229,27 +232,36 @@ class Run:
     def attempt(self, label: Label, before: Named, is_allowed: Callable[[Named], bool]) -> bool:
         """Ask for a step that the spec does not have here; whether it changes nothing.
 
-        Stopped where it does something, but for states that are allowed.
+        Stopped where it does something, but for states that are allowed. A step of several events
+        may end between two, where the spec has no state: that is counted in `Compared.halfway`.
         """
-        text = step_text(label)
+        text, partly = step_text(label), False
         try:
             self.take(label, before, before)
         except Stopped as stopped:
             if stopped.outcome is not Outcome.STEP_REFUSED:
                 raise
-            if stopped.partly:
-                return True
-            told = f"it refuses {text}, and changes {{}} all the same"
-            shown = self._shown_after(text)
+            partly = stopped.partly
+            told, anyway = f"it refuses {text}, and changes", " all the same"
+            try:
+                shown = self._shown_after(text)
+            except Stopped:
+                if not partly:
+                    raise
+                self.compared.halfway[label.action] += 1
+                return False
         else:
-            told = f"the spec does not allow {text} here; it changes {{}}"
+            told, anyway = f"the spec does not allow {text} here; it changes", ""
             shown = self.project()
         found = state_differences(before, shown)
         if found and not is_allowed(shown):
+            if partly:
+                self.compared.halfway[label.action] += 1
+                return False
             fields = ", ".join(one.field for one in found)
-            raise Stopped(Outcome.UNEXPECTED_EFFECT, told.format(fields), found)
+            raise Stopped(Outcome.UNEXPECTED_EFFECT, f"{told} {fields}{anyway}", found)
         effects = self.effects()
-        if effects and not found:
+        if effects:
             reason = f"the spec does not allow {text} here; it did: {', '.join(effects)}"
             raise Stopped(Outcome.UNEXPECTED_EFFECT, reason)
         return not found
@@ -328,12 +340,13 @@ class Run:
             return
         deadline = time.monotonic() + self._patience
         pause, longest = _PAUSES
-        while not self._calls("quiet", session.quiet):
+        while not (quiet := self._calls("quiet", session.quiet)):
             if time.monotonic() > deadline:
                 reason = f"not quiet within {counted(self._patience, 'second')} after {what}"
                 raise Stopped(Outcome.INCONCLUSIVE, reason)
             time.sleep(pause)
             pause = min(2 * pause, longest)
+        _done("quiet", quiet)
 
     def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
         """The state that is shown; Stopped where it is not the spec's, or came with more."""
@@ -356,9 +369,8 @@ def _having(session: Any, method: str) -> Any:
 
 def _done(what: str, result: object) -> None:
     """Raise Stopped where a method was called, and nothing in it has run."""
-    if result is not None and isinstance(result, Generator | AsyncGenerator):
-        reason = f"{what} is a generator: without its `yield`, it would do something"
-        raise Stopped(Outcome.ADAPTER_ERROR, reason)
+    if kind := never_ran(result):
+        raise Stopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that nobody runs")
 
 
 def _refuse_text(expected: Named, shown: Named) -> None:

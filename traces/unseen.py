@@ -22,10 +22,18 @@ class _Unseen:
 
     __eq__ = __ne__ = __lt__ = __le__ = __gt__ = __ge__ = __bool__ = __hash__ = _look
     __len__ = __iter__ = __contains__ = __getitem__ = __getattr__ = _look
+    __neg__ = __mul__ = __rmul__ = __mod__ = __floordiv__ = __rand__ = __ror__ = _look
     __add__ = __radd__ = __sub__ = __rsub__ = __and__ = __or__ = __index__ = _look
 
 
 UNSEEN: Any = _Unseen()
+
+
+def known(value: Any) -> Any:
+    """The value, for tests of identity or class, which `UNSEEN` cannot intercept."""
+    if value is UNSEEN:
+        raise UnseenError
+    return value
 
 
 def seen(value: Value) -> Any:

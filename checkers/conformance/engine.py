@@ -13,6 +13,7 @@ from ...language.counting import counted
 from ...language.instance import Instance
 from ...language.ir.bounds import bounds
 from ...traces.adapter import Adapter, Trusts
+from ...traces.awaiting import strict_awaiting
 from ...traces.shows import variables_read
 from ...traces.trace import Outcome, stored
 from ..explorer.graph import Graph, graph_of
@@ -52,8 +53,9 @@ def run(instance: Instance, adapter: Adapter, options: Options) -> Conformance:
     options.progress("exploring")
     graph = graph_of(instance, max_states=options.max_states, time_limit=options.time_limit)
     engine = _Engine(graph, adapter, options, started)
-    engine.drive()
-    return engine.result()
+    with strict_awaiting():
+        engine.drive()
+        return engine.result()
 
 
 @dataclass
@@ -238,6 +240,7 @@ class _Engine:
             not_driven=(*bounds(ir), *([BEYOND_CONSTRAINT] if ir.constraint else [])),
             overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
             tears=done.tears,
+            halfway=done.compared.halfway,
         )
 
     def _claimed(self) -> set[str]:
@@ -251,8 +254,10 @@ class _Engine:
         options = self.options
         if not self.graph.edges:
             yield "the instance has no step that could be driven"
-        elif self.done.steps and not self.done.compared.times.keys() & self._claimed():
+        elif self.done.covered.any() and not self.done.compared.stepped & self._claimed():
             yield "the adapter shows nothing that a property reads, so little was compared"
+        elif self.done.compared.idle:
+            yield "the adapter shows nothing that a step changes, so little was compared"
         match self.graph.reason:
             case Reason.MAX_STATES:
                 yield f"the limit of {counted(options.max_states or 0, 'state')} was reached"

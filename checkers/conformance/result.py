@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum
 
 from ...language.labels import Label
@@ -101,6 +101,8 @@ class Conformance:
     8. `compared` says in how many states each variable was compared, `hidden` which parts of one
        the adapter never showed, `overlooked` the kinds of effect that nobody looked at.
     9. `tears` counts the crashes between two effects of a step that were tried.
+    10. `halfway` counts by action the attempts that ended between two events of one step, in a
+        state that the spec cannot judge.
     """
 
     cover: Cover
@@ -127,6 +129,12 @@ class Conformance:
     not_driven: tuple[str, ...] = ()
     overlooked: tuple[str, ...] = ()
     tears: int = 0
+    halfway: Mapping[str, int] = field(default_factory=dict)
+
+    @property
+    def never_shown(self) -> tuple[str, ...]:
+        """The variables, and the parts of others, that the adapter hid in every state."""
+        return (*(name for name, times in self.compared.items() if not times), *self.hidden)
 
     @property
     def bounded(self) -> int:

@@ -11,6 +11,7 @@ from ...language.labels import Label
 from ...language.semantics import Semantics
 from ...language.values import State
 from ...traces.adapter import AnyAdapter
+from ...traces.compared import Compared, unshown_lines
 from ...traces.replay import ReplayResult, follow
 from ...traces.shows import shows
 from ...traces.trace import Outcome
@@ -46,6 +47,12 @@ class Findings:
         self._stepper = walker.stepper
         self._against = against
         self._confirmed = Confirmation(instance, ENGINE, ir.properties, ir.refinements)
+        self._compared: Compared | None = None
+
+    def unseen(self) -> tuple[str, ...]:
+        """A line on the variables that the implementation never showed; none if it showed all."""
+        names = (one.name for one in self._instance.ir.variables)
+        return unshown_lines(self._compared.never_shown(names) if self._compared else ())
 
     def violated(self, walk: Walk, finding: Finding) -> Violation:
         """What a walk violates in its end."""
@@ -73,6 +80,8 @@ class Findings:
         result = follow(trace, adapter, ir=self._instance.ir, flaws=flaws)
         if result.outcome is Outcome.ADAPTER_ERROR:
             raise UsageError(f"the adapter fails at step {result.step}: {result.reason}")
+        self._compared = self._compared or Compared()
+        self._compared.add(result.compared)
         return result
 
     def parted(self, walk: Walk, result: ReplayResult) -> Violation:

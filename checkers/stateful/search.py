@@ -169,6 +169,7 @@ class _Search:
         answers = self._verdicts()
         if self.atlas.runs:
             reason = f"{reason}: nothing found in {counted(self.atlas.runs, 'run')}"
+        reason = "; ".join((reason, *self.findings.unseen()))
         asked = list(answers.values())
         if self.left or self.against is not None:  # what stays possible, and what the code does
             asked.append(PropertyVerdict.INCONCLUSIVE)

@@ -90,7 +90,7 @@ class Subject:
             told.insert(0, f"never taken: {', '.join(idle)}")
         if self._undecided:
             told.insert(0, self._undecided)
-        return dataclasses.replace(reach, warnings=tuple(told))
+        return dataclasses.replace(reach, warnings=(*self._findings.unseen(), *told))
 
     def _told(self, found: Violation) -> str:
         """What went wrong, as code, and as a command."""

@@ -9,6 +9,7 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate.cli.manifest import ManifestError, load
+from quorate.cli.testing import conformed
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
@@ -345,3 +346,13 @@ def test_code_is_judged_without_room_for_temporary_files(
         ran = quorate("ci")
     assert ran.status == 1, ran.err
     assert FOLLOWS in ran.out
+
+
+def test_ci_and_the_fixture_name_hidden_variables(quorate, tmp_path):
+    more = LOCK.replace("    holds: Map", "    spare: bool = False\n    holds: Map", 1)
+    write(Path(), "specs/lock.py", more)
+    put(ADAPTER)
+    assert "real conforms (not fully shown: spare)" in quorate("ci").out
+    options = {"parameters": {}, "flaws": (), "time_limit": None, "trace_dir": tmp_path}
+    with pytest.warns(UserWarning, match="never shown by the adapter: spare"):
+        conformed("lock", against="real", instance="three", **options)

@@ -475,13 +475,13 @@ def test_a_coroutine_is_waited_for_and_cancelled_when_it_takes_too_long() -> Non
     assert ended == ["cancelled", "closed"]
 
 
-def test_a_close_that_fails_is_noted() -> None:
+def test_a_close_that_fails_is_the_adapters_error() -> None:
     def fail() -> None:
         raise OSError("busy")
 
     result = against(Echo(close=fail))
-    assert result.outcome is Outcome.REPRODUCED
-    assert "OSError: busy" in result.notes[0]
+    assert result.outcome is Outcome.ADAPTER_ERROR
+    assert "OSError: busy" in result.reason
 
 
 def test_effects_beyond_the_step_are_unexpected() -> None:

@@ -9,12 +9,15 @@ from typing import Any
 import pytest
 
 from quorate.checkers.conformance import Agreement, Conformance, conform
+from quorate.checkers.stateful.findings import Against
+from quorate.checkers.stateful.search import Budget, search
 from quorate.language import (
     Map,
     Node,
     Nodes,
     Set,
     Spec,
+    UsageError,
     action,
     each,
     empty,
@@ -23,9 +26,21 @@ from quorate.language import (
     require,
 )
 from quorate.language.labels import Label
-from quorate.traces import IGNORE, Control, Outcome, ReplayResult, StepRefused, itf, replay
+from quorate.traces import (
+    IGNORE,
+    Control,
+    Outcome,
+    ReplayResult,
+    StepRefused,
+    any_of,
+    check_adapter,
+    itf,
+    replay,
+)
+from quorate.traces.conformance import walk
 from quorate.traces.document import document_of
 from quorate.traces.run import ALL_EFFECTS
+from quorate.traces.trace import TraceMeta
 
 
 class Loan(Spec):
@@ -309,3 +324,73 @@ def test_a_step_that_the_spec_does_not_have_stays_a_divergence_until_it_is_refus
     found = replayed(Thief)
     assert (found.outcome, found.label) == (Outcome.UNEXPECTED_EFFECT, group.first.label)
     assert replayed(Library).outcome is Outcome.REPRODUCED
+
+
+def followed(library):
+    trace = walk(LOAN.reference(), LOAN.ir, TraceMeta("Loan"), steps=3, seed=0)
+    return replay(trace, LOAN.reference(), library(), ir=LOAN.ir, universe=LOAN.universe)
+
+
+def walked(library):
+    return search(LOAN, budget=Budget(runs=2, length=4), against=Against(library()))
+
+
+class Forgetful(Library):
+    """Correct asynchronous code, which its adapter does not await."""
+
+    async def lend(self, reader):
+        super().lend(reader)
+
+
+@pytest.mark.parametrize(
+    ("library", "reason"), [(Forgetful, "lend' was never awaited"), (Unclosed, "still busy")]
+)
+def test_every_tool_blames_the_adapter(library, reason):
+    assert reason in driven(library).groups[0].first.reason
+    assert followed(library).outcome is Outcome.ADAPTER_ERROR
+    with pytest.raises(UsageError, match=reason):
+        walked(library)
+
+
+def showing(project):
+    return type("Showing", (Library,), {"project": project})
+
+
+def test_every_tool_says_what_was_never_shown():
+    half, blind = showing(lambda self: {"past": self.past}), showing(lambda self: {})
+    assert followed(half).notes == ("never shown by the adapter: owner",)
+    assert walked(half).reason.endswith("never shown by the adapter: owner")
+    assert followed(blind).outcome is Outcome.INCONCLUSIVE
+    assert check_adapter(blind(), LOAN.reference(), ir=LOAN.ir) is not None
+
+
+@pytest.mark.parametrize(
+    "project",
+    [
+        lambda self: {} if self.past else {"owner": None, "past": set()},
+        lambda self: {"owner": any_of(None, *LOAN.universe.nodes["readers"])},
+    ],
+    ids=["only the start", "any value"],
+)
+def test_an_adapter_that_cannot_differ_does_not_conform(project):
+    assert driven(showing(project)).agreement is Agreement.INCONCLUSIVE
+
+
+def test_a_forbidden_step_may_have_a_set_for_a_parameter():
+    class Club(Spec):
+        readers: Nodes
+        past: Set[Node] = empty()
+
+        @request
+        def admit(self, some: Set[Node]) -> None:
+            require(len(self.past) == 0)
+            self.past = some
+
+    class Open(showing(lambda self: {"past": self.past})):
+        variables = ()
+
+        def admit(self, some):
+            self.past = some
+
+    found = conform(instantiate(Club, {"readers": 2}), Open(), beyond=True)
+    assert found.agreement is Agreement.DIVERGED
