@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from copy import copy, deepcopy
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 from ...language import Node
+from ...language.failures import UsageError
 from ...language.ir.nodes import Kind
 from ...language.labels import Label
 from ...language.values import Value
@@ -20,6 +22,7 @@ from .clocks import Clocks
 from .meanings import Meanings
 from .networks import GONE, Envelope, Given, Network, PutsBack, UnorderedNetwork
 from .site import Site
+from .taking import detached, effects_of, require_run
 from .tearing import Sent, Wrote, tears
 from .vocabulary import Vocabulary
 from .wire import Translation
@@ -71,6 +74,10 @@ class CoreSession(Generic[N]):
         self._unused: set[type] = set()
         """The classes of effects and messages that the session itself did nothing with."""
         self._read: set[type] = {*words.answers, *words.demands.values()}
+        self._probed: int | None = None
+        """The length of the chronicle before a step that is to change nothing."""
+        self._spoilt = False
+        """True if a core changed the state at an event that it refused, late in such a step."""
         every = (*self.vocabulary.others, *self.names)
         self.sites = {name: Site(name, self.create(name), read=self._read) for name in every}
         if words.begin is not None:
@@ -174,7 +181,9 @@ class CoreSession(Generic[N]):
         """See `traces.adapter.Tears`."""
         for name, done in self._outputs.items():
             if Wrote in map(type, done[1:]) and any(self._hits(one, name) for one in crashes):
-                yield from tears(name, done, self.sites[name].log, partial(self._restarted, name))
+                restarted = partial(self._restarted, name)
+                with suppress(StepRefused):  # it never restarts, so its log does not matter
+                    yield from tears(name, done, self.sites[name].log, restarted)
 
     def _hits(self, crash: Label, name: str) -> bool:
         named = [value.name for _, value in crash.parameters if isinstance(value, Node)]
@@ -182,16 +191,14 @@ class CoreSession(Generic[N]):
 
     def _restarted(self, name: str, log: MemoryLog) -> Named:
         """The state if a site had just recovered from this log. Nothing changes."""
-        site = self.sites[name]
-        try:
-            core = self.recover(name, log)[0]
-        except StepRefused:
-            return {}  # it never restarts, so its log does not matter
-        self.sites[name] = replace(site, core=core, log=log, journal=None)
-        try:
-            return self.project()
-        finally:
-            self.sites[name] = site
+        # An adapter may count restarts, or note something else in `recover`. The cores of
+        # other sites are only read, and take long to copy.
+        copied = deepcopy(self, {id(one.core): one.core for one in self.sites.values()})
+        site = copied.sites[name]
+        site.log = log
+        site.core, effects = copied.recover(name, log)
+        copied.persist(site, effects_of(effects))  # recovery may finish the writes
+        return copied.project()
 
     # Steps
 
@@ -201,15 +208,18 @@ class CoreSession(Generic[N]):
         self.caused.clear()
         self._outputs.clear()
         events = len(self.chronicle)
+        self._probed, self._spoilt = events if before == after else None, False
         try:
             self.step(self.given)
             demanded = self.vocabulary.demands.get(label.action)
             if demanded and not any(isinstance(effect, demanded) for effect in self.caused):
                 raise StepRefused(f"nobody asks for {demanded.__name__}")
+        except UsageError:
+            raise  # it is a ValueError, which may be the cores' refusal
         except (StepRefused, self.vocabulary.refusal) as error:
             # Several events may be one step of the spec: the first are not undone.
             refused = StepRefused(str(error))
-            refused.partly = len(self.chronicle) > events
+            refused.partly = len(self.chronicle) > events and not self._spoilt
             raise refused from error
         self.taken[label.kind] += 1
 
@@ -222,7 +232,7 @@ class CoreSession(Generic[N]):
         """Take the step of `self.label`: from the table, or as the environment does."""
         action = self.vocabulary.actions.get(self.label.action)
         if callable(action):
-            action(self, given)
+            require_run(action(self, given))
             return
         if action is not None:
             self.feed(self.concerned(given), action)
@@ -260,7 +270,7 @@ class CoreSession(Generic[N]):
         envelope = self.network.receive(given)
         if any(getattr(choice, "name", "") == GONE for choice in self.label.choices):
             self.network.lose(given)
-        event = self.vocabulary.received(envelope.sender, envelope.message)
+        event = self.vocabulary.received(envelope.sender, detached(envelope.message))
         try:
             self.feed(to or envelope.to, event)
         except (StepRefused, self.vocabulary.refusal):
@@ -281,7 +291,7 @@ class CoreSession(Generic[N]):
         sent: tuple[Any, ...] = self.sites[sender].sent(kind, **fields)
         if not sent:
             raise StepRefused(f"{sender} has sent no {kind.__name__} with {fields}")
-        self.feed(to, self.vocabulary.received(sender, sent[-1]))
+        self.feed(to, self.vocabulary.received(sender, detached(sent[-1])))
 
     def run_out(self, name: str, key: Hashable = None) -> None:
         """A timer of a site ends. Without `key`, its only one. Refused if none is running."""
@@ -318,9 +328,9 @@ class CoreSession(Generic[N]):
     def restart(self, name: str) -> None:
         """A site gets a new core from its log."""
         site = self.sites[name]
-        site.up = True
         site.core, effects = self.recover(name, site.log)
-        self.carry_out(site, effects)
+        site.up = True
+        self.carry_out(site, effects_of(effects))
 
     def wipe(self, name: str) -> None:
         """A site starts again as if it had never run: its log, too, is gone."""
@@ -347,10 +357,22 @@ class CoreSession(Generic[N]):
         site = self.sites[name]
         if not site.up:
             raise StepRefused(f"{name} is down")
-        effects: tuple[Any, ...] = site.core.handle(event)
+        late = self._probed is not None and len(self.chronicle) > self._probed
+        before = self._glimpse() if late else None
+        try:
+            effects = effects_of(site.core.handle(event))
+        except self.vocabulary.refusal:
+            self._spoilt = late and self._glimpse() != before
+            raise
         site.history.append(event)
         self.chronicle.append((name, event))
         self.carry_out(site, effects)
+
+    def _glimpse(self) -> Named | None:
+        """The state between two events of a step, where an adapter need not be able to show it."""
+        with suppress(Exception):
+            return self.project()
+        return None
 
     def carry_out(self, site: Site, effects: tuple[Any, ...]) -> None:
         """Do what a core asks for, each effect completely before the next; then answer it."""
@@ -360,7 +382,7 @@ class CoreSession(Generic[N]):
         log = site.log.copy()
         for effect in effects:
             rest = self.persist(site, (effect,))
-            if not rest:
+            if not rest or vars(site.log) != vars(log):
                 self._outputs.setdefault(site.name, []).append(Wrote(effect, log))
                 log = site.log.copy()
             for one in rest:
@@ -378,18 +400,18 @@ class CoreSession(Generic[N]):
         words = self.vocabulary
         if words.journal is None:
             assert words.persist is not None, "a vocabulary has `persist` or `journal`"
-            return words.persist(effects, site.log)
+            return effects_of(words.persist(effects, site.log))
         if site.journal is None:
             site.journal = words.journal(site.log)
-        written: tuple[Any, ...] = site.journal.write(effects)
-        return written
+        return effects_of(site.journal.write(effects))
 
     def carry_out_one(self, site: Site, effect: Any) -> None:
         """Send a message, start or stop a timer; nothing for other effects but to remember them."""
         if isinstance(effect, self.vocabulary.send):
             sent = cast(Any, effect)
-            site.outbox.append(sent.message)
-            self.send(site.name, sent.to, sent.message)
+            message = detached(sent.message)
+            site.outbox.append(message)
+            self.send(site.name, sent.to, message)
         elif (timers := self.vocabulary.timers) and isinstance(effect, timers.start):
             site.timers.add(timers.key_of(effect))
         elif timers and isinstance(effect, timers.stop):
@@ -431,7 +453,7 @@ class CoreSession(Generic[N]):
         """A fresh core of a site after some events, outside the run: to ask what it would know."""
         core = self.create(name)
         for event in events:
-            core.handle(event)
+            effects_of(core.handle(event))
         return core
 
     def each(self, value: Callable[[Site], Any], *, of: str = "") -> dict[Node, Any]:
@@ -486,4 +508,6 @@ class InProcess:
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> CoreSession[Any]:
         """A fresh system."""
-        return self.session(parameters, flaws)
+        session = self.session(parameters, flaws)
+        session.vocabulary.require_known()
+        return session

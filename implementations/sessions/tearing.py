@@ -38,7 +38,10 @@ def tears(
     writes = [(at, one) for at, one in enumerate(done) if isinstance(one, Wrote)]
     if not writes or writes[-1][0] == 0:
         return
-    before, after = (tuple(map(restarted, _survivors(log))) for log in (writes[0][1].log, last))
+    first = writes[0][1].log
+    before, after = (tuple(map(restarted, _survivors(log))) for log in (first, last))
+    if first.durable() == last.durable() and last.unforced() > first.unforced():
+        after = (*before, *after)  # nothing was forced: a later crash may lose the whole step
     for at, write in writes:
         sent = tuple(one.image for one in done[:at] if isinstance(one, Sent))
         for log in _survivors(write.log) if at else ():

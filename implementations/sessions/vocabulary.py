@@ -98,13 +98,22 @@ class Vocabulary:
         Words for steps of other specs are no mistake: vocabularies are made of each other.
         """
         steps = [one.name for one in shape.methods if one.mark.role == "action"]
-        words = (*self.actions, *self.unprompted, *self.once, *self.demands)
-        wordless = [name for name in steps if name not in words]
-        for name in words:
+        wordless = [name for name in steps if name not in self._steps]
+        for name in self._steps:
             if name not in steps and (close := difflib.get_close_matches(name, wordless, n=1)):
                 raise UsageError(
                     f"{self.spec.__name__} has no step {name!r}; did you mean {close[0]!r}?"
                 )
+
+    def require_known(self) -> None:
+        """Raises UsageError for a step that no spec has, which only a hand-driven test can take."""
+        for name in self._steps:
+            if not hasattr(self.spec, name) and not _is_defined(name, Spec):
+                raise UsageError(f"{self.spec.__name__} has no step {name!r}")
+
+    @cached_property
+    def _steps(self) -> tuple[str, ...]:
+        return (*self.actions, *self.unprompted, *self.once, *self.demands)
 
     @classmethod
     def of(cls, cores: ModuleType, **words: Any) -> Vocabulary:
@@ -116,3 +125,8 @@ class Vocabulary:
         usual = {"send": cores.Send, "received": cores.Received, "persist": cores.persist}
         usual["accusation"] = getattr(cores, "RemoteError", None)
         return cls(**{"refusal": cores.ProtocolError, **usual, **words})
+
+
+def _is_defined(name: str, spec: type[Spec]) -> bool:
+    """True if a spec, or any that derives from it, has a method of this name."""
+    return name in vars(spec) or any(_is_defined(name, one) for one in spec.__subclasses__())

@@ -27,6 +27,7 @@ from ...language.shape import Shape, parameter_attributes, shape_of
 from ...language.values import FrozenBag, FrozenMap, Value
 from ...traces.adapter import IGNORE, AnyOf
 from ...traces.trace import Setting
+from .taking import is_fixed
 
 Wire: TypeAlias = Callable[..., Value] | tuple[type, ...] | None
 """How the spec writes the messages of one class.
@@ -36,6 +37,9 @@ message's of the same name. Several records: the first whose ends are nodes. A f
 receiver (nodes, or None for a site that is no node of the spec) and message, for what is not that
 simple. None: the spec leaves them out.
 """
+
+_AS_THEY_ARE = {(BoolType, bool), (IntType, int), (NodeType, Node), (OptionType, type(None))}
+_NAMED = NodeType, str
 
 
 def itself(value: Any) -> Any:
@@ -75,13 +79,18 @@ class Written:
 
 
 @lru_cache(maxsize=16)
-def _shape(spec: type[Spec], parameters: tuple[tuple[str, Any], ...]) -> Shape:
-    """The shape of a spec: sessions follow one another by the thousand, with the same."""
+def _translation(
+    spec: type[Spec],
+    parameters: tuple[tuple[str, Any], ...],
+    number: Callable[[Any], int],
+    name: Callable[[Any], Any],
+) -> Translation:
+    """Cached: sessions follow one another by the thousand, with the same."""
     given = dict(parameters)
     for one in parameter_attributes(spec):
         if isinstance(given.get(one.name), str):
             given[one.name] = one.annotation[given[one.name].upper()]
-    return shape_of(spec, given)
+    return Translation(shape_of(spec, given), number, name)
 
 
 @dataclass(frozen=True)
@@ -103,7 +112,7 @@ class Translation:
         name: Callable[[Any], Any] = itself,
     ) -> Translation:
         """For a spec with the parameters of a trace, where enumerations go by member name."""
-        return cls(_shape(cast(Any, spec), tuple(parameters.items())), number, name)
+        return _translation(cast(Any, spec), tuple(parameters.items()), number, name)
 
     def __deepcopy__(self, memo: object) -> Translation:
         """Itself, as nothing in it changes: sessions are copied to go on in several ways."""
@@ -123,12 +132,16 @@ class Translation:
 
     def names_in(self, variable: str) -> tuple[str, ...]:
         """The names of the nodes that a variable, a set or a map of nodes, is about."""
-        shape = self.shape.variables.get(variable)
-        match shape and shape.type:
-            case SetType(NodeType(sort)) | MapType(NodeType(sort)):
-                return self.names(sort.name)
-            case _:
-                return ()
+        return self._names_in.get(variable, ())
+
+    @cached_property
+    def _names_in(self) -> dict[str, tuple[str, ...]]:
+        found = {}
+        for variable, shape in self.shape.variables.items():
+            match shape.type:
+                case SetType(NodeType(sort)) | MapType(NodeType(sort)):
+                    found[variable] = self.names(sort.name)
+        return found
 
     def records_in(self, variable: str) -> tuple[type, ...]:
         """The records of which a variable of the spec is a set. TypeError if it is none."""
@@ -177,13 +190,19 @@ class Translation:
         be given as pairs, and may leave out keys (nodes or integers) whose value is None.
         Raises KeyError, ValueError or AttributeError for what does not fit.
         """
-        if value is IGNORE:
+        # Most values are plain, and each case of the `match` below costs a call.
+        given = type(kind), type(value)
+        if given in _AS_THEY_ARE or value is IGNORE:
             return value
+        if given == _NAMED:
+            return self.nodes[self.name(value)]
         if isinstance(value, Written):
             return value.image()
         if isinstance(value, AnyOf):
             return AnyOf(tuple(self.value(kind, one) for one in value.values))
         match kind:
+            case MapType(key, inner):
+                return self._map(key, inner, dict(value).items())
             case BoolType():
                 return value
             case IntType():
@@ -197,7 +216,7 @@ class Translation:
                 nothing = value is None or self._nobody(inner, value)
                 return None if nothing else self.value(inner, value)
             case RecordType(name):
-                own = isinstance(value, self.shape.universe.records[name])
+                own = isinstance(value, self.shape.universe.records[name]) and is_fixed(value)
                 return value if own else self._record(kind, lambda one: getattr(value, one))
             case UnionType(variants):
                 called = type(value).__name__
@@ -208,8 +227,6 @@ class Translation:
                 return tuple(self.value(element, one) for one in value)
             case BagType(element):
                 return FrozenBag((self.value(element, one), n) for one, n in value.items())
-            case MapType(key, inner):
-                return self._map(key, inner, dict(value).items())
             case _:
                 assert_never(kind)
 
@@ -228,5 +245,6 @@ class Translation:
         return FrozenMap(found)
 
     def _nobody(self, kind: Type, value: Any) -> bool:
-        named = isinstance(value, Node) or self.name(value) in self.nodes
-        return isinstance(kind, NodeType) and not named
+        if not isinstance(kind, NodeType) or isinstance(value, Node):
+            return False
+        return self.name(value) not in self.nodes
