@@ -34,7 +34,7 @@ from ..implementations.simulation import (
 from ..language.counting import counted
 from ..language.failures import UsageError
 from ..language.instance import Instance
-from ..traces.trace import Trace
+from ..traces.trace import Trace, stored
 from .check import build
 from .registry import Model
 from .seeds import Cluster, Tried, in_processes, judged
@@ -110,7 +110,7 @@ class Simulating:
         except KeyboardInterrupt:
             reason = INTERRUPTED
         if done.violated == SETTLES:
-            violations = (_unsettled(cluster, done.last, length),)
+            violations = (_unsettled(cluster, done.last, length, one.events),)
         elif done.violated:
             progress(f"seed {done.last} violates {done.violated}: leaving out what does not matter")
             violations = (self._violation(cluster.run(done.last, length), cluster.adapter),)
@@ -138,7 +138,8 @@ class Simulating:
 
     def _built(self, parameters: Mapping[str, Any]) -> Instance:
         """The instance with other parameters."""
-        return build(self.model, {**self.settings.parameters, **parameters}, self.settings.flaws)
+        chosen = stored({**self.settings.parameters, **parameters})
+        return build(self.model, chosen, self.settings.flaws)
 
     # What was found
 
@@ -282,9 +283,11 @@ def _not_simulated(cluster: Cluster) -> Iterator[str]:
         yield "progress once faults stop: judged without --flaw and --property only"
 
 
-def _unsettled(cluster: Cluster, seed: int, events: int) -> Violation:
+def _unsettled(cluster: Cluster, seed: int, events: int, taken: int) -> Violation:
     """A run that does not settle, with its faults stopped as early as bisection finds."""
     run, settled = cluster.run(seed, events), 0
+    if run.violated != SETTLES:  # the time limit had stopped its faults earlier
+        run = cluster.run(seed, taken)
     while run.calm and (middle := (settled + run.calm) // 2) > settled:
         shorter = cluster.run(seed, middle)
         if shorter.violated == SETTLES and (shorter.calm or 0) < run.calm:

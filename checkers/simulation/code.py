@@ -28,6 +28,7 @@ from ...language.ir.nodes import (
 from ...language.ir.types import BagType, EnumType, IntType, MapType, NodeType, SetType, Type
 from ...language.labels import Trap, Trapped
 from ...language.values import Universe, Value, order_key
+from ...traces.unseen import known
 from .plain import locals_of, parts
 from .sequences import Agreements, Kept, same
 
@@ -51,6 +52,7 @@ class Code:
         self._steps = steps
         self.names: dict[str, Any] = {
             "order_key": order_key,
+            "known": known,
             "size": size,
             "some": some,
             "same": same,
@@ -121,7 +123,7 @@ class Code:
             case Op.FIELD:
                 return f"{args[0]}.{expr.name}"
             case Op.IS:
-                return f"(type({args[0]}) is R_{expr.name})"
+                return f"(type(known({args[0]})) is R_{expr.name})"
             case Op.NARROW:
                 return f"some({args[0]}, {getattr(expr.type, 'name', None)!r})"
             case Op.RECORD:
@@ -241,8 +243,8 @@ class Code:
                         f"far_{name}": agreements.length,
                     }
                     pair = f"{self.expr(one)}.index", f"{self.expr(other)}.index"
-                    known = f"far_{name}[{pair[0]}][{pair[1]}] >= (upto := {last})"
-                    return f"({known} or agree_{name}({', '.join(pair)}, upto))"
+                    far = f"far_{name}[{pair[0]}][{pair[1]}] >= (upto := {last})"
+                    return f"({far} or agree_{name}({', '.join(pair)}, upto))"
         return f"same({self.expr(left)}, {self.expr(right)}, {first}, {last})"
 
 
@@ -306,7 +308,7 @@ _CALLS = {
     Op.MIN: "min({all})",
     Op.MAX: "max({all})",
     Op.IF: "({1} if {0} else {2})",
-    Op.IS_NONE: "({0} is None)",
+    Op.IS_NONE: "(known({0}) is None)",
     Op.CONTAINS: "({1} in {0})",
     Op.AT: "{0}[{1}]",
     Op.TAKE: "{0}[:{1}]",

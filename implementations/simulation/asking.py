@@ -81,11 +81,11 @@ class Asking:
         for sites in self._sites.values():
             sites.sort(key=lambda site: site.name != name)
 
-    def answers(self, random: Random) -> list[Label]:
+    def answers(self, random: Random) -> Iterator[Label]:
         """The steps that an application may answer by, in the order in which it tries them."""
         labels = [_label(one, [pick(random) for pick in picks]) for one, picks in self._answers]
         random.shuffle(labels)
-        return labels
+        yield from labels
 
     def _picks(self, action: Action, *, messages: bool = False) -> list[Pick] | None:
         """How to pick each parameter; None where one is of a type that has no values to pick."""
@@ -116,13 +116,19 @@ class Asking:
         return None
 
 
-def crashing(ir: SpecIR, universe: Universe, words: Vocabulary) -> set[str]:
-    """The sites that the spec crashes: by the first node of a step, or else those that are none."""
+def struck(kind: Kind, ir: SpecIR, universe: Universe, words: Vocabulary) -> set[str]:
+    """The sites that the spec crashes, or restarts: see `CoreSession.concerned`.
+
+    A step that names no site and has an action of the adapter may mean any of the `others`.
+    """
     found: set[str] = set()
     for action in ir.actions:
-        if action.kind is Kind.CRASH:
+        if action.kind is kind:
             sorts = [p.type.sort.name for p in action.parameters if isinstance(p.type, NodeType)]
-            found.update((one.name for one in universe.nodes[sorts[0]]) if sorts else words.others)
+            if sort := next((one for one in sorts if runs(words, one)), None):
+                found.update(one.name for one in universe.nodes[sort])
+            else:
+                found.update(words.others if action.name in words.actions else words.others[:1])
     return found
 
 

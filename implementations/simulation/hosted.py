@@ -14,10 +14,11 @@ from ...traces.adapter import Adapter, StepRefused, foreign
 from ...traces.raised import told
 from ...traces.trace import Setting, stored
 from ..sessions import CoreSession, InProcess, Site
+from ..sessions.taking import detached, effects_of
 from .steps import Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable, Sequence
+    from collections.abc import Callable, Hashable, Iterable
 
 
 class Letter(NamedTuple):
@@ -50,7 +51,9 @@ class Hosted(CoreSession[Any]):
         self.sent: list[Letter] = []
         self.started: list[tuple[str, Hashable]] = []
         self.touched: dict[str, None] = {}
-        self.answers: Sequence[Label] = ()
+        self.fed = ""
+        """The site that was given the last event, even if it refused."""
+        self.answers: Iterable[Label] = ()
         """The spec's steps by which an application may answer now, the first that fits is taken."""
         self.answered: Label | None = None
         self.crashed: str | None = None
@@ -60,8 +63,8 @@ class Hosted(CoreSession[Any]):
         self.cut: Cut | None = None
         """The crash within the last step. It counts the effects of all events of the step."""
         self._done = 0
-        self._records: dict[type, bool] = {}
-        """Whether effects of a class are records to be written."""
+        words, timers = self.vocabulary, self.vocabulary.timers
+        self._no_records = {words.send, *((timers.start, timers.stop) if timers else ())}
         kind = type(self)
         self.by_shares = kind.state is CoreSession.state and kind.share is not CoreSession.share
         """Whether the state is what the sites show, each of itself: see `CoreSession.share`."""
@@ -69,11 +72,15 @@ class Hosted(CoreSession[Any]):
         by_itself = next(one for one in adapted if "carry_out_one" in vars(one))
         self._is_plain = self.by_shares and by_itself is CoreSession
         """Whether the adapter has nothing to say of effects, nor asks later what was sent."""
+        self._writing = False
+        """True while effects are carried out: an exception there is no refusal of a core."""
         super().__init__(parameters, flaws)
+        words.require_known()
 
-    def take(self, step: Step, answers: Sequence[Label] = ()) -> None:
+    def take(self, step: Step, answers: Iterable[Label] = ()) -> None:
         """Take a step. Raises StepRefused, or what the cores raise, where it cannot be taken."""
         self.crashed = self.answered = self.cut = None
+        self._writing = False
         if isinstance(step, Crash):
             self.fail(step.site, step.kept)
             return
@@ -88,7 +95,12 @@ class Hosted(CoreSession[Any]):
         """True for an exception by which a core may refuse a step.
 
         Every message here was sent by a peer, so a core may accuse only peers with flaws.
+        A UsageError is the adapter's mistake and no finding: it is raised again.
         """
+        if isinstance(error, UsageError):
+            raise error
+        if self._writing or isinstance(step, Crash | Restart):
+            return isinstance(error, StepRefused)
         words = self.vocabulary
         if isinstance(step, Deliver) and isinstance(error, words.accusation or ()):
             return bool(self.flaws)
@@ -96,7 +108,7 @@ class Hosted(CoreSession[Any]):
 
     def _take(self, step: Deliver | RunOut | Ask | Restart | Tick) -> None:
         if type(step) is Deliver:  # most steps are
-            self.feed(step.to, self.vocabulary.received(step.sender, step.message))
+            self.feed(step.to, self.vocabulary.received(step.sender, detached(step.message)))
             return
         match step:
             case RunOut(site, timer):
@@ -131,35 +143,34 @@ class Hosted(CoreSession[Any]):
 
     def feed(self, name: str, event: Any) -> None:
         """As any session does, but that it keeps no history which nobody asks for."""
-        site = self.sites[name]
+        site, self.fed = self.sites[name], name
         if not (self.by_shares and site.up):
             super().feed(name, event)
             return
-        self.carry_out(site, site.core.handle(event))
+        self.carry_out(site, effects_of(site.core.handle(event)))
         if site.outbox:
             site.outbox.clear()
 
     def carry_out(self, site: Site, effects: tuple[Any, ...]) -> None:
         """Each effect completely before the next, unless the site crashes between two."""
         self.touched[site.name] = None
-        cut, records = self._cut_among(site.name, effects), self._records
+        cut, no_records = self._cut_among(site.name, effects), self._no_records
         if cut is not None:
             effects = effects[: cut.effects]
         if not self.by_shares:
             site.history.extend(effects)
             self.chronicle.extend((site.name, effect) for effect in effects)
+        self._writing = True
         for effect in effects:
-            written = records.get(type(effect))
-            if written is None:
-                rest = self.persist(site, (effect,))
-                written = records[type(effect)] = not rest
-            elif written:
-                self.persist(site, (effect,))
-            if not written:
+            if type(effect) in no_records and not site.log.unforced():  # nothing to write or force
                 self.carry_out_one(site, effect)
+                continue
+            for one in self.persist(site, (effect,)):
+                self.carry_out_one(site, one)
         if cut is not None:
             self.fail(site.name, cut.kept)
             raise Crashed
+        self._writing = False
         self.observe(site)
         if self.vocabulary.answers:
             self._answer(site, effects)
@@ -180,6 +191,7 @@ class Hosted(CoreSession[Any]):
             answer = self.vocabulary.answers.get(type(effect))
             if answer is None:
                 continue
+            self.answers = tuple(self.answers)  # drawn only now that they are needed
             for label in self.answers:
                 self.label, event = label, None
                 with suppress(LookupError):  # a step that has not what the answer is made of
@@ -193,7 +205,7 @@ class Hosted(CoreSession[Any]):
         """As any session does, and the simulation is told of timers."""
         if self._is_plain and type(effect) is self.vocabulary.send:  # most effects are
             sent = cast(Any, effect)
-            self.sent.append(Letter(site.name, sent.to, sent.message))
+            self.sent.append(Letter(site.name, sent.to, detached(sent.message)))
             return
         super().carry_out_one(site, effect)
         timers = self.vocabulary.timers
@@ -232,7 +244,7 @@ def host(adapter: Adapter, instance: Instance) -> Hosted:
     kind = type(f"Simulated{session.__name__}", (Hosted, session), {})
     try:
         return cast(Hosted, kind(stored(instance.parameters), instance.flaws))
-    except StepRefused as refused:
+    except (StepRefused, UsageError) as refused:
         raise UsageError(f"the implementation does not start: {refused}") from refused
     except (Exception, SystemExit) as error:
         raise UsageError(f"the implementation does not start: {told(error)}") from error

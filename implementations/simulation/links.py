@@ -63,7 +63,7 @@ class Links:
         if chance() >= self.faults.duplicate:
             return False
         self._count("messages duplicated")
-        if self._ordered:
+        if self._ordered or Need.BOUNDED_DELAY in self._session.vocabulary.needs:
             self._plan(now - 1, letter)  # ahead of all that is due now
         elif self.faults.stale and chance() < 0.5:
             self._hold(letter, now)

@@ -50,6 +50,7 @@ class Replay:
         if found is None:
             return False
         session.touched.clear()
+        changes = None
         try:
             session.take(found)
         except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code raises anything
@@ -57,13 +58,13 @@ class Replay:
                 self.taken.append(found)
                 self.violated = RAISES
                 return True
-            if not session.touched:
+            if not session.touched and not (changes := self._shown.look((session.fed,))):
                 return False
         if isinstance(found, Deliver):
             self._arrived(found)
         self.taken.append(found)
         self._collect()
-        changes = self._shown.look(session.touched)
+        changes = changes or self._shown.look(session.touched)
         if changes and self._watch is not None:
             self.violated = self._watch.judge(changes)
         return True

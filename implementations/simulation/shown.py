@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Collection, Iterable, Mapping
 from copy import copy, deepcopy
-from itertools import islice
 from typing import Any, ParamSpec, Protocol, TypeGuard, TypeVar
 
 from ...language.failures import UsageError
@@ -15,10 +14,12 @@ from ...traces.adapter import IGNORE
 from ...traces.raised import told
 from ...traces.unseen import UNSEEN, seen
 from ..sessions import Translation, Written
+from ..sessions.taking import is_fixed
 from .hosted import Hosted
 
 P = ParamSpec("P")
 T = TypeVar("T")
+_PLAIN = frozenset((bool, int, str, type(None), type(IGNORE)))
 Change = tuple[str, int | None, int | None]
 """A variable that has changed, the index of the node where (None: anywhere), and of a sequence how
 many of its first elements have not (None: nobody knows)."""
@@ -86,7 +87,7 @@ class Shown:
         self._rest = tuple(name for name in wanted if name not in apart)
         """What has to be asked of the whole session after every step."""
         sites = [session.sites[name] for name in session.names if self._own]
-        self._shares = {site.name: session.share(site) for site in sites}
+        self._shares = {site.name: dict(session.share(site)) for site in sites}
         self._commons = deepcopy(session.common)  # an adapter may change them in place
         shown = session.project()
         if unknown := [name for name in shown if name not in known]:
@@ -149,7 +150,7 @@ class Shown:
                 image = read(new)
             self.now[variable][node] = image
             changes.append((variable, node, None))
-        self._shares[name] = share
+        self._shares[name] = dict(share)  # it may be the core's own, such as `vars(core)`
 
     def _compare(self, variable: str, value: Any, changes: list[Change]) -> None:
         """Compare a variable, key by key where it is a map."""
@@ -196,7 +197,7 @@ def reader(kind: Type, translation: Translation) -> Callable[[Any], Any]:
 def _apart(value: Any) -> Any:
     """A value of its own, as far as it is changed when a node does something."""
     if not isinstance(value, list):
-        return copy(value)
+        return value if value is UNSEEN else copy(value)
     return [list(one) if isinstance(one, tuple | list) else one for one in value]
 
 
@@ -215,17 +216,12 @@ def _rewrite(image: list[Value], new: Written, old: Written) -> int:
 
 def _may_be_live(new: Any, old: Any) -> bool:
     """Whether equal values may hide a change: they have something in common that a core changes."""
-    if new is old:
-        return not _is_fixed(new)
-    inner: Iterable[Any] = new.values() if isinstance(new, Mapping) else new
-    return isinstance(new, Collection) and not all(_is_fixed(one) for one in islice(inner, 1))
-
-
-def _is_fixed(value: Any) -> bool:
-    """Whether a value stays as it is: Python can hash it, and the first of what is in it."""
-    if isinstance(value, tuple):
-        return all(_is_fixed(one) for one in islice(value, 1))
-    return type(value).__hash__ is not None
+    if type(new) in _PLAIN:
+        return False
+    if new is not old and isinstance(new, dict | set | list):
+        inner = new.values() if isinstance(new, dict) else new
+        return not all(type(one) in _PLAIN or is_fixed(one) for one in inner)
+    return not is_fixed(new)
 
 
 def _differ(new: Any, old: Any) -> bool:

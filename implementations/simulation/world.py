@@ -18,11 +18,12 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...traces.adapter import Adapter
 from ...traces.raised import told
-from .asking import Asking, crashing
+from ..sessions.taking import require_run
+from .asking import Asking, struck
 from .faults import NO_FAULTS, Faults
 from .hosted import RAISES, SETTLES, Letter, host, settles
 from .links import Links
-from .shown import Shown, Watch
+from .shown import Change, Shown, Watch
 from .steps import WORDS, Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
 
 SHORTEST = 100
@@ -36,6 +37,8 @@ QUIET = 5000
 """A run ends where nothing happens for so long."""
 CALM, CALM_EVENTS = 100_000, 100_000
 """The time and the events that a cluster has to settle in, once faults have stopped."""
+LULL = 2000
+"""The time without faults after which clients first rest, and the length of that rest."""
 RARE = 0.2
 """The chance of a crash in the first step of its kind, as a share of `Faults.within`."""
 
@@ -90,18 +93,19 @@ class World:
         self.run.never = self._asking.never
         if getattr(adapter, "simulated", None):  # its cores take the other steps by themselves
             self.run.never &= set(self._session.vocabulary.actions)
-        self._kinds = {action.kind for action in instance.ir.actions}
-        self._crashing = crashing(instance.ir, universe, self._session.vocabulary)
+        self._crashing = struck(Kind.CRASH, instance.ir, universe, self._session.vocabulary)
+        self._returning = struck(Kind.RESTART, instance.ir, universe, self._session.vocabulary)
         self._watch = watch
         self._shown = Shown(self._session, watch.variables if watch else ())
         if watch is not None:
             self.run.violated = watch.begin(self._shown.now, self._shown.before, universe)
-        self._now = self._number = 0
+        self._now = self._number = self._calm_since = 0
         self._until = QUIET
         self._agenda: list[tuple[int, int, Any]] = []
         self._timers: dict[tuple[str, Hashable], int] = {}
         self._doomed: set[str] = set()
         self._restarting: set[str] = set()
+        self._refusals: Counter[object] = Counter()
         self._shapes: Counter[tuple[type, ...]] = Counter()
         if faults.crash and faults.within:
             self._session.strikes = self._strikes
@@ -130,12 +134,23 @@ class World:
         run.calm, until = len(run.steps), self._now + CALM
         self._links.faults, self._session.strikes = NO_FAULTS, None
         self._links.severed.clear()
+        self._calm_since = self._now
         while run.violated is None and (work := self._open_work()):
             taken = len(run.steps)
             while len(run.steps) == taken and self._now < until:
                 self._next()
             if len(run.steps) == taken or taken - run.calm >= CALM_EVENTS:
+                if down := [name for name, site in self._session.sites.items() if not site.up]:
+                    work += f" (down for good: {', '.join(down)})"
                 run.violated, run.unsettled = run.violated or SETTLES, work
+
+    def close(self) -> None:
+        """End the session. Raises UsageError if that fails, unless there is a finding to tell."""
+        try:
+            require_run(self._session.close())  # type: ignore[func-returns-value]
+        except (Exception, SystemExit) as error:
+            if self.run.violated is None:
+                raise UsageError(f"closing the session: {told(error)}") from error
 
     def _open_work(self) -> str:
         if self._restarting:
@@ -171,8 +186,16 @@ class World:
         """A client, or whoever runs the sites, asks one after another, until one does it."""
         # Requests that keep interrupting each other (two proposers) get a pause in the end.
         pause = 1 if self.run.calm is None else self._random.choice((1, 1, 8))
-        self._plan(pause * ASKED_EVERY, self._ask)
+        idle = self._now - (self._until - QUIET)  # ask less often while all is refused
+        self._plan(max(pause * ASKED_EVERY, min(idle, QUIET) // 16), self._ask)
+        calm = 0 if self.run.calm is None else self._now - self._calm_since
+        if calm >= LULL and self._session.vocabulary.clock:  # a core may only wait for its clock
+            self._read_clock(self._random.choice(list(self._session.sites)))
+        # Under steady load some work is always open. So clients rest, each time for longer.
+        rest = (calm // LULL).bit_length() % 2
         for site, label in self._asking.ask(self._random):
+            if self.run.violated or (rest and label.kind is Kind.REQUEST):
+                return
             if (not site or self._session.sites[site].up) and self._take(site, Ask(label)):
                 self._asking.served(site)
                 return
@@ -248,6 +271,7 @@ class World:
             if self.run.violated is not None:
                 return False
         session.touched.clear()
+        changes = None
         answers = self._asking.answers(self._random) if words.answers else ()
         try:
             session.take(step, answers)
@@ -256,15 +280,28 @@ class World:
                 self._record(step)
                 self.run.violated, self.run.raised = RAISES, told(error)
                 return True
-            if not session.touched:
+            # A core that changes its state and then refuses has taken a step.
+            if not session.touched and not (changes := self._despite_refusal(step)):
                 self._count("messages refused" if type(step) is Deliver else "steps refused")
                 return False
         self._record(step)
         self._follow()
-        changes = self._shown.look(session.touched)
+        changes = changes or self._shown.look(session.touched)
         if changes and self._watch is not None:
             self.run.violated = self._watch.judge(changes)
         return True
+
+    def _despite_refusal(self, step: Step) -> list[Change]:
+        """The changes that a refusal has left, at the 1st, 2nd, 4th... refusal of its kind.
+
+        Most requests are refused, and a look after each doubles the time of a run. A change that
+        is passed over here is judged with the site's next step.
+        """
+        kind = step.label.action if type(step) is Ask else type(getattr(step, "message", step))
+        self._refusals[kind] += 1
+        if self._refusals[kind].bit_count() > 1:
+            return []
+        return self._shown.look((self._session.fed,))
 
     def _record(self, step: Step) -> None:
         """Keep a step as it can be taken again."""
@@ -276,7 +313,7 @@ class World:
                 self._count("crashes within a step")
             if session.answered is not None:
                 step = step._replace(answer=session.answered)
-        if session.crashed is not None and Kind.RESTART in self._kinds:
+        if session.crashed is not None and session.crashed in self._returning:
             site = session.crashed
             self._restarting.add(site)
             self._plan(self._random.randint(10, 500), lambda: self._restart(site))
@@ -339,9 +376,10 @@ def simulate(
     world = World(instance, adapter, seed, chosen, watch)
     until = math.inf if time_limit is None else time.perf_counter() + time_limit
     length = 0
-    while length < events and length == len(world.run.steps) and time.perf_counter() <= until:
+    while length < events and length <= len(world.run.steps) and time.perf_counter() <= until:
         length = min(length + PIECE, events)
         world.go_on(length)
     if settle and world.run.violated is None and settles(adapter):
         world.settle()
+    world.close()
     return world.run

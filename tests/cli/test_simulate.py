@@ -196,3 +196,10 @@ def test_an_interrupt_leaves_what_was_judged_by_then(
         "interrupted",
     )
     assert ran.json["events"] == 40
+
+
+@pytest.mark.slow
+def test_a_failure_is_shrunk_in_a_spec_with_an_enumeration_for_a_parameter(quorate):
+    flawed = "two-phase-commit-system", "--flaw", "abort_after_yes", "--set", "presumption=abort"
+    ran = quorate("check", *flawed, "--engine", "simulate", "--against", "two-phase-commit")
+    assert (ran.status, ran.err) == (1, "")
