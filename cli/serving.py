@@ -15,7 +15,7 @@ from ..traces.raised import told
 from .registry import find
 from .remote import RemoteError
 
-_OFFERED = ("begin", "effects", "violates", "hidden", "quiet")
+_OFFERED = ("begin", "effects", "violates", "hidden", "quiet", "tears")
 """What a session may have beyond what every one has."""
 
 
@@ -36,6 +36,8 @@ class _Served:
             return self.keep(copy.deepcopy(self.sessions[number]))[0]
         session = self.sessions.pop(number) if what == "close" else self.sessions[number]
         told = getattr(session, what)(*others)
+        if what == "tears":
+            return tuple(told)
         return tuple(map(str, told)) if what == "effects" else told
 
     def keep(self, session: Any) -> tuple[int, tuple[str, ...]]:
@@ -59,6 +61,8 @@ def serve(model: str, name: str, calls: BinaryIO, answers: BinaryIO) -> None:
             answer = served.answer(what, arguments)
         except (StepRefused, NondeterministicStep, UsageError) as raised:
             error = type(raised)(str(raised))
+            if isinstance(error, StepRefused):
+                error.partly = getattr(raised, "partly", False)
         except Exception as raised:  # noqa: BLE001 - the adapter's code raises anything
             error = RemoteError(told(raised))
         pickle.dump((answer, error), answers)

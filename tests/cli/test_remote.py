@@ -36,7 +36,7 @@ def answers(*calls: tuple[str, tuple[Any, ...]]) -> list[tuple[Any, Exception | 
 def test_calls_are_answered_in_their_order_and_what_is_raised_is_an_answer() -> None:
     start = ("start", ({"servers": 2, "values": 1}, ()))
     found = answers(("control", ()), start, ("copy", (1,)), ("close", (1,)), ("project", (1,)))
-    assert [answer for answer, _ in found] == [Control.IN_PROCESS, (1, ()), 2, None, None]
+    assert [answer for answer, _ in found] == [Control.IN_PROCESS, (1, ("tears",)), 2, None, None]
     assert [type(error) for _, error in found] == [type(None)] * 4 + [RemoteError]
 
 
@@ -88,3 +88,15 @@ def test_what_starts_unheard_does_not_hear_an_interrupt() -> None:
         inside = subprocess.run([sys.executable, "-c", asks], capture_output=True, check=True)
     assert inside.stdout == b"True\n"
     assert signal.SIGINT not in signal.pthread_sigmask(signal.SIG_BLOCK, [])
+
+
+@pytest.mark.slow
+def test_torn_and_half_refused_steps_are_judged_there_as_here(tmp_path):
+    model, name = registry.find("two-phase-commit-system"), "two-phase-commit"
+    instance = build(model, {"participants": 1, "max_crashes": 1}, ())
+    here, there = (
+        conform(instance, adapter, beyond=True, max_states=30)
+        for adapter in (model.adapter(name), Remote(model.name, name, tmp_path))
+    )
+    assert here.halfway
+    assert (there.halfway, there.tears) == (here.halfway, here.tears)
