@@ -43,7 +43,7 @@ class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
             "lead": lambda self, given: self.lead(given["ballot"], given["quorum"]),
             "propose": lambda self, given: self.propose(given["ballot"], given["command"].name),
             "phase_2b": lambda self, given: self.arrive(given["acceptor"].name, given["accept"]),
-            "execute": lambda self, given: self.learn(given["replica"].name, given["accept"]),
+            "execute": lambda self, given: self.execute(given["replica"].name, given["accept"]),
         },
         # Whoever begins to lead waits for the time of the first heartbeat.
         demands={"lead": core.SetTimer},
@@ -70,6 +70,12 @@ class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
         # Two requests are two commands, though they say the same: a client for each.
         client = f"client of {ballot}, {leading.next_slot}"
         self.feed(LEADERS[ballot], core.Submit(core.Command(client, 1, command)))
+
+    def execute(self, name: str, accept: spec.Accept) -> None:
+        """A replica learns the outcome of a request. Refused if no leader has sent that one."""
+        if accept not in self.network.sent(spec.Accept):
+            raise StepRefused(f"{accept} was never sent")
+        self.learn(name, accept)
 
     def learn(self, name: str, accept: spec.Accept) -> None:
         """The leader is told of the votes, and tells the replica what is chosen."""
