@@ -170,12 +170,12 @@ class CheckResult:
     covered: str = EVERY_STATE
     assumptions: tuple[str, ...] = ()
     any_value: tuple[str, ...] = ()
-    other_sizes: tuple[OtherSize, ...] = ()
     queries: tuple[Query, ...] = ()
     events: int | None = None
     obligations: tuple[Obligation, ...] = ()
     unproved: tuple[Violation, ...] = ()
     reach: Reach | None = None
+    other_sizes: tuple[OtherSize, ...] = ()
     unreduced: tuple[str, ...] = ()
     left_out: Mapping[str, int] = field(default_factory=dict)
 

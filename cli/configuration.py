@@ -39,10 +39,10 @@ class Configuration:
     slow: bool = False
     workers: int | None = None
     time_limit: int = 300
-    code_time: int = 60
     total_time: int = 0
     max_states: int | None = None
     trace_dir: str = str(DEFAULT_TRACE_DIR)
+    code_time: int = 60
 
     def validate(self) -> None:
         """Raise ManifestError for what cannot be meant."""

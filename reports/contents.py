@@ -103,9 +103,9 @@ class Protocol:
     faults: tuple[Fault, ...] = ()
     assumptions: tuple[str, ...] = ()
     conformed: tuple[Conformed, ...] = ()
-    code: tuple[Implementation, ...] = ()
     out_of_reach: tuple[OutOfReach, ...] = ()
     listing: Listing | None = None
+    code: tuple[Implementation, ...] = ()
 
     @property
     def found(self) -> tuple[Case, ...]:

@@ -84,8 +84,8 @@ class Judged:
     cached: bool = False
     actions: Mapping[str, Place] = field(default_factory=dict)
     place: Place | None = None
-    described: Place | None = None
     code: Mapping[str, Sequence[Sequence[Place]]] = field(default_factory=dict)
+    described: Place | None = None
     implementation: str = ""
     readings: tuple[Reading, ...] = ()
     unsaved: str = ""

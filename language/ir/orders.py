@@ -51,7 +51,7 @@ _Later = Callable[[], frozenset[str]]
 """The locals that are read later on, to be asked for: few statements want to know."""
 
 _EITHER = frozenset({True, False})
-_TRUE, _FALSE = frozenset({True}), frozenset({False})
+_TRUE = frozenset({True})
 
 
 @dataclass(frozen=True)
