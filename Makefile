@@ -22,7 +22,7 @@ demo: install
 	@$(BIN)/python -m quorate.cli.demo out/demo
 
 test: lint types
-	$(BIN)/python -m pytest -n 2
+	$(BIN)/python -m pytest -n 2 --dist worksteal
 
 lint: install
 	$(BIN)/ruff check .
