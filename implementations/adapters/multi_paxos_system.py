@@ -49,7 +49,7 @@ class SystemSession(MultiPaxosSession):
 
 
 class SystemCluster(Cluster):
-    """The simulated cluster, whose replicas crash and restart."""
+    """The simulated cluster, whose acceptors crash and restart."""
 
     vocabulary = replace(Cluster.vocabulary, spec=spec.MultiPaxosSystem)
 

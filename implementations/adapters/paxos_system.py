@@ -108,12 +108,8 @@ class PaxosCluster(PaxosSession):
         super().run_out(name, key)
 
     def state(self) -> Mapping[str, Any]:
-        """Learners crash here, and votes may be stored but never sent: history keeps both."""
-        return {
-            **super().state(),
-            "decided": self.each(sessions.ever(core.Learned, "value"), of="learners"),
-            "votes": self.each(votes, of="acceptors"),
-        }
+        """After a crash within a step, a vote may be stored but never sent: it counts too."""
+        return {**super().state(), "votes": self.each(votes, of="acceptors")}
 
     def unsettled(self) -> str:
         """The highest ballot succeeds, unless a crash or the loss of a promise has ended it."""
