@@ -11,7 +11,10 @@ within an election time-out. Only `Reads.LEASE` rests on clocks, within `Options
 
 Disk: a crash may come between any two effects. It leaves a prefix of the records, each whole and
 with all its fields, up to the last forced one at least. The records of one step count together or
-not at all. A server that has lost its log must not come back under its name.
+not at all; a checkpoint holds the whole state and counts by itself. A server that has lost its log
+must not come back under its name.
+
+Upgrades: with `configuration_at_apply`, never during a change of members (`Options.elects_by_log`).
 
 The protocol is that of Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm
 (Extended Version)" (2014), Figures 2 and 13. `Options` add, each by itself, what Ongaro's

@@ -137,6 +137,10 @@ class Options:
     A candidate goes by the last one in its log, and keeps it as leader: it cannot know whether that
     one is committed and the removed servers are gone. False is etcd's rule, by which every server
     waits. It is as safe, but a cluster may then stay without a leader after a removal.
+
+    The two rules must not meet in a change of members: they can elect two leaders. Versions without
+    this option follow etcd's. Upgrade or switch only when all servers have applied the last
+    configuration, and begin no change until all follow the same rule.
     """
     snapshot_chunk: int | None = None
     """Bytes of a snapshot that one InstallSnapshot carries at most; None: all of them."""
