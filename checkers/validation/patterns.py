@@ -185,6 +185,7 @@ class Reader:
         self._nodes = {
             sort: {node.name: node for node in nodes} for sort, nodes in universe.nodes.items()
         }
+        self._plain: dict[tuple[int, int | str], tuple[Pattern, Type]] = {}
         self._members: dict[str, dict[str, Value]] = {}
         self._numbers: dict[str, dict[int, Value]] = {}
         for name, members in universe.enums.items():
@@ -195,7 +196,15 @@ class Reader:
 
     def read(self, item: Json, kind: Type, where: str) -> Pattern:
         """What an item tells of a value of this type."""
-        if isinstance(item, dict) and set(item) == {"any_of"} and isinstance(item["any_of"], list):
+        if type(item) in (int, str):  # A log tells the same few names and numbers again and again.
+            key = id(kind), item
+            if key not in self._plain:
+                self._plain[key] = self._read(item, kind, where), kind  # kept, so the id stays
+            return self._plain[key][0]
+        return self._read(item, kind, where)
+
+    def _read(self, item: Json, kind: Type, where: str) -> Pattern:
+        if isinstance(item, dict) and len(item) == 1 and isinstance(item.get("any_of"), list):
             return OneOf(tuple(self.read(one, kind, where) for one in item["any_of"]))
         match kind:
             case BoolType():
