@@ -212,7 +212,12 @@ class Unborn(Spec):
         (
             ["Queue", "--set", "nodes=2", "--engine", "prove"],
             2,
-            "no words for sequences (in waiting); --engine induction may prove it for the numbers",
+            "no words for sequences (in waiting)",
+        ),
+        (
+            ["Queue", "--set", "nodes=2", "--engine", "prove"],
+            2,
+            "odd.py:10); --engine induction may prove it for the numbers",
         ),
         (["Queue", "--set", "nodes=2", "--engine", "induction"], 0, "holds"),
         (["Unborn", "--set", "nodes=2", "--engine", "induction"], 2, "has no initial state"),
