@@ -9,12 +9,19 @@ import pytest
 
 from quorate.checkers.conformance import Agreement, conform
 from quorate.implementations.sessions import Need
+from quorate.implementations.sessions.tearing import Sent, Wrote, tears
 from quorate.implementations.simulation import NO_FAULTS, RAISES, Faults, simulate
-from quorate.implementations.simulation.steps import Deliver, Restart
+from quorate.implementations.simulation.replaying import Replay
+from quorate.implementations.simulation.steps import Ask, Deliver, Restart
+from quorate.implementations.storage import MemoryLog
 from quorate.language import instantiate
+from quorate.language.ir.nodes import Kind
+from quorate.language.labels import Label
 from quorate.tests.implementations.mistakes.conftest import loaded
 from quorate.tests.implementations.mistakes.planted import AGAIN, ANSWER, CORE, WRITES, Mistake
 from quorate.traces import Outcome, replay
+from quorate.traces.adapter import Tear
+from quorate.traces.tears import is_covered
 
 NUMBERED = Mistake(
     "each request has a number",
@@ -113,3 +120,43 @@ def test_effects_that_nobody_looks_at_are_named(tmp_path, asked_for, overlooked)
         return {}
 
     assert driven(tmp_path, f"written, {SENDS}, 'done'", shown)[0].overlooked == overlooked
+
+
+def test_a_state_between_two_records_may_be_one_that_the_spec_has():
+    tear = Tear("site", "second", (), {"kept": 1}, ({"kept": 0},), ({"kept": 2},))
+    assert is_covered(tear, [{"kept": 0}, {"kept": 1}])
+    assert not is_covered(tear, [{"kept": 0}, {"kept": 2}])
+
+
+@pytest.mark.parametrize("forced", [False, True])
+def test_a_message_may_leave_before_a_record_that_is_not_forced(forced):
+    log = MemoryLog()
+    log.append("key", b"older", forced=False)
+    done = [Sent("message"), Wrote("newer", log.copy())]
+    log.append("key", b"newer", forced=forced)
+    found = tears("site", done, log, lambda left: {"kept": len(left.durable())})
+    assert [is_covered(one, ()) for one in found] == [not forced] * 2
+
+
+def test_a_stale_message_may_arrive_just_as_a_newer_one_is_sent(tmp_path):
+    run = runs(tmp_path, NUMBERED, replace(NO_FAULTS, stale=0.4))[0]
+    asked = {at for at, step in run.steps if isinstance(step, Ask)}
+    assert sum(at in asked for at, step in run.steps if isinstance(step, Deliver)) > 8
+
+
+def test_a_run_settles_though_every_message_was_lost(tmp_path):
+    spec, adapter = loaded(tmp_path)
+    instance = instantiate(spec.Mirror, {"servers": 1})
+    run = simulate(instance, adapter, seed=0, events=5, faults=Faults(loss=1), settle=True)
+    assert (run.violated, len(run.steps) > run.calm) == (None, True)
+
+
+@pytest.mark.parametrize("needs", [(), (Need.ORDER,)])
+def test_shrinking_reorders_only_if_the_contract_allows(tmp_path, needs):
+    spec, adapter = loaded(tmp_path, NUMBERED, ENDLESS)
+    adapter.session.vocabulary = replace(adapter.session.vocabulary, needs=needs)
+    again = Replay(instantiate(spec.Mirror, {"servers": 1}), adapter)
+    for _ in range(2):
+        again.take(Ask(Label("write", Kind.REQUEST)))
+    older, newer = again.letters
+    assert [again.take(Deliver(*one)) for one in (newer, older)] == [True, not needs]
