@@ -7,7 +7,7 @@ from functools import lru_cache
 from typing import Any, TypeVar
 
 from ...models.three_phase_commit_quorum import spec
-from ...traces.adapter import StepRefused
+from ...traces.adapter import IGNORE, StepRefused
 from .. import sessions
 from ..storage import Log, MemoryLog
 from ..three_phase_commit import AskVote, CommitError, Decide, Notify, RemoteError, Vote, VoteCast
@@ -101,6 +101,10 @@ class SimulatedSession(QuorumSession):
     def due(self, name: str) -> bool:
         """True while a site is undecided."""
         return bool(self.unsettled())
+
+    def state(self) -> Mapping[str, Any]:
+        """The simulation carries the messages, so the channels here say nothing."""
+        return {**super().state(), "channels": IGNORE}
 
 
 def last_record(site: sessions.Site) -> wire.QuorumEntered:
