@@ -160,7 +160,7 @@ def _states(report: Report) -> list[dict[str, str]]:
 
 
 def _not_checked(found: Validation) -> list[str]:
-    said = []
+    said = [f"the order by {one.value} (--order {one.value})" for one in found.unused]
     if found.untold:
         said.append(f"variables that the log never tells: {', '.join(found.untold)}")
     return said

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from enum import Enum
 from heapq import heappop, heappush
-from itertools import accumulate
+from itertools import accumulate, pairwise
 
 from ...language.failures import UsageError
 from .log import Event
@@ -68,14 +68,21 @@ class Runs:
         heads = (row[done] for row, done in zip(self.rows, cut, strict=True) if done < len(row))
         return all(self.places[head.line] > self.places[event.line] for head in heads)
 
-    def contradiction(self) -> Event | None:
-        """An event that can never come: what the log says of the order contradicts itself."""
+    def contradiction(self) -> tuple[Event, str] | None:
+        """An event at which the order that the log tells contradicts itself, and how."""
+        for row in self.rows if self.order is Order.CLOCK else ():
+            for earlier, event in pairwise(row):
+                if not _heard(earlier, event):
+                    count = (event.clock or {})[event.node]
+                    return event, f"the clock of {event.node} goes back to {count}"
         if not self._doubtful:
             return None
         cut = self.start
         while (step := next(self.next(cut), None)) is not None:
             cut = step[1]
-        return self.waiting(cut)
+        never = self.waiting(cut)
+        said = f"what the log says of the order (--order {self.order.value})"
+        return (never, f"{said} puts each of the events left after another one") if never else None
 
     def waiting(self, cut: Cut) -> Event | None:
         """An event that cannot come next because each of those left is after another one."""
@@ -97,6 +104,12 @@ def chosen(events: Sequence[Event], wanted: Order | None) -> Order:
         missing = next(e.line for e in events if getattr(e, wanted.value) is None)
         raise UsageError(f"--order {wanted.value}: line {missing} has no {wanted.value}")
     return wanted
+
+
+def unused(events: Sequence[Event], order: Order) -> tuple[Order, ...]:
+    """The other orders that some events tell."""
+    others = (one for one in (Order.CLOCK, Order.TIME) if one is not order)
+    return tuple(one for one in others if any(getattr(e, one.value) is not None for e in events))
 
 
 def _sorted(events: Sequence[Event], order: Order) -> Sequence[Event]:
@@ -147,16 +160,12 @@ def _as_times_allow(row: list[Event]) -> Iterator[Event]:
 
 
 def _is_causal(events: Sequence[Event]) -> bool:
-    """Whether no event stands behind one that has heard of it. Raises UsageError."""
-    own: dict[str, int] = {}
+    """Whether no event stands behind one that has heard of it."""
     heard: dict[str, int] = {}
     causal = True
     for event in events:
         clock = event.clock or {}
         count = clock[event.node]
-        if count < own.get(event.node, count):
-            raise UsageError(f"line {event.line}: the clock of {event.node} goes back to {count}")
-        own[event.node] = count
         causal = causal and heard.get(event.node, 0) < count
         for node, known in clock.items():
             if node != event.node:

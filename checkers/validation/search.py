@@ -24,7 +24,6 @@ from ...language.ir.nodes import TrapKind
 from ...language.ir.types import cardinality
 from ...language.labels import Trap
 from ...language.values import FrozenBag, State, Value
-from ...traces.trace import TraceError
 from ..memory import without_collector
 from .depth import DepthFirst
 from .independence import Independence
@@ -318,7 +317,9 @@ class Search:
         for number, value in enumerate(values):
             if number == LISTED:
                 size = cardinality(parameter.type)
-                raise TraceError(f"{action.name}: {parameter.name} has {size} values: log which")
+                raise LimitReachedError(
+                    f"{action.name}: {parameter.name} has {size} values: log which"
+                )
             if told is None or told.admits(value):
                 yield from self._bound(candidate, {**bound, parameter.name: value}, variables)
 

@@ -17,7 +17,7 @@ from ...language.ir.types import cardinality
 from ...language.values import State, Universe
 from ...traces.log_map import LogMap
 from .log import UNLOGGED, Candidate, Event, is_declared
-from .order import Order, Runs, chosen
+from .order import Order, Runs, chosen, unused
 from .patterns import Exact
 from .reasons import Reason, reasons
 from .search import LimitReachedError, Limits, Search
@@ -59,6 +59,8 @@ class Validation:
     stuck: Event | None = None
     reasons: tuple[Reason, ...] = ()
     limit: str = ""
+    unused: tuple[Order, ...] = ()
+    """Orders that the log tells besides `order`."""
 
 
 def validate(
@@ -78,11 +80,12 @@ def validate(
     runs = Runs(events, chosen(events, order))
     told = {one.variable for event in events for one in event.told}
     untold = tuple(one.name for one in instance.ir.variables if one.name not in told)
-    if (never := runs.contradiction()) is not None:
+    if (contradiction := runs.contradiction()) is not None:
+        never, why = contradiction
         starts = tuple(s for s in instance.evaluator().initial_states() if isinstance(s, tuple))
         return Validation(
             Verdict.INVALID, len(events), 0, starts, runs.order, (), untold, limits.window, never,
-            (_disorder(runs),),
+            (Reason(why),),
         )  # fmt: skip
     search, stuck, limit = _searched(instance, log_map, runs, limits, rooms(instance.ir, events))
     if stuck is not None and search.crowded:  # by what may have been lost
@@ -102,9 +105,17 @@ def validate(
         untold,
         limits.window,
         stuck,
-        () if stuck is None else reasons(search, states, stuck),
+        () if stuck is None else _reasons(search, states, stuck),
         limit,
+        unused(events, runs.order),
     )
+
+
+def _reasons(search: Search, states: tuple[State, ...], stuck: Event) -> tuple[Reason, ...]:
+    try:
+        return reasons(search, states, stuck)
+    except LimitReachedError:
+        return ()
 
 
 def _searched(
@@ -132,11 +143,6 @@ def _searched(
         return search, search.run(), ""
     except LimitReachedError as reached:
         return search, None, str(reached)
-
-
-def _disorder(runs: Runs) -> Reason:
-    said = f"what the log says of the order (--order {runs.order.value})"
-    return Reason(f"{said} puts each of the events left after another one")
 
 
 def _unlogged(instance: Instance, log_map: LogMap) -> tuple[Action, ...]:

@@ -107,3 +107,30 @@ def test_a_line_without_end_is_refused_before_it_is_read(quorate, lease) -> None
         file.truncate(50_000_000)
     ran = quorate("validate", "huge.ndjson", *lease)
     assert (ran.status, ran.err) == (2, "error: huge.ndjson: line 1 is longer than 20 MB\n")
+
+
+def lent_and_given_back(first, second) -> str:
+    lines = [
+        {"event": event, "node": "client1", "clock": {"client1": count}, "time": count}
+        for event, count in (("lend", first), ("give_back", second))
+    ]
+    return str(write(Path(), "two.ndjson", "\n".join(map(json.dumps, lines))))
+
+
+def test_a_clock_that_goes_back_is_not_valid(quorate, lease) -> None:
+    ran = quorate("validate", lent_and_given_back(2, 1), *lease)
+    assert (ran.status, "two.ndjson:2" in ran.out) == (1, True)
+    assert "the clock of client1 goes back to 1" in ran.out
+
+
+def test_times_that_clocks_take_precedence_over_are_said_to_be_unchecked(quorate, lease) -> None:
+    words = "validate", lent_and_given_back(1, 2), *lease
+    assert "the order by time (--order time)" in quorate(*words).out
+    assert "the order by clock (--order clock)" in quorate(*words, "--order", "time").out
+
+
+def test_too_many_open_values_are_inconclusive(quorate, lease, monkeypatch) -> None:
+    monkeypatch.setattr("quorate.checkers.validation.search.LISTED", 2)
+    write(Path(), "open.ndjson", '{"event": "lend", "global": {"owner": "client3"}}')
+    ran = quorate("validate", "open.ndjson", *lease)
+    assert (ran.status, "client has 3 values: log which" in ran.out) == (3, True)

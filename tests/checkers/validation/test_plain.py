@@ -96,7 +96,7 @@ def near(random: Random) -> Limits:
 
 
 def is_read(lines: Sequence[Line], order: str) -> bool:
-    """Whether no interval ends before it begins, and no clock goes back: such logs are refused."""
+    """Whether no interval ends before it begins, and no clock goes back: others have no order."""
     if order == "time":
         return all(ends(line)[0] <= ends(line)[1] for line in lines)
     last: dict[str, int] = {}
