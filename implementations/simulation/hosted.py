@@ -63,6 +63,8 @@ class Hosted(CoreSession[Any]):
         self.cut: Cut | None = None
         """The crash within the last step. It counts the effects of all events of the step."""
         self._done = 0
+        self.records: set[type] = set()
+        """The classes of effects that were written to a log so far."""
         words, timers = self.vocabulary, self.vocabulary.timers
         self._no_records = {words.send, *((timers.start, timers.stop) if timers else ())}
         kind = type(self)
@@ -165,7 +167,10 @@ class Hosted(CoreSession[Any]):
             if type(effect) in no_records and not site.log.unforced():  # nothing to write or force
                 self.carry_out_one(site, effect)
                 continue
-            for one in self.persist(site, (effect,)):
+            rest = self.persist(site, (effect,))
+            if not rest:
+                self.records.add(type(effect))
+            for one in rest:
                 self.carry_out_one(site, one)
         if cut is not None:
             self.fail(site.name, cut.kept)

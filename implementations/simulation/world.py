@@ -235,14 +235,18 @@ class World:
     def _strikes(self, site: str, effects: tuple[Any, ...]) -> Cut | None:
         """The crash between two effects, if there is one.
 
-        Crashes by the clock hit heartbeats. So steps are also struck by how rare their effects are.
+        Crashes by the clock hit heartbeats. So steps are also struck by how rare their effects are,
+        most of all between two records.
         """
         if len(effects) < 2 or site not in self._crashing:
             return None
         shape = tuple(map(type, effects))
         self._shapes[shape] += 1
-        chance = RARE * self._links.faults.within / self._shapes[shape]
-        if site not in self._doomed and self._random.random() >= chance:
+        chance = self._links.faults.within / self._shapes[shape]
+        later = [at for at, kind in enumerate(shape) if kind in self._session.records][1:]
+        if later and self._random.random() < chance:
+            return Cut(self._random.choice(later), self._kept())
+        if site not in self._doomed and self._random.random() >= RARE * chance:
             return None
         self._doomed.discard(site)
         return Cut(self._random.randrange(1, len(effects)), self._kept())

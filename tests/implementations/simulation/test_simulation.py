@@ -122,7 +122,7 @@ QUICK = {
 def test_a_flaw_is_found_and_shrunk(name: str, flaw: str) -> None:
     """In some seconds; the others need other sizes, or an exploration."""
     instance, adapter = made(name, flaw)
-    run = first_failing(instance, adapter, seeds=40, events=800)
+    run = first_failing(instance, adapter, seeds=125, events=800)  # the default budget
     assert run is not None
     assert run.violated is not None
     shrinking = Shrinking(
