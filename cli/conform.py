@@ -164,10 +164,10 @@ def small_instance(model: Model, against: str) -> str | None:
 def _roomy(model: Model, settings: Settings, instance: Instance) -> Instance | None:
     """The instance with its bounds as high as they go together.
 
-    A bound is a parameter that a `within` names, or that is called `max_...`. Other numbers, such
+    A bound is a parameter that a `within` reads, or that is called `max_...`. Other numbers, such
     as the size of a quorum, belong to the protocol.
     """
-    named = set(re.findall(r"\w+", " ".join(bounds(instance.ir))))
+    named = set(re.findall(r"(\w+)=-?\d", " ".join(bounds(instance.ir))))
     far = {n: high for n, (_, high) in numbers(model).items() if n in named or n.startswith("max_")}
     with suppress(UsageError):
         return build(model, {**settings.parameters, **far}, settings.flaws)

@@ -183,6 +183,7 @@ class Seats(Spec):
     @request
     def sell(self) -> None:
         {guard}(self.sold < self.{number})
+        within(self.sold < 50, "more seats sold")
         self.sold += 1
 
     @invariant
