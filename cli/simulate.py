@@ -109,11 +109,20 @@ class Simulating:
                         break
         except KeyboardInterrupt:
             reason = INTERRUPTED
-        if done.violated == SETTLES:
-            violations = (_unsettled(cluster, done.last, length, one.events),)
-        elif done.violated:
+        if done.violated:
             progress(f"seed {done.last} violates {done.violated}: leaving out what does not matter")
-            violations = (self._violation(cluster.run(done.last, length), cluster.adapter),)
+            run = cluster.run(done.last, length)
+            if run.violated != done.violated:  # the time limit had stopped its faults earlier
+                run = cluster.run(done.last, one.events)
+            if run.violated is None:
+                raise UsageError(
+                    f"seed {done.last} violates {done.violated}, but not when it is run again: "
+                    f"{self.against} depends on time, chance, or state that its starts share"
+                )
+            stuck = run.violated == SETTLES
+            violations = (
+                _unsettled(cluster, run) if stuck else self._violation(run, cluster.adapter),
+            )
         return self._result(cluster, done, reason, violations)
 
     def _tried(
@@ -283,11 +292,9 @@ def _not_simulated(cluster: Cluster) -> Iterator[str]:
         yield "progress once faults stop: judged without --flaw and --property only"
 
 
-def _unsettled(cluster: Cluster, seed: int, events: int, taken: int) -> Violation:
+def _unsettled(cluster: Cluster, run: Run) -> Violation:
     """A run that does not settle, with its faults stopped as early as bisection finds."""
-    run, settled = cluster.run(seed, events), 0
-    if run.violated != SETTLES:  # the time limit had stopped its faults earlier
-        run = cluster.run(seed, taken)
+    seed, settled = run.seed, 0
     while run.calm and (middle := (settled + run.calm) // 2) > settled:
         shorter = cluster.run(seed, middle)
         if shorter.violated == SETTLES and (shorter.calm or 0) < run.calm:
