@@ -233,6 +233,7 @@ class _Engine:
             groups=findings.groups(done.failures),
             attempts=done.attempts,
             refused={one.action: done.refused[one.action] for one in self.ground.others},
+            bounded=done.excused.total(),
             excused=done.excused,
             compared={name: done.compared.times.get(name, 0) for name in self.ground.names},
             hidden=tuple(sorted(set().union(*done.compared.hidden.values()))),

@@ -95,7 +95,7 @@ class Conformance:
     4. `divergences` has every step that did not come to the same, `groups` the same in groups.
     5. `attempts` counts steps that the spec does not allow, and the implementation was asked for;
        `refused` those of each action that changed nothing, `excused` those of each step that it
-       took, and only the bounds of the instance forbid.
+       took, and only the bounds of the instance forbid; `bounded` is their sum.
     6. `reasons` say why something is left out; empty where nothing is.
     7. `not_driven` is what the spec itself leaves out: steps beyond its bounds, or its constraint.
     8. `compared` says in how many states each variable was compared, `hidden` which parts of one
@@ -121,11 +121,12 @@ class Conformance:
     divergences: tuple[Divergence, ...]
     groups: tuple[Group, ...]
     attempts: int
-    refused: Mapping[str, int]
-    excused: Mapping[str, int]
-    compared: Mapping[str, int]
-    hidden: tuple[str, ...]
+    bounded: int
     reasons: tuple[str, ...]
+    refused: Mapping[str, int] = field(default_factory=dict)
+    excused: Mapping[str, int] = field(default_factory=dict)
+    compared: Mapping[str, int] = field(default_factory=dict)
+    hidden: tuple[str, ...] = ()
     not_driven: tuple[str, ...] = ()
     overlooked: tuple[str, ...] = ()
     tears: int = 0
@@ -135,11 +136,6 @@ class Conformance:
     def never_shown(self) -> tuple[str, ...]:
         """The variables, and the parts of others, that the adapter hid in every state."""
         return (*(name for name, times in self.compared.items() if not times), *self.hidden)
-
-    @property
-    def bounded(self) -> int:
-        """How many steps were taken that only the bounds of the instance forbid."""
-        return sum(self.excused.values())
 
     @property
     def agreement(self) -> Agreement:

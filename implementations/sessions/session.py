@@ -186,8 +186,10 @@ class CoreSession(Generic[N]):
                     yield from tears(name, done, self.sites[name].log, restarted)
 
     def _hits(self, crash: Label, name: str) -> bool:
-        named = [value.name for _, value in crash.parameters if isinstance(value, Node)]
-        return name in named[:1] if named else name in self.vocabulary.others[:1]
+        try:
+            return self.concerned(dict(crash.parameters)) == name
+        except StopIteration:  # it names no site, and may mean any
+            return True
 
     def _restarted(self, name: str, log: MemoryLog) -> Named:
         """The state if a site had just recovered from this log. Nothing changes."""

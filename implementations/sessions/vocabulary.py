@@ -100,7 +100,8 @@ class Vocabulary:
         steps = [one.name for one in shape.methods if one.mark.role == "action"]
         wordless = [name for name in steps if name not in self._steps]
         for name in self._steps:
-            if name not in steps and (close := difflib.get_close_matches(name, wordless, n=1)):
+            close = [] if name in steps else difflib.get_close_matches(name, wordless, n=1)
+            if close and not _is_defined(name, Spec):
                 raise UsageError(
                     f"{self.spec.__name__} has no step {name!r}; did you mean {close[0]!r}?"
                 )

@@ -119,7 +119,8 @@ class Asking:
 def struck(kind: Kind, ir: SpecIR, universe: Universe, words: Vocabulary) -> set[str]:
     """The sites that the spec crashes, or restarts: see `CoreSession.concerned`.
 
-    A step that names no site and has an action of the adapter may mean any of the `others`.
+    A step that names no site and has an action of the adapter may mean any of the `others`; or any
+    site at all, if there are no others.
     """
     found: set[str] = set()
     for action in ir.actions:
@@ -127,6 +128,9 @@ def struck(kind: Kind, ir: SpecIR, universe: Universe, words: Vocabulary) -> set
             sorts = [p.type.sort.name for p in action.parameters if isinstance(p.type, NodeType)]
             if sort := next((one for one in sorts if runs(words, one)), None):
                 found.update(one.name for one in universe.nodes[sort])
+            elif not words.others:
+                sets = (nodes for name, nodes in universe.nodes.items() if runs(words, name))
+                found.update(one.name for nodes in sets for one in nodes)
             else:
                 found.update(words.others if action.name in words.actions else words.others[:1])
     return found

@@ -23,7 +23,7 @@ class Faults:
     """A message arrives, and a copy of it once more."""
     slow: float = 0.02
     """A message takes up to 50 times as long as others, which overtake it."""
-    stale: float = 0.02
+    stale: float = 0.0
     """A message, or its copy, arrives many rounds later, often just ahead of one of its class."""
     partition: float = 0.3
     """The sites fall into two sides between which nothing arrives, for a while."""
@@ -70,4 +70,5 @@ _EXCLUDED = {
 }
 _RATES = ("partition", "one_way", "crash")
 
+ALL_FAULTS = Faults(stale=0.02)
 NO_FAULTS = Faults(**dict.fromkeys((one.name for one in fields(Faults)), 0.0))

@@ -20,7 +20,7 @@ from ...traces.adapter import Adapter
 from ...traces.raised import told
 from ..sessions.taking import require_run
 from .asking import Asking, struck
-from .faults import NO_FAULTS, Faults
+from .faults import ALL_FAULTS, NO_FAULTS, Faults
 from .hosted import RAISES, SETTLES, Letter, host, settles
 from .links import Links
 from .shown import Change, Shown, Watch
@@ -376,7 +376,7 @@ def simulate(
 
     Raises UsageError where the adapter has no sans-IO cores, or does not show their state.
     """
-    chosen = Faults().some(Random(f"faults of {seed}")) if faults is None else faults
+    chosen = ALL_FAULTS.some(Random(f"faults of {seed}")) if faults is None else faults
     world = World(instance, adapter, seed, chosen, watch)
     until = math.inf if time_limit is None else time.perf_counter() + time_limit
     length = 0

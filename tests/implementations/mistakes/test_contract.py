@@ -11,6 +11,7 @@ from quorate.checkers.conformance import Agreement, conform
 from quorate.implementations.sessions import Need
 from quorate.implementations.sessions.tearing import Sent, Wrote, tears
 from quorate.implementations.simulation import NO_FAULTS, RAISES, Faults, simulate
+from quorate.implementations.simulation.asking import struck
 from quorate.implementations.simulation.replaying import Replay
 from quorate.implementations.simulation.steps import Ask, Deliver, Restart
 from quorate.implementations.storage import MemoryLog
@@ -160,3 +161,11 @@ def test_shrinking_reorders_only_if_the_contract_allows(tmp_path, needs):
         again.take(Ask(Label("write", Kind.REQUEST)))
     older, newer = again.letters
     assert [again.take(Deliver(*one)) for one in (newer, older)] == [True, not needs]
+
+
+def test_a_crash_that_names_no_node_may_strike_any_site(tmp_path):
+    spec, adapter = loaded(tmp_path)
+    instance = instantiate(spec.Mirror, {"servers": 2})
+    ir = replace(instance.ir, actions=[replace(one, parameters=()) for one in instance.ir.actions])
+    words = replace(adapter.session.vocabulary, others=())
+    assert struck(Kind.CRASH, ir, instance.universe, words) == {"server1", "server2"}
