@@ -21,7 +21,7 @@ from ..ir.types import (
     SetType,
     Type,
 )
-from . import construct, enumerations
+from . import construct, eager, enumerations
 from .aliases import require_hashable
 from .context import Body
 from .expressions import coerce, condition, expression, expression_hinted
@@ -183,7 +183,7 @@ def fold_int(body: Body, fold: Fold, node: ast.GeneratorExp, default: ast.expr |
     assert isinstance(other.type, IntType)
     kind = IntType(min(value.type.low, other.type.low), max(value.type.high, other.type.high))
     value, other = coerce(body, value, kind, node.elt), coerce(body, other, kind, default)
-    return Comprehension(kind, fold, binders, value, other, span=span)
+    return eager.after(body, [other], Comprehension(kind, fold, binders, value, other, span=span))
 
 
 def as_int(body: Body, expr: Expr, node: ast.expr) -> Expr:

@@ -29,7 +29,7 @@ from ..ir.types import (
     SetType,
     Type,
 )
-from . import construct, enumerations
+from . import construct, eager, enumerations
 from .aliases import is_range, require_hashable
 from .comprehensions import as_sequence, as_set, element_type
 from .context import Body
@@ -41,6 +41,7 @@ from .expressions import (
     expression_hinted,
     int_expression,
     is_none,
+    meaning,
     translate,
     unify,
 )
@@ -215,7 +216,12 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
         for item in [left, *right.elts] if isinstance(right, ast.Set) else []:
             require_hashable(body, item)
         tests = [_equality(body, left, item, node) for item in right.elts]
-        return construct.junction(Op.OR, tests, span)
+        late = [
+            test
+            for test, item in zip(tests[1:], right.elts[1:], strict=True)
+            if not isinstance(item, ast.Constant) and meaning(body, item) is None
+        ]
+        return eager.after(body, late, construct.junction(Op.OR, tests, span))
     collection = expression(body, right)
     value = expression(body, left)
     match collection.type:

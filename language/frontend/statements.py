@@ -28,7 +28,7 @@ from ..ir.nodes import (
 )
 from ..ir.traps import place_name
 from ..ir.types import BOOL, OptionType, RecordType, SetType, Type, UnionType
-from . import construct
+from . import construct, eager
 from .aliases import is_copy, is_python_set, may_be_live, note_alias, note_element
 from .comprehensions import element_type, set_comprehension, source_of
 from .context import Body, Constant, Lost, Skip, SpecObject
@@ -383,7 +383,7 @@ def _if(
         return (list(then), then_ended) if test.value else (list(orelse), orelse_ended)
     ended = then_ended and orelse_ended
     if not then and not orelse:
-        return [], ended
+        return eager.evaluated(body, [test]), ended
     if not then:
         test, then, orelse = construct.negation(test), orelse, ()
     return [If(test, then, orelse, body.span(node))], ended

@@ -6,6 +6,8 @@ from textwrap import indent
 
 import pytest
 
+from quorate.checkers.explorer import explore
+from quorate.checkers.result import Verdict
 from quorate.language import Instance, SpecErrors
 from quorate.language.failures import UsageError
 from quorate.tests.generated.sources import instance_of
@@ -130,3 +132,16 @@ def test_a_body_that_would_mean_something_else_is_refused(body: str, reason: str
 def test_a_declaration_that_would_be_ignored_is_refused(before: str, reason: str) -> None:
     with pytest.raises((SpecErrors, UsageError), match=reason):
         instance("pass", before)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "if self.log[AT] > 0: pass",
+        "self.out = max(self.seen, default=self.log[AT])",
+        "require(2 in (self.log[0], self.log[AT]))",
+    ],
+)
+@pytest.mark.parametrize(("at", "fails"), [("len(self.log)", True), ("len(self.log) - 1", False)])
+def test_a_value_that_python_computes_in_vain_fails_all_the_same(body, at, fails) -> None:
+    assert (explore(instance(body.replace("AT", at))).verdict is Verdict.ERROR) == fails
