@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
+from quorate.tests.imports import forgetting
+
 # The same examples on every run: a failure in CI is a failure here, and a pass is repeatable.
 # Look further, with new examples each time: HYPOTHESIS_PROFILE=explore make test
 settings.register_profile("repeatable", derandomize=True, deadline=None, print_blob=True)
@@ -24,6 +26,13 @@ os.environ.setdefault("QUORATE_CACHE", str(Path(__file__).parent.parent / ".pyte
 # that, and never end.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+@pytest.fixture(autouse=True, scope="module")
+def imports_of_one_file(tmp_path_factory):
+    """Files of tests may run in any order."""
+    with forgetting(tmp_path_factory.getbasetemp()):
+        yield
 
 
 def pytest_collection_finish() -> None:

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import json
 import math
-import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from types import ModuleType
 from typing import Any
 
 import pytest
@@ -17,24 +15,14 @@ from typer.testing import CliRunner
 from quorate.cli import progress
 from quorate.cli.commands import app
 from quorate.tests.cli.specs import LOCK, write
+from quorate.tests.imports import forgetting
 
 
 @pytest.fixture(autouse=True)
 def own_imports(tmp_path: Path) -> Iterator[None]:
     """Modules that a test imports from its own folder are forgotten, and so is the folder."""
-    path, known = list(sys.path), dict(sys.modules)
-    yield
-    sys.path[:] = path
-    new = [(name, one) for name, one in sys.modules.items() if known.get(name) is not one]
-    own = [name for name, module in new if _is_below(module, tmp_path)]
-    for name in own:
-        del sys.modules[name]
-
-
-def _is_below(module: ModuleType, folder: Path) -> bool:
-    """Whether a module, or package, is in a folder."""
-    places = [getattr(module, "__file__", None), *getattr(module, "__path__", ())]
-    return any(place and Path(place).is_relative_to(folder) for place in places)
+    with forgetting(tmp_path):
+        yield
 
 
 @pytest.fixture
