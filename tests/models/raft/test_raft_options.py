@@ -53,7 +53,7 @@ ON: dict[str, dict[str, Setting]] = {
         ("raft-membership", {"values": 1}, "Changes of members need two servers, two values"),
         ("raft-membership", {"servers": 1}, "Changes of members need two servers, two values"),
         ("raft-membership", {"max_log": 0}, "Changes of members need two servers, two values"),
-        ("raft-membership", {"max_applied": 1}, "Configurations wait for being applied"),
+        ("raft-membership", {"max_applied": 1, "membership": "NONE"}, "Configurations wait for"),
         ("raft-snapshots", {"max_log": 0}, "Snapshots need max_log above 0"),
         ("raft-snapshots", {"max_compacted": 0}, "Who discards entries sends snapshots instead"),
         ("raft-snapshots", {"max_transfers": 0}, "Who discards entries sends snapshots instead"),
@@ -79,7 +79,7 @@ def test_an_option_that_is_on_and_could_do_nothing_is_refused(
         with pytest.raises(UsageError) as caught:
             check.build(model, parameters | given, ())
         assert f": {complaint}" in str(caught.value)
-        (name,) = given
+        name, *_ = given
         assert f"{name} = {given[name]}" in str(caught.value)
 
 
