@@ -14,13 +14,26 @@ from quorate.cli.engines import Limits
 from quorate.cli.expectations import surprises
 from quorate.cli.manifest import InstanceEntry, Manifest
 from quorate.cli.registry import Model
-from quorate.cli.settings import settle
+from quorate.cli.settings import settle, values
 from quorate.cli.status import Status
 from quorate.traces import Trace, TraceMeta
 
 MANIFESTS = list(registry.manifests().values())
 MODELS = [registry.from_manifest(manifest) for manifest in MANIFESTS]
 FAST = [(model, entry) for model in MODELS for entry in model.instances if entry.fast]
+LONGEST = {
+    "multi-paxos-disk-loss/P16-mark-nonvoting-rejoin",
+    "paxos-system/P05-adopt-any",
+    "paxos-system/P05-adopt-lowest",
+    "paxos-system/P09-accept-keeps-maxbal",
+    "paxos-system/P14-report-first-accepted",
+    "pysyncobj/committed-entries-overwritten",
+    "raft-full/snapshot-without-configuration",
+    "raft-membership/R37-config-before-own-term-commit",
+    "raft-membership/R38-config-at-apply-time-without-guard",
+    "raft-reads/R34-lease-ignores-skew",
+}
+"""Searched by `pytest -m slow` and `quorate ci`. Every run replays their counterexamples."""
 LIMITS = Limits(time_limit=120)
 
 
@@ -37,7 +50,9 @@ def test_what_a_manifest_names_is_there(manifest: Manifest) -> None:
     for entry in manifest.instances:
         settled = settle(model, instance=entry.name)
         if not entry.fast:  # the fast ones are built where they are checked, below
-            assert check.build(model, settled.parameters, settled.flaws)
+            assert model.spec(
+                **values(model, settled.parameters), **dict.fromkeys(settled.flaws, True)
+            )
         assert set(entry.witnesses) <= set(model.properties)
     for implementation in manifest.implementations:
         assert model.adapter(implementation.name)
@@ -61,7 +76,12 @@ def test_every_flaw_is_found_by_some_instance() -> None:
     assert known - found <= borne
 
 
-@pytest.mark.parametrize(("model", "entry"), FAST, ids=[f"{m.name}/{e.name}" for m, e in FAST])
+def case(model: Model, entry: InstanceEntry):
+    name = f"{model.name}/{entry.name}"
+    return pytest.param(model, entry, id=name, marks=pytest.mark.slow if name in LONGEST else ())
+
+
+@pytest.mark.parametrize(("model", "entry"), [case(*one) for one in FAST])
 def test_a_fast_instance_is_as_expected(
     model: Model, entry: InstanceEntry, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -23,6 +23,7 @@ def test_it_is_there_for_the_sources_as_they_are() -> None:
     assert found == wanted, "a kernel was changed: make kernels"
 
 
+@pytest.mark.slow  # the digest in their names, above, notices changed sources
 def test_it_is_what_the_sources_give() -> None:
     for width in WIDTHS:
         if carried.made_with(width) != carried.versions():
