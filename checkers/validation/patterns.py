@@ -207,6 +207,8 @@ class Reader:
         if isinstance(item, dict) and len(item) == 1 and isinstance(item.get("any_of"), list):
             return OneOf(tuple(self.read(one, kind, where) for one in item["any_of"]))
         match kind:
+            case RecordType():
+                return self._record(item, kind, where)
             case BoolType():
                 if not isinstance(item, bool):
                     raise fail(where, "true or false", item)
@@ -225,8 +227,6 @@ class Reader:
                 return Exact(names[item])
             case OptionType(inner):
                 return self._option(item, inner, where)
-            case RecordType():
-                return self._record(item, kind, where)
             case UnionType(variants):
                 return self._union(item, variants, where)
             case MapType():
@@ -280,13 +280,14 @@ class Reader:
         names = dict(kind.fields)
         if not names and without_payload(item):
             item = {}
-        if not isinstance(item, dict) or not set(item) <= set(names):
+        if not isinstance(item, dict) or not item.keys() <= names.keys():
             allowed = f"fields among {', '.join(names)}" if names else "no fields"
             raise fail(f"{where}, {kind.name}", f"an object with {allowed}", item)
         parts = {one: self.read(item[one], names[one], f"{where}.{one}") for one in item}
         python = self.universe.records[kind.name]
-        if len(parts) == len(names) and all(isinstance(one, Exact) for one in parts.values()):
-            return Exact(record(python, {name: _value(parts[name]) for name in names}))
+        exact = {name: one.value for name in names if isinstance(one := parts.get(name), Exact)}
+        if len(exact) == len(names):
+            return Exact(record(python, exact))
         return Fields(tuple(parts.items()), python)
 
     def _union(self, item: Json, variants: tuple[RecordType, ...], where: str) -> Pattern:

@@ -11,11 +11,12 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
+from enum import Enum
 from typing import Any, overload
 
 from rpds import HashTrieMap
 
-from ...language.values import FrozenBag, FrozenMap, Value
+from ...language.values import FrozenBag, FrozenMap, Node, Value
 
 MANY = 64
 """More elements than this are shared."""
@@ -261,10 +262,15 @@ def _flat(value: Value) -> Value:
     return value
 
 
+_SINGLE = int, Node, Enum, type(None)
+
+
 def _converted(
     value: Value, inner: Callable[[Value], Value], outer: Callable[[Value], Value]
 ) -> Value:
     """A value with `inner` done to its parts, then `outer` to itself."""
+    if isinstance(value, _SINGLE):  # most are, and the abstract classes below are slow to test
+        return value
     match value:
         case frozenset() | LargeSet():
             return outer(frozenset(map(inner, value)))
