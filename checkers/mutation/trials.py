@@ -45,19 +45,19 @@ class Code:
 
 _OURS = "quorate."
 _CODE = "quorate.implementations."
-_SHARED = ("quorate.implementations.sessions", "quorate.implementations.storage")
+_SHARED = tuple(_CODE + name for name in ("contract", "sessions", "storage"))
 
 
 def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
     """The adapter's module, and all that it imports of the implementation, as deep as that goes.
 
-    What is installed, and what all adapters share, is left out.
+    Left out are installed packages, what all adapters share, and known mistakes (`flaws.py`).
     """
     found: dict[str, None] = {}
     todo = [adapter.__name__]
     while todo:
         name = todo.pop()
-        if name in found or not _is_code(name):
+        if name in found or not _is_code(name) or "flaws" in name.split("."):
             continue
         found[name] = None
         todo += _imported(name)

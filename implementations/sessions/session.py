@@ -17,6 +17,7 @@ from ...language.labels import Label
 from ...language.values import Value
 from ...traces.adapter import Control, Named, StepRefused, Tear
 from ...traces.trace import Setting
+from ..contract import Persist
 from ..storage import Log, MemoryLog
 from .clocks import Clocks
 from .meanings import Meanings
@@ -400,12 +401,15 @@ class CoreSession(Generic[N]):
     def persist(self, site: Site, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """Write the records among some effects to the log of a site; the others."""
         words = self.vocabulary
-        if words.journal is None:
-            assert words.persist is not None, "a vocabulary has `persist` or `journal`"
+        if words.journal is not None:
+            if site.journal is None:
+                site.journal = words.journal(site.log)
+            return effects_of(site.journal.write(effects))
+        if words.persist is not None:
             return effects_of(words.persist(effects, site.log))
-        if site.journal is None:
-            site.journal = words.journal(site.log)
-        return effects_of(site.journal.write(effects))
+        if any(isinstance(effect, Persist) for effect in effects):
+            raise UsageError(f"{site.name} writes a record: the vocabulary needs `persist`")
+        return effects
 
     def carry_out_one(self, site: Site, effect: Any) -> None:
         """Send a message, start or stop a timer; nothing for other effects but to remember them."""

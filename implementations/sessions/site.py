@@ -7,6 +7,7 @@ from copy import copy, deepcopy
 from dataclasses import dataclass, field, fields
 from typing import Any, TypeVar
 
+from .. import contract
 from ..storage import Log, MemoryLog
 
 T = TypeVar("T")
@@ -20,9 +21,9 @@ class TimerWords:
     says of either effect, or else the first field of the effect.
     """
 
-    start: type
-    stop: type
-    ran_out: Callable[[Any], Any]
+    start: type = contract.SetTimer
+    stop: type = contract.CancelTimer
+    ran_out: Callable[[Any], Any] = contract.TimedOut
     key: Callable[[Any], Hashable] | None = None
     lasts: Mapping[Hashable, int] = field(default_factory=dict)
     """How long a timer runs in a simulation, by its key, where that is not 100 to 200 at random.

@@ -12,6 +12,7 @@ from typing import Any, Protocol, TypeAlias
 from ...language import Spec
 from ...language.failures import UsageError
 from ...language.shape import Shape, variable_attributes
+from .. import contract
 from ..storage import Log
 from .needs import Need
 from .networks import Given, Network, UnorderedNetwork
@@ -21,6 +22,8 @@ from .wire import Wire, itself
 Action: TypeAlias = Callable[[Any, Given], object] | object
 """What a step of the spec is to a session: the event that the site concerned takes, or a function,
 called with the session and the step's parameters."""
+
+_DEFAULT: Any = object()
 
 
 def at_first(event: Callable[..., Any]) -> Action:
@@ -37,7 +40,11 @@ class Journal(Protocol):
 
 @dataclass(frozen=True, kw_only=True)
 class Vocabulary:
-    """What a session must know of a spec, and of what the cores say."""
+    """Maps a spec's steps and messages to the events and effects of the cores.
+
+    The defaults are the classes of `implementations.contract`. A vocabulary that gives `send`
+    describes its cores in full: it has no `timers` and no `accusation` unless it gives those too.
+    """
 
     spec: type[Spec]
     """The spec whose steps are taken; `project` is by its types."""
@@ -49,21 +56,21 @@ class Vocabulary:
     """Sites that are no nodes of the spec. The first takes the steps that name no node."""
     begin: Any = None
     """An event that every node takes before the first step, where the spec has no step for it."""
-    send: type
+    send: type = _DEFAULT
     """The class of effects that send a `message` `to` a site."""
-    received: Callable[[str, Any], Any]
+    received: Callable[[str, Any], Any] = contract.Received
     """The event that a message came, made of sender and message."""
     persist: Callable[[tuple[Any, ...], Log], tuple[Any, ...]] | None = None
     """Writes the records among some effects to a log, durably where they ask for it; the others."""
     journal: Callable[[Log], Journal] | None = None
     """In place of `persist`, where whoever writes has to know more of a log than its end."""
-    refusal: type[Exception]
+    refusal: type[Exception] = contract.ProtocolError
     """What cores raise at an event that cannot be."""
-    accusation: type[Exception] | None = None
+    accusation: type[Exception] | None = _DEFAULT
     """The refusal of a message that no correct peer sends. Between correct cores, a failure."""
     needs: tuple[Need, ...] = ()
     """The guarantees that the cores need of their network; by default none."""
-    timers: TimerWords | None = None
+    timers: TimerWords | None = _DEFAULT
     """None where the spec's time-outs are not the ends of timers that cores set."""
     clock: Callable[[int], Any] | None = None
     """The event that a site's clock shows so many ticks; None where nobody has a clock."""
@@ -86,6 +93,14 @@ class Vocabulary:
     """
     demands: Mapping[str, type] = field(default_factory=dict)
     """An effect that a step must bring about, by the step's name; without it, it is refused."""
+
+    def __post_init__(self) -> None:
+        """Fill in the defaults that depend on `send`."""
+        on_contract = self.send is _DEFAULT
+        usual = {"send": contract.Send, "timers": TimerWords(), "accusation": contract.RemoteError}
+        for name, value in usual.items():
+            if getattr(self, name) is _DEFAULT:
+                object.__setattr__(self, name, value if on_contract else None)
 
     @cached_property
     def variables(self) -> tuple[str, ...]:

@@ -30,6 +30,7 @@ LAYERS: dict[str, set[str] | None] = {
     "traces": {"language"},
     "checkers": {"language", "traces"},
     "implementations": set(),
+    "implementations.contract": set(),
     "implementations.storage": set(),
     "implementations.libraries": set(),
     # What adapters have in common: it knows the spec language, and neither models nor cores.
@@ -56,7 +57,7 @@ LAYERS: dict[str, set[str] | None] = {
     "benchmarks": EVERYTHING,
     "docs": EVERYTHING,
 }
-STANDARD_LIBRARY_ONLY = {"implementations", "implementations.storage"}
+STANDARD_LIBRARY_ONLY = {"implementations", "implementations.contract", "implementations.storage"}
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 
 # In pieces, so that this file does not contain what it looks for.
@@ -154,6 +155,8 @@ def layering(root: Path) -> list[str]:
             if not relative:
                 found.append(f"{where}:{line}: import inside the package relatively: {target}")
             other = layer_of(rest)
+            if other == "implementations.contract" and layer.startswith("implementations"):
+                continue
             if rest and other != layer and other not in allowed:
                 found.append(f"{where}:{line}: {layer} may not import {other} ({target})")
     return sorted(found)
