@@ -18,7 +18,7 @@ from ..checkers.errors import InternalDisagreement, UsageError
 from ..checkers.explorer import explore
 from ..checkers.result import CheckResult, Verdict
 from ..checkers.symbolic.bmc import search
-from ..cli.check import build
+from ..cli.instances import build
 from ..cli.manifest import InstanceEntry
 from ..cli.registry import Model, from_manifest, manifests
 from ..cli.settings import settle

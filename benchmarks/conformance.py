@@ -17,7 +17,7 @@ from ..checkers.conformance import Agreement, conform
 from ..checkers.conformance.moves import single
 from ..checkers.conformance.planning import Tree, least, plan
 from ..checkers.explorer.graph import graph_of
-from ..cli.check import build
+from ..cli.instances import build
 from ..cli.registry import find
 
 TASKS = (

@@ -13,7 +13,7 @@ from typing import Any
 from ..checkers.result import Verdict
 from ..checkers.symbolic.infer.clauses import Template
 from ..checkers.symbolic.infer.engine import Inference, infer
-from ..cli.check import build
+from ..cli.instances import build
 from ..cli.registry import find
 from ..language.instance import Instance
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from ..checkers.result import CheckResult, Verdict
 from ..checkers.symbolic.prove.engine import prove
-from ..cli.check import build
+from ..cli.instances import build
 from ..cli.registry import Model, from_manifest, manifests
 from ..language.instance import Instance
 

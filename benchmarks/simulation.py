@@ -23,7 +23,7 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 
 from ..checkers.simulation import Judge
-from ..cli.check import build
+from ..cli.instances import build
 from ..cli.registry import find
 from ..cli.seeds import AHEAD, in_processes
 from ..cli.settings import settle

@@ -21,8 +21,8 @@ from typing import NamedTuple
 
 from ..checkers.explorer import explore
 from ..checkers.result import Verdict
-from ..cli.check import build
 from ..cli.export import module_of
+from ..cli.instances import build
 from ..cli.registry import Model, find, manifests
 from ..cli.settings import Settings, settle
 from ..language.failures import UsageError

@@ -15,7 +15,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from ..checkers.validation import Order, Verdict, read_log, validate
-from ..cli.check import build
+from ..cli.instances import build
 from ..cli.registry import find
 from ..tests.implementations.raft.logged import LoggedWorld
 

@@ -6,17 +6,23 @@ import itertools
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Annotated, Any
 
 from ..checkers.result import INTERRUPTED
 from ..language.failures import UsageError
 from ..traces.replay import SPEC
 from ..traces.show import step_text
 from ..traces.trace import Outcome
+from .options import (
+    JsonOption,
+    TracedOption,
+    path_argument,
+    text_option,
+)
 from .outputs import JsonOutput
 from .packages import versions
 from .replay import Loaded, load, run
-from .status import Status, tell, unread
+from .status import Status, guarded, tell, unread
 from .status import say as warn
 from .suggest import unknown
 
@@ -94,6 +100,23 @@ def _halving(low: int, high: int) -> Iterator[int]:
             middle = (first + behind) // 2
             yield middle
             waiting += [(middle + 1, behind), (first, middle)]
+
+
+def _on_interrupt(trace: Path, package: str, json: str | None = None, **_: Any) -> None:
+    interrupted(trace, package, json)
+
+
+@guarded(interrupted=_on_interrupt, doing="trying versions")
+def command(
+    trace: Annotated[Path, path_argument("TRACE", "A trace that shows the bug.")],
+    package: Annotated[str, text_option("NAME", "The implementation's name in the package index.")],
+    good: Annotated[str | None, text_option("VERSION", "A version without the bug.")] = None,
+    bad: Annotated[str | None, text_option("VERSION", "A version with the bug.")] = None,
+    model: TracedOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Find the versions of a package that introduced and fixed the bug in a trace."""
+    return bisect(trace, package=package, good=good, bad=bad, json=json, model=model)
 
 
 def bisect(

@@ -9,13 +9,13 @@ import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import IO, Any
+from typing import IO, Annotated, Any
 
 from rich.text import Text
 
 from ..language.failures import UsageError
 from ..reports.annotations import in_github, without_commands, workflow_commands
-from ..reports.findings import Finding, findings
+from ..reports.findings import ReportedFinding, findings
 from ..reports.implementations import implementations, instances
 from ..reports.judged import Judged, Standing
 from ..reports.junit import junit
@@ -23,14 +23,23 @@ from ..reports.markdown import headline, markdown
 from ..reports.sarif import sarif
 from ..traces.render import console_for, render
 from .code_judging import CodeCase, code_cases
-from .configuration import Configuration, manifests_of
+from .configuration import Configuration, changed, manifests_of, read_configuration
 from .judges import AnyCase, Budget, judge_all
 from .judging import Case, cases_of, unreadable
 from .manifest import Manifest
-from .outputs import JsonOutput, Output, require_writable, warned
+from .options import (
+    CacheOption,
+    ConfigOption,
+    JobsOption,
+    JsonOption,
+    SlowOption,
+    output_option,
+    text_option,
+)
+from .outputs import DEFAULT_TRACE_DIR, JsonOutput, Output, require_writable, warned
 from .progress import Progress
-from .saving import DEFAULT_TRACE_DIR, say_unsaved
-from .status import Status, gravest, say, unread
+from .saving import say_unsaved
+from .status import Status, gravest, guarded, say, unread
 from .suggest import brief
 
 STATUS_OF = {
@@ -111,6 +120,25 @@ class Part:
         if found is None or not 1 <= int(found[1]) <= int(found[2]):
             raise UsageError(f"--part {brief(text)}: write K/N, the K-th of N parts (1/4 to 4/4)")
         return cls(int(found[1]), int(found[2]))
+
+
+@guarded(doing="judging instances")
+def command(
+    config: ConfigOption = None,
+    slow: SlowOption = None,
+    workers: JobsOption = None,
+    cache: CacheOption = True,
+    part: Annotated[str, text_option("K/N", "Run only the K-th of N shards.")] = "1/1",
+    junit: Annotated[str | None, output_option("Write JUnit XML.")] = None,
+    sarif: Annotated[str | None, output_option("Write SARIF.")] = None,
+    markdown: Annotated[str | None, output_option("Write a Markdown summary.")] = None,
+    json: JsonOption = None,
+) -> Status:
+    """Check a project's instances and implementations against the expectations in its manifests."""
+    configuration, folder = read_configuration(config)
+    configuration = changed(configuration, slow=slow, workers=workers)
+    outputs = Outputs(json, junit, sarif, markdown)
+    return ci(configuration, folder, outputs, cache=cache, part=Part.named(part))
 
 
 def ci(
@@ -282,7 +310,7 @@ def _print(judged: Sequence[Judged], seconds: float) -> None:
     console.print(Text(f"\n{headline(judged)}, {seconds:.1f} s", style="bold"))
 
 
-def _told(finding: Finding) -> Iterator[str]:
+def _told(finding: ReportedFinding) -> Iterator[str]:
     yield from finding.text.splitlines()
     if finding.command:
         yield f"check again: {finding.command}"

@@ -14,7 +14,7 @@ from ..language.counting import counted
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
 from ..language.instance import Instance
-from ..reports.judged import Judged, Place, Standing
+from ..reports.judged import Judged, SourceLine, Standing
 from ..traces.adapter import Control
 from ..traces.compared import unshown_lines
 from ..traces.document import Document
@@ -23,16 +23,16 @@ from ..traces.replay import ReplayResult
 from ..traces.show import step_text
 from ..traces.trace import Outcome, Trace
 from . import conform, replay
-from .check import build
 from .code_lines import code_lines
 from .engines import EXPLORE, Limits
+from .instances import CORRECT, build
 from .judging import actions
 from .manifest import ImplementationEntry, InstanceEntry, Manifest
 from .named_code import replay_command
 from .places import entry_in
 from .registry import Model, from_manifest
 from .saving import in_memory
-from .settings import settle
+from .settings import assignments, settle
 from .verdicts import code_key, keep_answer, kept
 
 REPLAY = "replay"
@@ -59,7 +59,7 @@ class CodeCase:
         """For a person: model, instance, implementation."""
         return f"{self.manifest.name}/{self.entry.name}: {self.code.name}"
 
-    def failed(self, problem: str, place: Place | None = None) -> Judged:
+    def failed(self, problem: str, place: SourceLine | None = None) -> Judged:
         """The case, which cannot be judged."""
         return _judged(self, problem=problem, place=place)
 
@@ -176,7 +176,7 @@ def _key(case: CodeCase, model: Model, limits: Limits, source: str) -> str:
 
 
 def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Judged:
-    given = [f"{name}={str(value).lower()}" for name, value in case.code.parameters.items()]
+    given = assignments(case.code.parameters)
     settings = settle(model, instance=case.entry.name, set_=given)
     asked = conform.Asked(
         case.code.name, max_states=limits.max_states, time_limit=limits.time_limit
@@ -213,7 +213,7 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
     return _with_lines(found, model, case, instance, group.trace)
 
 
-def differs(report: conform.Report) -> Iterator[str]:
+def differs(report: conform.ConformanceReport) -> Iterator[str]:
     """How code differs from its spec: the way that is shortest to see, then the others."""
     result = report.result
     steps = "1 step" if len(result.divergences) == 1 else f"{len(result.divergences):,} steps"
@@ -235,7 +235,7 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
     loaded = replay.load(trace, anywhere=True)  # the manifest names the code
     name, about = case.code.name, loaded.trace.meta
     flawed = replay.run(loaded, name)
-    correct = replay.run(loaded, f"{name}{replay.CORRECT}") if about.flaws else flawed
+    correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
     readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
     readings += [reading(about, flawed, correct)] if about.flaws else []
     document: dict[str, Any] = {
@@ -243,7 +243,7 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
         "command": replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
         "seconds": time.perf_counter() - began,
         "with_flaws": replay.describe(loaded, flawed, name),
-        "without_flaws": replay.describe(loaded, correct, f"{name}{replay.CORRECT}"),
+        "without_flaws": replay.describe(loaded, correct, f"{name}{CORRECT}"),
     }
     broken = [one.reason for one in (correct, flawed) if one.outcome is Outcome.ADAPTER_ERROR]
     if broken:

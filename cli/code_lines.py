@@ -12,7 +12,7 @@ from ..checkers.mutation.trials import implementation_modules
 from ..language.failures import UsageError
 from ..language.instance import Instance
 from ..language.labels import Label
-from ..reports.judged import Place
+from ..reports.judged import SourceLine
 from ..traces.adapter import Adapter, Control, Named, Session
 from ..traces.replay import follow
 from ..traces.trace import Setting, Trace
@@ -31,7 +31,7 @@ def code_lines(
     trace: Trace,
     *,
     flaws: tuple[str, ...] | None = None,
-) -> tuple[tuple[Place, ...], ...]:
+) -> tuple[tuple[SourceLine, ...], ...]:
     """For each step that the implementation takes, the functions that run, in their order.
 
     It has the flaws of the trace, or `flaws`. One that cannot be had, or be watched, has no lines.
@@ -51,7 +51,7 @@ class _Watched:
     """An adapter whose sessions note what runs in some files while they take a step."""
 
     def __init__(self, adapter: Adapter, files: set[str | None]) -> None:
-        self.steps: list[dict[Place, None]] = []
+        self.steps: list[dict[SourceLine, None]] = []
         self._adapter, self._files = adapter, files
 
     @property

@@ -13,9 +13,9 @@ from pathlib import Path
 from ..checkers.mutation.course import Part, Recorded, Stretch
 from ..checkers.mutation.trials import Code, implementation_modules
 from ..language.failures import UsageError
-from .check import build
 from .corpus import CORPUS
 from .flaw_table import corpus_file
+from .instances import build
 from .manifest import InstanceEntry
 from .registry import Model, from_manifest, manifests
 from .replay import load

@@ -18,7 +18,7 @@ from .manifest import (
     load,
     read_table,
 )
-from .saving import DEFAULT_TRACE_DIR
+from .outputs import DEFAULT_TRACE_DIR
 
 _EXAMPLE = '[tool.quorate]\nmanifests = ["specs/**/manifest.toml"]'
 

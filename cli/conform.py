@@ -9,7 +9,9 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Annotated, Any
+
+import typer
 
 from ..language.counting import counted
 from ..language.failures import UsageError
@@ -17,16 +19,34 @@ from ..language.ir.bounds import bounds
 from ..traces.compared import unshown_lines
 from ..traces.show import step_text
 from ..traces.trace import Setting
-from .check import build, instance_options, sign
+from .instances import CORRECT, build, implementation
 from .manifest import ImplementationEntry
 from .named_code import replay_command
-from .outputs import JsonOutput, require_writable, stdout_is_ours, warned
+from .options import (
+    AGAINST_HELP,
+    FlawOption,
+    InstanceOption,
+    JsonOption,
+    MaxStatesOption,
+    ModelArgument,
+    SetOption,
+    TimeLimitOption,
+    TraceDirOption,
+    WorkersOption,
+    text_option,
+)
+from .outputs import (
+    DEFAULT_TRACE_DIR,
+    JsonOutput,
+    require_trace_dir,
+    stdout_is_ours,
+)
 from .progress import Progress
-from .registry import Model
-from .replay import CORRECT, implementation
-from .saving import DEFAULT_TRACE_DIR, file_name, save, say_unsaved
-from .settings import Settings, numbers, stored
-from .status import Status, unread
+from .registry import Model, find
+from .results import sign
+from .saving import file_name, save, say_unsaved
+from .settings import Settings, instance_options, numbers, settle, stored
+from .status import Status, guarded, unread
 from .suggest import unknown
 
 if TYPE_CHECKING:
@@ -38,6 +58,7 @@ if TYPE_CHECKING:
 ENGINE = "conform"
 EDGES = "edges"
 """What is covered by default."""
+_COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
 SECONDS, STATES = 45.0, 100_000
 """Limits where no instance and no limit is given: an answer comes within a minute."""
 STEP_LIMIT = 10.0
@@ -65,7 +86,7 @@ class Asked:
 
 
 @dataclass(frozen=True)
-class Report:
+class ConformanceReport:
     """What came of it, with what is needed to print it and to do it again. `saved` has the place of
     each group's trace, None where there is none.
     """
@@ -86,14 +107,41 @@ class Report:
         return replay_command(path, self.model.name, self.asked.against)
 
 
+def _on_interrupt(model: str, against: str, cover: str, **options: Any) -> None:
+    interrupted(model, Asked(against, cover), options["json"])
+
+
+@guarded(interrupted=_on_interrupt, doing="driving the implementation")
+def command(
+    model: ModelArgument,
+    against: Annotated[str, text_option("NAME", AGAINST_HELP)],
+    cover: Annotated[str, text_option("WHAT", _COVER_HELP)] = "edges",
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    beyond: Annotated[bool, typer.Option("--beyond", help="Also try forbidden steps.")] = False,
+    workers: WorkersOption = 1,
+    max_states: MaxStatesOption = None,
+    time_limit: TimeLimitOption = None,
+    trace_dir: TraceDirOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Drive an implementation through a model's state graph and compare states after each step."""
+    found = find(model)
+    by_itself = not (instance or set_)
+    if by_itself:
+        instance = small_instance(found, against)
+    settings = settle(found, instance=instance, set_=set_ or (), flaws=flaw or ())
+    asked = Asked(against, cover, beyond, workers, max_states, time_limit, by_itself)
+    return conform(found, settings, asked, trace_dir=trace_dir, json=json)
+
+
 def conform(
     model: Model, settings: Settings, asked: Asked, *, trace_dir: Path | None, json: str | None
 ) -> Status:
     """Drive, print, save. Raises UsageError, SpecErrors before anything is written."""
     output = JsonOutput(json)
-    if trace_dir is not None:
-        with warned():
-            require_writable(trace_dir, f"--trace-dir {trace_dir}", create=True)
+    require_trace_dir(trace_dir)
     report, problem = run(model, settings, asked, trace_dir, quiet=output.on_stdout)
     if not output.on_stdout:
         with unread():
@@ -105,7 +153,7 @@ def conform(
 
 def run(
     model: Model, settings: Settings, asked: Asked, trace_dir: Path | None, *, quiet: bool
-) -> tuple[Report, str]:
+) -> tuple[ConformanceReport, str]:
     """Drive an implementation: the report, and why traces of it are not saved."""
     from ..checkers.conformance import Cover
     from ..checkers.conformance import conform as driven
@@ -144,7 +192,7 @@ def run(
     saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
     result = replace(result, groups=groups)
-    return Report(model, settings, asked, parameters, result, places, command), problem
+    return ConformanceReport(model, settings, asked, parameters, result, places, command), problem
 
 
 def small_instance(model: Model, against: str) -> str | None:
@@ -218,7 +266,7 @@ def status_of(result: Conformance) -> Status:
 # -- as data --------------------------------------------------------------------------------------
 
 
-def document(report: Report) -> dict[str, Any]:
+def document(report: ConformanceReport) -> dict[str, Any]:
     """The JSON object of a report."""
     result, entry = report.result, report.settings.entry
     return {
@@ -259,7 +307,7 @@ def document(report: Report) -> dict[str, Any]:
     }
 
 
-def _described(report: Report, number: int) -> dict[str, Any]:
+def _described(report: ConformanceReport, number: int) -> dict[str, Any]:
     group, path = report.result.groups[number], report.saved[number]
     first = group.first
     return {
@@ -307,7 +355,7 @@ _COVERED = {
 }
 
 
-def _present(report: Report) -> None:
+def _present(report: ConformanceReport) -> None:
     from rich.text import Text
 
     from ..traces.render import console_for
@@ -328,7 +376,7 @@ def _present(report: Report) -> None:
     console.print(Text(f"\nagain: {report.command}"))
 
 
-def _left_out(report: Report) -> str:
+def _left_out(report: ConformanceReport) -> str:
     """What nobody asked for, and was not driven."""
     entry = report.settings.entry
     others = [one.name for one in report.model.instances if not one.flaws and one is not entry]
@@ -338,7 +386,7 @@ def _left_out(report: Report) -> str:
     return f"left out: {larger}{beyond}"
 
 
-def _summary(report: Report) -> str:
+def _summary(report: ConformanceReport) -> str:
     """What the answer means."""
     result, name = report.result, report.asked.against
     steps = "1 step" if len(result.divergences) == 1 else f"{len(result.divergences):,} steps"
@@ -352,7 +400,7 @@ def _summary(report: Report) -> str:
     return "; ".join([*result.reasons, *([f"{steps} undecided"] if result.groups else [])])
 
 
-def _unseen(report: Report) -> Iterator[str]:
+def _unseen(report: ConformanceReport) -> Iterator[str]:
     """What an agreement says nothing of."""
     result = report.result
     yield from unshown_lines(result.never_shown)
@@ -416,7 +464,7 @@ def _times(number: int) -> str:
     return "once" if number == 1 else f"{number:,} times"
 
 
-def _show(report: Report, number: int, console: Console) -> None:
+def _show(report: ConformanceReport, number: int, console: Console) -> None:
     """A group: the first, whose run is the shortest, with its run; of others, the steps."""
     from rich.text import Text
 

@@ -23,7 +23,7 @@ from .expectations import surprises
 from .manifest import InstanceEntry
 from .registry import Model, from_manifest, manifests
 from .settings import settle
-from .status import Status, outcome, quit_with
+from .status import Status, outcome, quit_with, tell
 
 CORPUS = Path(__file__).resolve().parent.parent / "traces" / "corpus"
 
@@ -60,15 +60,15 @@ def record(folder: Path, models: Sequence[str] = ()) -> Status:
         scratch.rmdir()
         if problems or not found or found[0] is None:
             status = Status.VIOLATED
-            _say(f"{name}: not recorded: {'; '.join(problems) or 'no counterexample'}")
+            tell(f"{name}: not recorded: {'; '.join(problems) or 'no counterexample'}")
             continue
         kept = _kept(found[0], entry, report.result.distinct_states)
         itf.write(kept, folder / name, report.instance.ir, report.instance.universe)
-        _say(f"{name}: {entry.violates} in {counted(len(found[0]), 'state')}")
+        tell(f"{name}: {entry.violates} in {counted(len(found[0]), 'state')}")
     for path in sorted(folder.rglob("*.itf.json")):
         if path not in wanted and path.parent.name in chosen:
             path.unlink()
-            _say(f"{path.relative_to(folder)}: removed, no instance expects it")
+            tell(f"{path.relative_to(folder)}: removed, no instance expects it")
     return status
 
 
@@ -77,11 +77,6 @@ def _kept(trace: Trace, entry: InstanceEntry, explored: int | None) -> Trace:
     outcome = trace.meta.outcome if entry.replay is None else Outcome(entry.replay)
     meta = dataclasses.replace(trace.meta, outcome=outcome, explored=explored)
     return dataclasses.replace(trace, meta=meta)
-
-
-def _say(text: str) -> None:
-    sys.stdout.write(text + "\n")
-    sys.stdout.flush()
 
 
 if __name__ == "__main__":

@@ -2,26 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import NamedTuple
 
+from ..checkers.result import CheckResult
 from ..language.failures import UsageError
+from ..language.instance import Instance
 from ..language.ir.nodes import PropertyKind
 from .doing import doing
+from .instances import build, implementation
 from .manifest import DEADLOCK
+from .outputs import stdout_is_ours
+from .progress import Progress
 from .registry import Model
 from .settings import Settings
 from .suggest import unknown
 
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from ..checkers.result import CheckResult
-    from ..language.instance import Instance
-    from ..traces.trace import Setting
-
 EXPLORE, PROVE = "explore", "prove"
-ENGINES = (EXPLORE, "simulate", "stateful", "bmc", "induction", PROVE)
 
 
 @dataclass(frozen=True)
@@ -44,21 +42,11 @@ class Limits:
     memory_bytes: int | None = None
 
 
-_OPTIONS = {
-    EXPLORE: ("--workers", "--symmetry", "--max-states", "--max-depth", "--time-limit"),
-    "stateful": ("--runs", "--max-depth", "--time-limit", "--seed", "--against"),
-    "simulate": ("--against", "--workers", "--seed", "--max-depth", "--time-limit"),
-    "bmc": ("--max-depth", "--time-limit"),
-    "induction": ("--k", "--time-limit"),
-    "prove": ("--time-limit",),
-}
-"""What each engine that is there can be told, beside what is to be checked."""
-
-
 def require_options(engine: str, settings: Settings, limits: Limits) -> None:
     """Raise UsageError unless the engine is there, and has the options that were given."""
     if engine not in ENGINES:
-        raise unknown("engine", engine, list(_OPTIONS))
+        raise unknown("engine", engine, ENGINES)
+    accepted = _ENGINES[engine].options.split()
     symmetry = settings.given.symmetry
     given = {
         "--workers": limits.workers > 1,
@@ -72,9 +60,9 @@ def require_options(engine: str, settings: Settings, limits: Limits) -> None:
         "--against": limits.against is not None,
     }
     for option, is_given in given.items():
-        if is_given and option not in _OPTIONS[engine]:
+        if is_given and option not in accepted:
             shown = "--no-symmetry" if option == "--symmetry" and not symmetry else option
-            there = ", ".join(_OPTIONS[engine])
+            there = ", ".join(accepted)
             raise UsageError(f"--engine {engine} has no {shown}; it has: {there}")
     if engine != EXPLORE and DEADLOCK in settings.given.properties:
         raise UsageError(f"--engine {engine} does not look for deadlocks: --engine {EXPLORE} does")
@@ -90,148 +78,140 @@ def answer(
     quiet: bool,
 ) -> CheckResult:
     """Ask an engine. Raises UsageError, SpecErrors."""
-    match engine:
-        case "stateful":
-            return _drawn(model, instance, settings, limits, quiet=quiet)
-        case "simulate":
-            return _simulated(model, instance, settings, limits, quiet=quiet)
-        case "bmc":
-            return _bounded(instance, settings, limits, quiet=quiet)
-        case "induction":
-            return _inductive(model, instance, settings, limits, quiet=quiet)
-        case "prove":
-            return _proved(model, instance, settings, limits, quiet=quiet)
-        case _:
-            return _explored(instance, settings, limits, quiet=quiet)
+    with Progress(quiet=quiet) as progress:
+        return _ENGINES[engine].start(_Job(model, instance, settings, limits, progress))
 
 
-def _explored(
-    instance: Instance, settings: Settings, limits: Limits, *, quiet: bool
-) -> CheckResult:
+@dataclass(frozen=True)
+class _Job:
+    """The inputs of an engine."""
+
+    model: Model
+    instance: Instance
+    settings: Settings
+    limits: Limits
+    progress: Progress
+
+
+def _explore(job: _Job) -> CheckResult:
     from ..checkers.explorer import explore
-    from .progress import Progress
 
-    with doing("compiling the spec"), Progress(quiet=quiet) as progress:
+    with doing("compiling the spec"):
         return explore(
-            instance,
-            properties=settings.properties,
-            symmetry=settings.symmetry,
-            workers=limits.workers,
-            max_states=limits.max_states,
-            max_depth=limits.max_depth,
-            time_limit=limits.time_limit,
-            max_memory=limits.memory_bytes,
-            deadlock=settings.deadlock,
-            progress=progress.show,
+            job.instance,
+            properties=job.settings.properties,
+            symmetry=job.settings.symmetry,
+            workers=job.limits.workers,
+            max_states=job.limits.max_states,
+            max_depth=job.limits.max_depth,
+            time_limit=job.limits.time_limit,
+            max_memory=job.limits.memory_bytes,
+            deadlock=job.settings.deadlock,
+            progress=job.progress.show,
         )
 
 
-def _drawn(
-    model: Model, instance: Instance, settings: Settings, limits: Limits, *, quiet: bool
-) -> CheckResult:
+def _stateful(job: _Job) -> CheckResult:
     from ..checkers.stateful.findings import Against
     from ..checkers.stateful.search import Budget, search
-    from .outputs import stdout_is_ours
-    from .progress import Progress
-    from .replay import implementation
 
-    against = None
+    limits, against = job.limits, None
     if limits.against is not None:
-        against = Against(*implementation(model, limits.against, settings.flaws))
-    budget = Budget(limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0)
-    with Progress(quiet=quiet) as progress, stdout_is_ours():
+        against = Against(*implementation(job.model, limits.against, job.settings.flaws))
+    with stdout_is_ours():
         return search(
-            instance,
-            properties=settings.properties,
-            named=settings.given.properties,
-            budget=budget,
+            job.instance,
+            properties=job.settings.properties,
+            named=job.settings.given.properties,
+            budget=Budget(limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0),
             against=against,
-            progress=progress.say,
+            progress=job.progress.say,
         )
 
 
-def _simulated(
-    model: Model, instance: Instance, settings: Settings, limits: Limits, *, quiet: bool
-) -> CheckResult:
-    """An implementation where one is named, else the spec itself."""
-    from .progress import Progress
-
-    seed = limits.seed or 0
+def _simulate(job: _Job) -> CheckResult:
+    """Simulate the implementation if one is named, otherwise the spec."""
+    limits, seed = job.limits, job.limits.seed or 0
     if limits.against is None:
         if limits.workers > 1:
             raise UsageError("--workers: a spec by itself is simulated by one; see --against")
         from ..checkers.simulation import walk
 
         return walk(
-            instance,
-            properties=settings.properties,
+            job.instance,
+            properties=job.settings.properties,
             seed=seed,
             max_depth=limits.max_depth,
             time_limit=limits.time_limit,
         )
-    from .outputs import stdout_is_ours
     from .simulate import Simulating
 
-    with Progress(quiet=quiet) as progress, stdout_is_ours():
-        return Simulating(model, settings, instance, limits.against).check(
+    with stdout_is_ours():
+        return Simulating(job.model, job.settings, job.instance, limits.against).check(
             seed=seed,
             events=limits.max_depth,
             time_limit=limits.time_limit,
             workers=limits.workers,
-            progress=progress.say,
+            progress=job.progress.say,
         )
 
 
-def _bounded(instance: Instance, settings: Settings, limits: Limits, *, quiet: bool) -> CheckResult:
+def _bmc(job: _Job) -> CheckResult:
     from ..checkers.symbolic.bmc import search
-    from .progress import Progress
 
-    with Progress(quiet=quiet) as progress:
-        return search(
-            instance,
-            properties=settings.properties,
-            named=settings.given.properties,
-            max_depth=limits.max_depth,
-            time_limit=limits.time_limit,
-            progress=progress.say,
-        )
+    return search(
+        job.instance,
+        properties=job.settings.properties,
+        named=job.settings.given.properties,
+        max_depth=job.limits.max_depth,
+        time_limit=job.limits.time_limit,
+        progress=job.progress.say,
+    )
 
 
-def _inductive(
-    model: Model, instance: Instance, settings: Settings, limits: Limits, *, quiet: bool
-) -> CheckResult:
+def _induction(job: _Job) -> CheckResult:
     from ..checkers.symbolic.induction import prove
-    from .progress import Progress
 
-    with Progress(quiet=quiet) as progress:
-        return prove(
-            instance,
-            properties=settings.given.properties or model.inductive or settings.properties,
-            named=settings.given.properties,
-            k=limits.k or 1,
-            time_limit=limits.time_limit,
-            progress=progress.say,
-        )
+    named = job.settings.given.properties
+    return prove(
+        job.instance,
+        properties=named or job.model.inductive or job.settings.properties,
+        named=named,
+        k=job.limits.k or 1,
+        time_limit=job.limits.time_limit,
+        progress=job.progress.say,
+    )
 
 
-def _proved(
-    model: Model, instance: Instance, settings: Settings, limits: Limits, *, quiet: bool
-) -> CheckResult:
-    """For any number: instances of other sizes show what depends on sizes."""
+def _prove(job: _Job) -> CheckResult:
+    """The prover compares instances of several sizes to find the terms that depend on a size."""
     from ..checkers.symbolic.prove.engine import prove
-    from .check import build
-    from .progress import Progress
 
-    def resized(sizes: Mapping[str, Setting]) -> Instance:
-        return build(model, {**settings.parameters, **sizes}, settings.flaws)
+    model, settings = job.model, job.settings
+    invariants = [p.name for p in job.instance.ir.properties if p.kind is PropertyKind.ALWAYS]
+    return prove(
+        job.instance,
+        lambda sizes: build(model, {**settings.parameters, **sizes}, settings.flaws),
+        properties=settings.given.properties or model.inductive or invariants,
+        time_limit=job.limits.time_limit,
+        progress=job.progress.say,
+        announce=job.progress.tell,
+    )
 
-    invariants = [p.name for p in instance.ir.properties if p.kind is PropertyKind.ALWAYS]
-    with Progress(quiet=quiet) as progress:
-        return prove(
-            instance,
-            resized,
-            properties=settings.given.properties or model.inductive or invariants,
-            time_limit=limits.time_limit,
-            progress=progress.say,
-            announce=progress.tell,
-        )
+
+class _Engine(NamedTuple):
+    """An engine's entry point and the options that it accepts."""
+
+    start: Callable[[_Job], CheckResult]
+    options: str
+
+
+_ENGINES = {
+    EXPLORE: _Engine(_explore, "--workers --symmetry --max-states --max-depth --time-limit"),
+    "simulate": _Engine(_simulate, "--against --workers --seed --max-depth --time-limit"),
+    "stateful": _Engine(_stateful, "--runs --max-depth --time-limit --seed --against"),
+    "bmc": _Engine(_bmc, "--max-depth --time-limit"),
+    "induction": _Engine(_induction, "--k --time-limit"),
+    PROVE: _Engine(_prove, "--time-limit"),
+}
+ENGINES = tuple(_ENGINES)

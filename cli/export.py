@@ -7,6 +7,9 @@ import shlex
 import sys
 from collections.abc import Mapping
 from pathlib import Path
+from typing import Annotated
+
+import typer
 
 from ..language.assumptions import sentence
 from ..language.diagnostics import SpecErrors
@@ -21,15 +24,57 @@ from ..traces.interchange.shiviz import shiviz
 from ..traces.interchange.tlc import tlc_json
 from ..traces.mermaid import mermaid
 from ..traces.trace import Trace
-from .check import build, instance_options
+from .instances import build
+from .options import (
+    FlawOption,
+    InstanceOption,
+    PropertyOption,
+    SetOption,
+    parse_path,
+    path_option,
+    text_option,
+)
 from .outputs import Output, require_writable
-from .registry import Model, manifest_of
+from .registry import Model, find, manifest_of
 from .replay import load
-from .settings import Settings, stored
-from .status import Status, say, unread
+from .settings import Settings, instance_options, settle, stored
+from .status import Status, guarded, say, unread
 
 TLA = "tla"
 OF_TRACES = ("mermaid", "shiviz", "tlc")
+_TO_HELP = (
+    "tla: a module and a configuration for TLC. mermaid: a sequence diagram. "
+    "shiviz: a log with vector clocks. tlc: the format of TLC's -dumpTrace json."
+)
+
+
+@guarded(doing="exporting")
+def command(
+    what: Annotated[
+        str, typer.Argument(metavar="MODEL|TRACE", help="A model for tla, a trace for the others.")
+    ],
+    to: Annotated[str, text_option("FORM", _TO_HELP)],
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    property_: PropertyOption = None,
+    out: Annotated[
+        Path | None,
+        path_option("PATH", "Folder for tla (default: .), else file (default: stdout)."),
+    ] = None,
+    model: Annotated[
+        str | None, text_option("MODEL", "The trace's spec, for types; tlc needs it.", "--model")
+    ] = None,
+) -> Status:
+    """Write a model or a trace in another tool's format."""
+    require_form(to, chosen=bool(instance or set_ or flaw or property_), typed=bool(model))
+    if to != TLA:
+        return export_trace(parse_path(what), to, out, model)
+    found = find(what)
+    settings = settle(
+        found, instance=instance, set_=set_ or (), flaws=flaw or (), properties=property_ or ()
+    )
+    return export_model(found, settings, out or Path())
 
 
 def require_form(to: str, *, chosen: bool, typed: bool) -> None:

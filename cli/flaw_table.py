@@ -22,9 +22,10 @@ from ..language.spec import Spec
 from ..traces.document import read_document
 from ..traces.trace import Outcome
 from .corpus import CORPUS
+from .instances import CORRECT
 from .manifest import InstanceEntry, Manifest
 from .registry import Model, from_manifest, manifests
-from .replay import CORRECT, load, run
+from .replay import load, run
 from .status import Status, outcome, quit_with
 
 TABLE = Path(__file__).resolve().parent.parent / "docs" / "flaws.md"

@@ -6,6 +6,7 @@ import re
 import shlex
 import sys
 from pathlib import Path
+from typing import Annotated
 
 from ..language.counting import counted
 from ..language.failures import UsageError
@@ -14,14 +15,37 @@ from ..traces import itf
 from ..traces.interchange.reading import read_foreign
 from ..traces.interchange.recognising import broken_earlier, recognised
 from ..traces.trace import TraceMeta
-from .check import build, instance_options, sign
+from .instances import build
 from .named_code import replay_command
-from .outputs import Output, require_writable
-from .registry import Model
-from .replay import SUFFIX
-from .saving import DEFAULT_TRACE_DIR
-from .settings import Settings, stored
-from .status import Status, unread
+from .options import (
+    FlawOption,
+    InstanceOption,
+    ModelOption,
+    SetOption,
+    path_argument,
+    path_option,
+)
+from .outputs import DEFAULT_TRACE_DIR, Output, require_writable
+from .registry import Model, find
+from .results import sign
+from .saving import SUFFIX
+from .settings import Settings, instance_options, settle, stored
+from .status import Status, guarded, unread
+
+
+@guarded(doing="importing")
+def command(
+    trace: Annotated[Path, path_argument("FILE", "ITF, or TLC's -dumpTrace json.")],
+    model: ModelOption,
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    out: Annotated[Path | None, path_option("FILE", "Default: a file in quorate-traces.")] = None,
+) -> Status:
+    """Convert a trace from Apalache, Quint or TLC into a Quorate trace of the model."""
+    found = find(model)
+    settings = settle(found, instance=instance, set_=set_ or (), flaws=flaw or ())
+    return import_trace(trace, found, settings, out)
 
 
 def import_trace(path: Path, model: Model, settings: Settings, out: Path | None) -> Status:

@@ -7,21 +7,34 @@ import shlex
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Annotated, Any
 
 from ..language.failures import UsageError
 from ..language.files import read_text, write_whole
 from ..language.ir.nodes import PropertyKind
 from ..language.plain import plain
 from ..traces.trace import Setting
-from .check import Report, build, document, finished, status_of
 from .engines import Limits
-from .outputs import JsonOutput, require_writable, warned
+from .instances import build
+from .options import (
+    InstanceOption,
+    JsonOption,
+    ModelArgument,
+    SetOption,
+    TimeLimitOption,
+    TraceDirOption,
+    int_option,
+    path_option,
+    text_option,
+)
+from .outputs import JsonOutput, require_trace_dir, require_writable, warned
 from .progress import Progress
-from .registry import Model
+from .registry import Model, find
+from .result_json import document
+from .results import CheckReport, finished, status_of
 from .saving import say_unsaved
-from .settings import Settings
-from .status import Status, say, unread
+from .settings import Settings, settle
+from .status import Status, guarded, say, unread
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -33,6 +46,45 @@ if TYPE_CHECKING:
 ENGINE = "infer"
 FOUND_BY = "Found by: quorate infer "
 """What a file says that may be written anew."""
+
+
+@guarded(doing="looking for invariants")
+def command(
+    model: ModelArgument,
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    property_: Annotated[
+        list[str] | None,
+        text_option("NAME", "Invariant to prove. Default: the one checked.", "--property"),
+    ] = None,
+    variables: Annotated[int, int_option("Maximum quantified variables per clause.", 0, 6)] = 3,
+    literals: Annotated[int, int_option("Maximum literals per clause.", 1, 6)] = 3,
+    time_limit: TimeLimitOption = None,
+    out: Annotated[Path | None, path_option("FILE.py", "Write the invariants here.")] = None,
+    trace_dir: TraceDirOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Find auxiliary invariants that make a property inductive."""
+    from ..checkers.symbolic.infer.clauses import Template
+
+    found = find(model)
+    settings = settle(
+        found,
+        instance=instance,
+        set_=set_ or (),
+        flaws=(),
+        properties=property_ or (),
+        symmetry=None,
+    )
+    return infer(
+        found,
+        settings,
+        template=Template(variables, literals),
+        time_limit=time_limit,
+        out=out,
+        trace_dir=trace_dir,
+        json=json,
+    )
 
 
 def infer(
@@ -54,9 +106,7 @@ def infer(
             require_writable(out.parent, f"--out {out}")
         if out.exists() and not _ours(out):
             raise UsageError(f"--out {out}: is there already, and not from here: name another file")
-    if trace_dir is not None:
-        with warned():
-            require_writable(trace_dir, f"--trace-dir {trace_dir}", create=True)
+    require_trace_dir(trace_dir)
     found = _asked(model, settings, template, time_limit, quiet=output.on_stdout)
     report = finished(
         model,
@@ -153,7 +203,7 @@ def _command(model: Model, settings: Settings, template: Template) -> str:
     return shlex.join(words)
 
 
-def _present(report: Report, found: Inference, out: Path | None) -> None:
+def _present(report: CheckReport, found: Inference, out: Path | None) -> None:
     from .present import present
 
     present(report, sys.stdout)

@@ -33,8 +33,8 @@ from .code_judging import CodeCase, judge_code, recalled_code
 from .engines import Limits
 from .judging import Case, judge, recalled
 from .loading import is_file, split
+from .outputs import DEFAULT_TRACE_DIR
 from .registry import spec_place
-from .saving import DEFAULT_TRACE_DIR
 from .verdicts import engine_version
 
 _SHARE = 0.6

@@ -13,14 +13,17 @@ from ..checkers.explorer.meaning import meaning
 from ..language.declarations import mark_of
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
-from ..reports.judged import Claim, Judged, Place
+from ..reports.judged import Claim, Judged, SourceLine
 from ..traces.document import Document
-from .check import Report, build, document, run, status_of, unanswered
+from .check import run
 from .engines import EXPLORE, Limits
 from .expectations import surprises
+from .instances import build
 from .manifest import DEADLOCK, InstanceEntry, Manifest
 from .places import entry_in, place_of, relative
 from .registry import Model, from_manifest
+from .result_json import document, unanswered
+from .results import CheckReport, status_of
 from .saving import in_memory
 from .settings import Settings, settle
 from .status import Status
@@ -40,7 +43,7 @@ class Case:
         """For a person: model and instance."""
         return f"{self.manifest.name}/{self.entry.name}"
 
-    def failed(self, problem: str, place: Place | None = None) -> Judged:
+    def failed(self, problem: str, place: SourceLine | None = None) -> Judged:
         """The case, which cannot be judged."""
         return _judged(self, problem=problem, place=place)
 
@@ -72,7 +75,7 @@ def unreadable(path: Path, problem: str) -> Judged:
         violates=None,
         claims=(),
         problem=problem,
-        described=Place(relative(str(path.absolute())), 1),
+        described=SourceLine(relative(str(path.absolute())), 1),
     )
 
 
@@ -104,7 +107,7 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
         )
     except SpecErrors as error:
         span = error.diagnostics[0].span
-        place = None if span is None else Place(relative(span.file), span.line)
+        place = None if span is None else SourceLine(relative(span.file), span.line)
         return case.failed(str(error), place)
     except (UsageError, SpecProblem) as error:
         return case.failed(str(error))
@@ -117,7 +120,7 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
     return replace(told, code=_code(case, model, report)) if found else told
 
 
-def _not_saved(report: Report) -> dict[str, Document]:
+def _not_saved(report: CheckReport) -> dict[str, Document]:
     """The counterexamples without a file, by property: code must be tried on them all the same."""
     found = {}
     for one in (*report.result.unproved, *report.result.violations):
@@ -127,7 +130,9 @@ def _not_saved(report: Report) -> dict[str, Document]:
     return found
 
 
-def _code(case: Case, model: Model, report: Report) -> dict[str, tuple[tuple[Place, ...], ...]]:
+def _code(
+    case: Case, model: Model, report: CheckReport
+) -> dict[str, tuple[tuple[SourceLine, ...], ...]]:
     """The lines of code that counterexamples run through, by property, if there is code."""
     names = [case.entry.implementation, *(one.name for one in case.manifest.implementations)]
     name = next((name for name in names if name), None)
@@ -198,7 +203,7 @@ def claims(model: Model, settings: Settings) -> tuple[Claim, ...]:
     return tuple(found)
 
 
-def actions(model: Model) -> Mapping[str, Place]:
+def actions(model: Model) -> Mapping[str, SourceLine]:
     """Where the actions of a spec are defined: the lines that a counterexample runs through."""
     found = {}
     for owner in reversed(model.spec.__mro__):

@@ -3,16 +3,33 @@
 from __future__ import annotations
 
 import dataclasses
-from typing import Any
+from typing import Annotated, Any
+
+import typer
 
 from ..language.counting import counted
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
 from .manifest import InstanceEntry
+from .options import (
+    MODEL_HELP,
+    JsonOption,
+)
 from .outputs import JsonOutput
 from .registry import Model, find, registered
-from .settings import stored
-from .status import Status, say, tell, unread
+from .settings import assignments, stored
+from .status import Status, guarded, say, tell, unread
+
+
+@guarded()
+def command(
+    model: Annotated[
+        str | None, typer.Argument(metavar="MODEL", help=f"{MODEL_HELP} Default: all.")
+    ] = None,
+    json: JsonOption = None,
+) -> Status:
+    """List all models, or one's parameters, properties, flaws, instances and implementations."""
+    return list_models(json=json) if model is None else list_model(model, json=json)
 
 
 def list_models(*, json: str | None = None) -> Status:
@@ -141,7 +158,7 @@ def _property(document: dict[str, Any]) -> str:
 
 
 def _instance(document: dict[str, Any]) -> str:
-    settings = [f"{k}={str(v).lower()}" for k, v in document["parameters"].items()]
+    settings = assignments(document["parameters"])
     settings += [f"+{flaw}" for flaw in document["flaws"]]
     if document["symmetry"] is not None:
         settings.append("--symmetry" if document["symmetry"] else "--no-symmetry")

@@ -10,19 +10,26 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Annotated, Any
 
 from ..language.counting import counted
 from ..language.failures import UsageError
 from ..language.files import from_here
 from ..language.plain import plain
-from .check import build
+from .instances import build
 from .manifest import MANIFEST, InstanceEntry
+from .options import (
+    JobsOption,
+    JsonOption,
+    ModelArgument,
+    int_option,
+    text_option,
+)
 from .outputs import JsonOutput
 from .progress import Progress
-from .registry import Model
+from .registry import Model, find
 from .settings import settle
-from .status import Status, say, unread
+from .status import Status, guarded, say, unread
 from .survivors import Score, reasons, score
 
 if TYPE_CHECKING:
@@ -37,6 +44,35 @@ class OfCode:
     most: int | None
     tests: tuple[str, ...]
     workers: int | None
+
+
+def _on_interrupt(model: str, against: str | None, json: str | None, **_: Any) -> None:
+    interrupted(model, against, json)
+
+
+@guarded(interrupted=_on_interrupt, doing="making mistakes and looking who notices")
+def command(
+    model: ModelArgument,
+    instance: Annotated[
+        list[str] | None,
+        text_option("NAME", "Instance to check. Default: all fast ones that hold."),
+    ] = None,
+    against: Annotated[
+        str | None, text_option("NAME", "Mutate this implementation and its adapter, not the spec.")
+    ] = None,
+    most: Annotated[int | None, int_option("Maximum number of mutants (with --against).")] = None,
+    tests: Annotated[
+        list[str] | None,
+        text_option("PATH", "pytest tests to run on mutants that survive all runs."),
+    ] = None,
+    workers: JobsOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Introduce mistakes one at a time and report those that no check detects."""
+    if against is None and (most or tests or workers):
+        raise UsageError("--most, --tests and --workers are of mistakes in code: add --against")
+    of_code = None if against is None else OfCode(against, most, tuple(tests or ()), workers)
+    return mutate(find(model), instances=instance or (), of_code=of_code, json=json)
 
 
 def mutate(

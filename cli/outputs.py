@@ -21,6 +21,8 @@ from ..language.plain import plain
 from .interrupts import answered
 from .status import result_is_in, say, unread
 
+DEFAULT_TRACE_DIR = Path("quorate-traces")
+
 
 @contextlib.contextmanager
 def stdout_is_ours() -> Iterator[None]:
@@ -113,6 +115,13 @@ def _require_file(path: Path, what: str) -> None:
         require_writable(path.parent, what)
     if path.exists() and not os.access(path, os.W_OK):
         raise Unwritable(f"{what}: the file is not writable")
+
+
+def require_trace_dir(folder: Path | None) -> None:
+    """Validate `--trace-dir` before the work starts. An unwritable folder only gets a warning."""
+    if folder is not None:
+        with warned():
+            require_writable(folder, f"--trace-dir {folder}", create=True)
 
 
 def require_writable(folder: Path, what: str, *, create: bool = False) -> None:

@@ -8,18 +8,18 @@ from pathlib import Path
 from types import CodeType
 
 from ..language.files import from_here
-from ..reports.judged import Place
+from ..reports.judged import SourceLine
 
 _NAME = re.compile(r"""\s*name\s*=\s*["']([^"']*)["']""")
 
 
-def place_of(code: CodeType) -> Place:
+def place_of(code: CodeType) -> SourceLine:
     """The line that begins a function, without its decorators."""
     lines = linecache.getlines(code.co_filename)
     line = code.co_firstlineno
     while line < len(lines) and not lines[line - 1].lstrip().startswith(("def ", "async def ")):
         line += 1
-    return Place(relative(code.co_filename), line)
+    return SourceLine(relative(code.co_filename), line)
 
 
 def relative(file: str) -> str:
@@ -27,7 +27,7 @@ def relative(file: str) -> str:
     return from_here(file)
 
 
-def entry_in(manifest: Path, family: str, name: str) -> Place:
+def entry_in(manifest: Path, family: str, name: str) -> SourceLine:
     """The line of a manifest that names an entry; the first one where it cannot be told."""
     table, file = "", relative(str(manifest.absolute()))
     for number, line in enumerate(linecache.getlines(str(manifest)), start=1):
@@ -35,5 +35,5 @@ def entry_in(manifest: Path, family: str, name: str) -> Place:
             table = line.strip().strip("[]").strip()
         found = _NAME.match(line)
         if table == family and found is not None and found[1] == name:
-            return Place(file, number)
-    return Place(file, 1)
+            return SourceLine(file, number)
+    return SourceLine(file, 1)

@@ -12,12 +12,12 @@ from ..checkers.result import CheckResult, Reach, Verdict, Violation
 from ..language.counting import counted
 from ..traces.render import console_for, render
 from ..traces.trace import Setting
-from .check import Report, chosen
 from .expectations import surprises
 from .named_code import replay_command
 from .progress import not_reduced, size
 from .registry import Model
-from .settings import Settings
+from .results import CheckReport
+from .settings import Settings, chosen
 
 _STYLE = {
     Verdict.HOLDS: "bold green",
@@ -28,7 +28,7 @@ _STYLE = {
 _GOOD = {"holds", "reached"}
 
 
-def present(report: Report, file: IO[str]) -> None:
+def present(report: CheckReport, file: IO[str]) -> None:
     """Print the report. Colours only on a terminal."""
     console = console_for(file)
     result = report.result
@@ -68,7 +68,7 @@ def title(model: Model, settings: Settings, parameters: Mapping[str, Setting]) -
     return text
 
 
-def _verdict(report: Report) -> Text:
+def _verdict(report: CheckReport) -> Text:
     result = report.result
     text = Text(result.verdict.value, style=_STYLE[result.verdict])
     match result.verdict:
@@ -90,7 +90,7 @@ def _verdict(report: Report) -> Text:
     return text
 
 
-def _expected(report: Report) -> bool:
+def _expected(report: CheckReport) -> bool:
     """Whether the manifest says that this instance is violated, and in this way."""
     entry = report.settings.entry
     if entry is None or not report.settings.unchanged or _surprises(report):
@@ -98,7 +98,7 @@ def _expected(report: Report) -> bool:
     return entry.violates in {v.property for v in report.result.violations}
 
 
-def _surprises(report: Report) -> list[str]:
+def _surprises(report: CheckReport) -> list[str]:
     """How an instance differs from what its manifest says of it, where it was checked as it is."""
     settings, entry = report.settings, report.settings.entry
     if entry is None or not settings.unchanged or settings.symmetry is not entry.symmetry:
@@ -152,7 +152,7 @@ def _queried(result: CheckResult) -> str:
     return ", ".join([*told, size(result.peak_memory_bytes)])
 
 
-def _properties(report: Report) -> Iterator[Text]:
+def _properties(report: CheckReport) -> Iterator[Text]:
     found = report.result.properties
     lengths = dict(report.result.witnesses)
     lengths |= {v.property: len(v.trace) for v in report.result.violations if v.trace}
@@ -207,7 +207,7 @@ def _coverage(result: CheckResult) -> Iterator[Text]:
         yield Text(f"  warning: {warning}", style="yellow")
 
 
-def _counterexample(report: Report, violation: Violation, console: Console) -> None:
+def _counterexample(report: CheckReport, violation: Violation, console: Console) -> None:
     console.print()
     if violation.trace is None:
         console.print(Text(f"{violation.property}: {violation.message}", style="bold red"))
@@ -219,7 +219,7 @@ def _counterexample(report: Report, violation: Violation, console: Console) -> N
         console.print(Text(line))
 
 
-def _next(report: Report, violation: Violation) -> Iterable[str]:
+def _next(report: CheckReport, violation: Violation) -> Iterable[str]:
     """What to do with the counterexample."""
     path = report.saved.get(violation.property)
     yield f"\ncheck again: {report.command}"

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
+from typing import Annotated, Any
 
 from ..language.counting import counted
 from ..language.diagnostics import SpecErrors
@@ -20,16 +20,22 @@ from ..traces.reading import Mark, Reading, of_correct, reading
 from ..traces.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
 from ..traces.show import step_text
 from ..traces.trace import Outcome, Trace, TraceError, TraceMeta
-from .check import build, chosen
 from .doing import shown
+from .instances import CORRECT, build, implementation
 from .named_code import named
+from .options import (
+    AGAINST_HELP,
+    JsonOption,
+    TracedOption,
+    path_argument,
+    text_option,
+)
 from .outputs import JsonOutput, stdout_is_ours
 from .registry import Model, find
-from .status import Status, gravest, say, tell, unread
+from .saving import SUFFIX
+from .settings import assignments, chosen
+from .status import Status, gravest, guarded, say, tell, unread
 
-SUFFIX = ".itf.json"
-CORRECT = "/correct"
-"""Behind the name of an implementation: without the flaws that the trace switches on."""
 _STUCK = ("always_possible", "deadlock")
 """Kinds of property that a design breaks by not going on."""
 
@@ -42,6 +48,23 @@ class Loaded:
     model: Model
     instance: Instance
     trace: Trace
+
+
+def _on_interrupt(
+    traces: Sequence[Path], against: str | None = None, json: str | None = None, **_: Any
+) -> None:
+    interrupted(traces, against, json)
+
+
+@guarded(interrupted=_on_interrupt, doing="replaying")
+def command(
+    traces: Annotated[list[Path], path_argument("TRACE...", "Traces (*.itf.json) or folders.")],
+    against: Annotated[str | None, text_option("NAME", AGAINST_HELP)] = None,
+    model: TracedOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Replay traces on their spec, then on an implementation, comparing each state."""
+    return replay_all(traces, against=against, json=json, model=model)
 
 
 def replay_all(
@@ -188,14 +211,6 @@ def accepted(loaded: Loaded) -> bool:
     return bool(about.property) and not about.flaws and about.property in known
 
 
-def implementation(
-    model: Model, against: str, flaws: tuple[str, ...]
-) -> tuple[Adapter, tuple[str, ...]]:
-    """The adapter of an implementation, and its flaws: those given, or none. Raises UsageError."""
-    name = against.removesuffix(CORRECT)
-    return model.adapter(name), flaws if name == against else ()
-
-
 def _allowed(loaded: Loaded, step: int) -> bool:
     """Whether the spec without flaws goes the way to the end of a step, too."""
     trace = loaded.trace
@@ -286,7 +301,7 @@ _COLOURS = {Mark.GOOD: "green", Mark.BAD: "red", Mark.OPEN: "yellow"}
 
 def _print(loaded: Loaded, result: ReplayResult, against: str | None, told: Reading | None) -> None:
     meta = loaded.trace.meta
-    settings = [f"{k}={str(v).lower()}" for k, v in chosen(loaded.model, meta.parameters).items()]
+    settings = assignments(chosen(loaded.model, meta.parameters))
     about = " ".join([meta.model, *settings, *(f"+{flaw}" for flaw in meta.flaws)])
     claim = f": {meta.property} ({meta.property_kind})" if meta.property else ""
     colour = {Status.HOLDS: "green", Status.INCONCLUSIVE: "yellow"}.get(status_of(result), "red")

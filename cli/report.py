@@ -10,6 +10,9 @@ import time
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import Annotated
+
+import typer
 
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
@@ -20,18 +23,47 @@ from ..reports.findings import findings
 from ..reports.judged import Judged, Standing
 from .apart import ProcessDied, apart
 from .ci import STATUS_OF, judge_cases, judge_implementations
-from .configuration import Configuration, manifests_of
+from .configuration import Configuration, changed, manifests_of, read_configuration
 from .engines import PROVE
 from .judging import Case, cases_of
 from .manifest import MANIFEST, Manifest
+from .options import (
+    MODEL_HELP,
+    CacheOption,
+    ConfigOption,
+    JobsOption,
+    SlowOption,
+    path_option,
+)
 from .outputs import Output
 from .places import relative
 from .progress import Progress
 from .registry import find
 from .showing import Effort, protocol_of, without_more
-from .status import Status, gravest, unread
+from .status import Status, gravest, guarded, unread
 
 DEFAULT_OUT = Path("quorate-report.html")
+
+
+@guarded(doing="judging and replaying instances")
+def command(
+    models: Annotated[
+        list[str] | None,
+        typer.Argument(metavar="[MODEL]...", help=f"{MODEL_HELP} Default: the same as `ci`."),
+    ] = None,
+    out: Annotated[Path | None, path_option("FILE.html", f"Default: {DEFAULT_OUT}")] = None,
+    config: ConfigOption = None,
+    slow: SlowOption = None,
+    workers: JobsOption = None,
+    cache: CacheOption = True,
+) -> Status:
+    """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
+    if models and config is None:
+        configuration, folder = Configuration(()), Path()
+    else:
+        configuration, folder = read_configuration(config)
+    configuration = changed(configuration, slow=slow, workers=workers)
+    return report(models or (), configuration, folder, out or DEFAULT_OUT, cache=cache)
 
 
 def report(

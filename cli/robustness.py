@@ -21,8 +21,8 @@ from ..traces import itf
 from ..traces.document import read_document
 from ..traces.show import step_text
 from ..traces.trace import Trace, TraceError
-from .check import build
 from .corpus import CORPUS
+from .instances import build
 from .manifest import DefectEntry, Manifest, RunEntry
 from .registry import Model, from_manifest, manifests
 from .status import Status, outcome, quit_with

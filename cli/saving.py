@@ -22,7 +22,6 @@ from .status import say
 if TYPE_CHECKING:
     from ..language.instance import Instance
 
-DEFAULT_TRACE_DIR = Path("quorate-traces")
 SUFFIX = ".itf.json"
 MOST_BYTES = 200
 """Of a file's name. File systems take 255, of which the file that is being written needs some."""

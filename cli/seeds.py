@@ -20,7 +20,7 @@ from ..implementations.simulation import Run, simulate
 from ..language.failures import UsageError
 from ..language.instance import Instance
 from ..traces.adapter import Adapter
-from .check import build
+from .instances import build
 from .interrupts import unheard
 from .registry import Model, find
 from .settings import Settings

@@ -91,7 +91,7 @@ def settle(
 
     Without a manifest all properties are checked. Raises UsageError.
     """
-    given = Given(_assignments(model, set_), _once(flaws), _once(properties), symmetry)
+    given = Given(_parse_assignments(model, set_), _once(flaws), _once(properties), symmetry)
     first = model.instances[0] if model.instances else None
     entry = model.instance(instance) if instance is not None else None
     if instance is None and not given.changes:
@@ -183,22 +183,46 @@ def full(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
     return usual | {name: _given(model, name, value) for name, value in parameters.items()}
 
 
+def chosen(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
+    """The parameters that are not as the spec has them by default."""
+    usual = full(model, {})
+    return {name: value for name, value in parameters.items() if value != usual[name]}
+
+
+def instance_options(settings: Settings, parameters: Mapping[str, Setting]) -> list[str]:
+    """The options that name the same instance again."""
+    entry, given = settings.entry, settings.given
+    words = [] if entry is None else ["--instance", entry.name]
+    # Without an instance, what the first one gives is said too: its place may change.
+    said = settings.parameters if entry is None else given.parameters
+    for text in assignments({name: value for name, value in parameters.items() if name in said}):
+        words += ["--set", text]
+    for flaw in given.flaws:
+        words += ["--flaw", flaw]
+    return words
+
+
+def assignments(parameters: Mapping[str, Setting]) -> list[str]:
+    """Format parameters as `NAME=VALUE`, the form that `--set` takes."""
+    return [f"{name}={str(value).lower()}" for name, value in parameters.items()]
+
+
 def numbers(model: Model) -> dict[str, tuple[int, int]]:
     """The parameters that are numbers, most of them bounds, and from where to where they go."""
     found = (one for one in model.parameters.values() if one.kind == "int")
     return {one.name: (one.at_least or 0, one.at_most or MOST) for one in found}
 
 
-def _assignments(model: Model, texts: Iterable[str]) -> dict[str, Setting]:
+def _parse_assignments(model: Model, texts: Iterable[str]) -> dict[str, Setting]:
     found: dict[str, Setting] = {}
     for text in texts:
-        name, value = _assignment(model, text)
+        name, value = _parse_assignment(model, text)
         if found.setdefault(name, value) != value:
             raise UsageError(f"--set {name} is given twice, as {found[name]} and as {value}")
     return found
 
 
-def _assignment(model: Model, text: str) -> tuple[str, Setting]:
+def _parse_assignment(model: Model, text: str) -> tuple[str, Setting]:
     name, equals, value = text.partition("=")
     name = name.strip()
     if not equals or not name:

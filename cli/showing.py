@@ -21,10 +21,11 @@ from ..reports.listing import Listing, listing
 from ..traces.document import Document
 from ..traces.reading import of_correct, reading, same_end
 from . import replay
-from .check import build
 from .code_judging import REPLAY
 from .conform import ENGINE
 from .flaw_table import named, source_of
+from .instances import CORRECT as WITHOUT_FLAWS
+from .instances import build
 from .manifest import Manifest
 from .places import relative
 from .registry import Model, from_manifest, manifests
@@ -137,7 +138,7 @@ def _shown(trace: Path | Document, implementation: str | None) -> Counterexample
     about = loaded.trace.meta
     with contextlib.suppress(UsageError):  # said where the implementation is judged
         if implementation is not None:
-            correct = replay.run(loaded, f"{implementation}{replay.CORRECT}")
+            correct = replay.run(loaded, f"{implementation}{WITHOUT_FLAWS}")
             flawed = replay.run(loaded, implementation) if about.flaws else correct
             title = CODE if same_end(flawed, correct) else CORRECT
             if title == CORRECT:

@@ -35,7 +35,7 @@ from ..language.counting import counted
 from ..language.failures import UsageError
 from ..language.instance import Instance
 from ..traces.trace import Trace, stored
-from .check import build
+from .instances import build
 from .registry import Model
 from .seeds import Cluster, Tried, in_processes, judged
 from .settings import Settings, numbers

@@ -17,13 +17,15 @@ from ..traces.reading import Mark
 from ..traces.render import diagram_text
 from ..traces.trace import Setting
 from . import conform, replay
-from .check import Report, run
+from .check import run
 from .code_judging import differs
 from .engines import Limits
+from .instances import CORRECT
 from .judging import Case, judge
 from .named_code import replay_command
 from .registry import Model, find, from_class
-from .settings import Settings, settle
+from .results import CheckReport
+from .settings import Settings, assignments, settle
 from .status import Status
 
 
@@ -70,7 +72,7 @@ def _settled(
     return settle(
         model,
         instance=instance,
-        set_=[f"{name}={str(value).lower()}" for name, value in parameters.items()],
+        set_=assignments(parameters),
         flaws=flaws,
         properties=properties,
     )
@@ -102,7 +104,7 @@ def conformed(
     return report.result
 
 
-def _parted(report: conform.Report) -> Iterator[str]:
+def _parted(report: conform.ConformanceReport) -> Iterator[str]:
     """The shortest run to a difference, and how to see it again."""
     result = report.result
     yield f"{report.asked.against} is expected to do what {report.model.name} does"
@@ -115,7 +117,7 @@ def _parted(report: conform.Report) -> Iterator[str]:
         yield f"replay: {again}"
 
 
-def _told(report: Report, violates: str | None) -> Iterator[str]:
+def _told(report: CheckReport, violates: str | None) -> Iterator[str]:
     result = report.result
     wanted = "to hold" if violates is None else f"to violate {violates}"
     reason = f" ({result.reason})" if result.reason else ""
@@ -125,7 +127,7 @@ def _told(report: Report, violates: str | None) -> Iterator[str]:
     yield f"check again: {report.command}"
 
 
-def _violation(report: Report, violation: Violation) -> Iterator[str]:
+def _violation(report: CheckReport, violation: Violation) -> Iterator[str]:
     yield violation.message
     if violation.trace is not None:
         yield diagram_text(violation.trace)
@@ -156,7 +158,7 @@ def replayed(paths: Sequence[Path], *, against: str | None, fixed: bool = False)
     if fixed and against is None:
         raise UsageError("`fixed` is said of an implementation: name it with `against`")
     if fixed and against is not None:
-        against = f"{against.removesuffix(replay.CORRECT)}{replay.CORRECT}"
+        against = f"{against.removesuffix(CORRECT)}{CORRECT}"
     traces = list(replay.files_of(paths))
     wrong: list[str] = []
     for path in traces:

@@ -7,7 +7,9 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Annotated, Any
+
+import typer
 
 from ..checkers.validation import (
     Limits,
@@ -25,16 +27,30 @@ from ..language.files import bounded_lines, decoded, opened
 from ..language.instance import Instance
 from ..traces.log_map import LogMap
 from ..traces.trace import Setting
-from .check import build, chosen
+from .instances import build
+from .options import (
+    FlawOption,
+    InstanceOption,
+    JsonOption,
+    ModelOption,
+    SetOption,
+    TimeLimitOption,
+    int_option,
+    text_option,
+)
 from .outputs import JsonOutput, stdout_is_ours
-from .registry import Model
-from .settings import Settings, stored
-from .status import Status, tell, unread
+from .registry import Model, find
+from .settings import Settings, assignments, chosen, settle, stored
+from .status import Status, guarded, tell, unread
 from .suggest import unknown
 
 STATES = 3
 """Possible states that are printed, at most."""
 
+_ORDER_HELP = (
+    "Order of events across nodes: log, node (per-node order only), clock or time. "
+    "Default: clocks or times, if every event has them."
+)
 _STATUS = {
     Verdict.VALID: Status.HOLDS,
     Verdict.INVALID: Status.VIOLATED,
@@ -54,7 +70,7 @@ class Options:
 
 
 @dataclass(frozen=True)
-class Report:
+class ValidationReport:
     """A validated log, with what is needed to print it."""
 
     log: str
@@ -67,6 +83,40 @@ class Report:
     def parameters(self) -> dict[str, Setting]:
         """The parameters as they are shown."""
         return stored(self.instance.parameters)
+
+
+def _on_interrupt(log: str, model: str, json: str | None = None, **_: Any) -> None:
+    interrupted(log, model, json)
+
+
+@guarded(interrupted=_on_interrupt, doing="validating the log")
+def command(
+    log: Annotated[str, typer.Argument(metavar="LOG", help="A JSON Lines file, or - for stdin.")],
+    model: ModelOption,
+    map_: Annotated[
+        str | None,
+        text_option("NAME", "Log map: a name from the manifest, or module:name.", "--map"),
+    ] = None,
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    unlogged: Annotated[
+        list[str] | None,
+        text_option("ACTION", "Action that is not logged. Default: the network's."),
+    ] = None,
+    order: Annotated[str | None, text_option("ORDER", _ORDER_HELP, "--order")] = None,
+    window: Annotated[int, int_option("Maximum number of positions an event may move.", 0)] = 32,
+    max_states: Annotated[int, int_option("Maximum states reached by unlogged steps.")] = 1000,
+    max_unlogged: Annotated[int, int_option("Maximum consecutive unlogged steps.", 0)] = 8,
+    time_limit: TimeLimitOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Check that an implementation's log corresponds to a run of the spec."""
+    found = find(model)
+    settings = settle(found, instance=instance, set_=set_ or (), flaws=flaw or ())
+    limits = Limits(max_states, max_unlogged, window=window, seconds=time_limit)
+    options = Options(map_, tuple(unlogged or ()), order_named(order), limits)
+    return validate_log(log, found, settings, options=options, json=json)
 
 
 def validate_log(
@@ -87,7 +137,7 @@ def validate_log(
         if not events:
             raise UsageError(f"{log}: no line says anything of {model.name}")
         found = validate(instance, events, log_map, order=options.order, limits=options.limits)
-    report = Report(log, model, instance, found, time.perf_counter() - begin)
+    report = ValidationReport(log, model, instance, found, time.perf_counter() - begin)
     if not output.on_stdout:
         with unread():
             _print(report)
@@ -124,7 +174,7 @@ def _opened(log: str) -> Iterator[Iterator[str]]:
         ) from None
 
 
-def document(report: Report) -> dict[str, Any]:
+def document(report: ValidationReport) -> dict[str, Any]:
     """A validated log as JSON data."""
     found, stuck = report.found, report.found.stuck
     return {
@@ -154,7 +204,7 @@ def _reason(reason: Reason) -> dict[str, Any]:
     return {"step": reason.step, "guards": guards, "differences": list(reason.differences)}
 
 
-def _states(report: Report) -> list[dict[str, str]]:
+def _states(report: ValidationReport) -> list[dict[str, str]]:
     names = [variable.name for variable in report.instance.ir.variables]
     return [shown_state(names, state) for state in report.found.states[:STATES]]
 
@@ -166,9 +216,9 @@ def _not_checked(found: Validation) -> list[str]:
     return said
 
 
-def _print(report: Report) -> None:
+def _print(report: ValidationReport) -> None:
     found = report.found
-    settings = [f"{k}={str(v).lower()}" for k, v in chosen(report.model, report.parameters).items()]
+    settings = assignments(chosen(report.model, report.parameters))
     flaws = [f"+{flaw}" for flaw in report.instance.flaws]
     tell(" ".join([report.model.name, *settings, *flaws]))
     word = {Verdict.VALID: "valid", Verdict.INVALID: "not valid"}.get(found.verdict)

@@ -27,21 +27,18 @@ from ..checkers.explorer.cache import cache_directory, read, write
 from ..checkers.explorer.meaning import Meaning
 from ..checkers.result import NOT_ASKED_FOR, CheckResult, PropertyVerdict, Verdict
 from ..language.files import write_whole
-from .check import Report, about, command_line, document, remembered
 from .engines import Limits
 from .identity import identity
 from .loading import SUITE
 from .manifest import InstanceEntry
 from .registry import Model
+from .result_json import about, document, remembered
+from .results import CheckReport, command_line
 from .settings import Settings, full
 
 _SOURCES = (
     *("language/**/*.py", "traces/**/*.py", "checkers/*.py", "checkers/explorer/**/*.py"),
-    "checkers/conformance/*.py",
-)
-_JUDGES = (
-    *("check.py", "expectations.py", "identity.py", "judging.py", "manifest.py", "outside.py"),
-    *("registry.py", "settings.py", "verdicts.py", "code_judging.py", "conform.py", "replay.py"),
+    *("checkers/conformance/*.py", "cli/*.py"),
 )
 
 
@@ -52,7 +49,6 @@ def engine_version() -> str:
     To be asked for before the work starts: the files may change while it goes on.
     """
     files = [file for pattern in _SOURCES for file in sorted(SUITE.glob(pattern))]
-    files += [SUITE / "cli" / name for name in _JUDGES]
     digest = hashlib.sha256(f"{sys.version} {platform.machine()}".encode())
     for package in ("llvmlite", "numba"):
         digest.update(importlib.metadata.version(package).encode())
@@ -121,25 +117,15 @@ def code_key(model: Model, implementation: str, *asked: object) -> str | None:
     return None if source is None else _key("code", source, implementation, model.adapters, asked)
 
 
-def kept(key: str) -> dict[str, Any] | None:
-    """What was kept under a key: JSON data; None where there is nothing, or it is damaged."""
-    return _read(key)
-
-
-def keep_answer(key: str, answer: Mapping[str, Any]) -> None:
-    """Keep JSON data under a key."""
-    _write(key, answer)
-
-
 def meaning_of_source(question: Question, source: str | None) -> Meaning | None:
     """What a model of these sources means, if it was translated before."""
-    entry = None if source is None else _read(question.source_key(source))
+    entry = None if source is None else kept(question.source_key(source))
     return None if entry is None else Meaning(**entry)
 
 
 def recall(question: Question, meaning: Meaning, trace_dir: Path) -> Known | None:
     """The answer of an earlier run, if it stands; its counterexamples are written again."""
-    entry = _read(question.key(meaning))
+    entry = kept(question.key(meaning))
     if entry is None:
         return None
     found = entry["document"]
@@ -167,7 +153,7 @@ def recall(question: Question, meaning: Meaning, trace_dir: Path) -> Known | Non
     return Known(found, traces, earlier=True)
 
 
-def keep(question: Question, meaning: Meaning, report: Report) -> None:
+def keep(question: Question, meaning: Meaning, report: CheckReport) -> None:
     """Keep an answer that was as expected."""
     traces = {n: (p.name, p.read_text(encoding="utf-8")) for n, p in report.saved.items()}
     entry = {
@@ -178,7 +164,7 @@ def keep(question: Question, meaning: Meaning, report: Report) -> None:
         "surroundings": question.surroundings(),
         "traces": traces,
     }
-    _write(question.key(meaning), entry)
+    keep_answer(question.key(meaning), entry)
 
 
 def keep_meaning(question: Question, meaning: Meaning, source: str | None) -> None:
@@ -187,7 +173,7 @@ def keep_meaning(question: Question, meaning: Meaning, source: str | None) -> No
     Without its places: the same sources may stand in another folder tomorrow.
     """
     if source is not None and source == source_of(question.model):
-        _write(question.source_key(source), asdict(replace(meaning, places="")))
+        keep_answer(question.source_key(source), asdict(replace(meaning, places="")))
 
 
 def _result(question: Question, found: Mapping[str, Any], notes: list[str]) -> CheckResult:
@@ -219,7 +205,8 @@ def _path(key: str) -> Path:
     return cache_directory() / f"{key[:40]}.json"
 
 
-def _read(key: str) -> dict[str, Any] | None:
+def kept(key: str) -> dict[str, Any] | None:
+    """Read a cache entry; None if it is missing or damaged."""
     head, _, body = (read(_path(key)) or b"").partition(b"\n")
     if head != _head(key, body):
         return None
@@ -227,8 +214,9 @@ def _read(key: str) -> dict[str, Any] | None:
     return entry
 
 
-def _write(key: str, entry: Mapping[str, Any]) -> None:
-    body = json.dumps(entry).encode()
+def keep_answer(key: str, answer: Mapping[str, Any]) -> None:
+    """Write JSON data to the cache."""
+    body = json.dumps(answer).encode()
     write(_path(key), _head(key, body) + b"\n" + body)
 
 

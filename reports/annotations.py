@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from typing import IO
 
 from ..language.plain import plain
-from .findings import Finding, findings
+from .findings import ReportedFinding, findings
 from .judged import Judged
 from .repository import from_root, shown
 
@@ -36,7 +36,7 @@ def workflow_commands(judged: Iterable[Judged]) -> str:
     return "".join(f"{line}\n" for line in map(_command, findings(judged)))
 
 
-def _command(finding: Finding) -> str:
+def _command(finding: ReportedFinding) -> str:
     facts = {"title": finding.title}
     place = shown(finding.places)
     if place is not None:

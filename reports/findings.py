@@ -10,14 +10,14 @@ from ..language.counting import counted
 from ..traces.document import Document, read_document
 from ..traces.generic import as_trace
 from ..traces.trace import Trace, TraceError
-from .judged import Judged, Place, Standing
+from .judged import Judged, SourceLine, Standing
 
 INSTANCE = "instance"
 """What a finding is about that is not about one property."""
 
 
 @dataclass(frozen=True)
-class Finding:
+class ReportedFinding:
     """One thing that is wrong with a judged instance.
 
     `about` is a property, an implementation or `INSTANCE`, `text` says what is wrong, in lines of
@@ -29,7 +29,7 @@ class Finding:
     judged: Judged
     about: str
     text: str
-    place: Place | None = None
+    place: SourceLine | None = None
     path: Path | None = None
     open: bool = False
     in_memory: Document | None = None
@@ -42,7 +42,7 @@ class Finding:
         return f"{self.judged.model}{instance}{about}"
 
     @property
-    def places(self) -> tuple[Place, ...]:
+    def places(self) -> tuple[SourceLine, ...]:
         """Where it belongs, the best first: the last is where the manifest describes it."""
         return tuple(one for one in (self.place, self.judged.described) if one is not None)
 
@@ -60,7 +60,7 @@ class Finding:
             return None
 
 
-def findings(judged: Iterable[Judged]) -> Iterator[Finding]:
+def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:
     """The findings of some instances, in their order."""
     for one in judged:
         if one.implementation:
@@ -68,29 +68,29 @@ def findings(judged: Iterable[Judged]) -> Iterator[Finding]:
             continue
         match one.standing:
             case Standing.FAILED:
-                yield Finding(one, INSTANCE, f"cannot be judged: {one.problem}", one.place)
+                yield ReportedFinding(one, INSTANCE, f"cannot be judged: {one.problem}", one.place)
             case Standing.INCONCLUSIVE:
                 reason = f"inconclusive: {one.document['reason']}"
-                yield Finding(one, INSTANCE, reason, _place(one, one.violates), open=True)
+                yield ReportedFinding(one, INSTANCE, reason, _place(one, one.violates), open=True)
             case Standing.SURPRISING:
                 yield from _surprising(one)
 
 
-def _of_code(judged: Judged) -> Iterator[Finding]:
+def _of_code(judged: Judged) -> Iterator[ReportedFinding]:
     """At most one for an implementation on an instance."""
     name = judged.implementation
     match judged.standing:
         case Standing.FAILED:
-            yield Finding(judged, name, f"cannot be judged: {judged.problem}", judged.place)
+            yield ReportedFinding(judged, name, f"cannot be judged: {judged.problem}", judged.place)
         case Standing.INCONCLUSIVE:
             reason = f"inconclusive: {judged.document['reason']}"
-            yield Finding(judged, name, reason, judged.place, open=True)
+            yield ReportedFinding(judged, name, reason, judged.place, open=True)
         case Standing.SURPRISING:
             told = "\n".join(judged.surprises)
-            yield _shown_by(name, Finding(judged, name, told, judged.place))
+            yield _shown_by(name, ReportedFinding(judged, name, told, judged.place))
 
 
-def _surprising(judged: Judged) -> Iterator[Finding]:
+def _surprising(judged: Judged) -> Iterator[ReportedFinding]:
     """One for each property that should hold and does not; else one for the property that should
     not hold and does, or for the whole instance.
     """
@@ -99,21 +99,25 @@ def _surprising(judged: Judged) -> Iterator[Finding]:
     for violation in unexpected:
         name, length = violation["property"], violation["length"]
         text = violation["message"] + (f" ({counted(length, 'state')})" if length else "")
-        yield _shown_by(name, Finding(judged, name, f"{text}\n{details}", _place(judged, name)))
+        yield _shown_by(
+            name, ReportedFinding(judged, name, f"{text}\n{details}", _place(judged, name))
+        )
     if not unexpected:
         wanted = judged.violates
         missed = wanted if wanted in judged.document["properties"] else None
         about = INSTANCE if wanted in judged.counterexamples or missed is None else missed
-        yield _shown_by(wanted or "", Finding(judged, about, details, _place(judged, wanted)))
+        yield _shown_by(
+            wanted or "", ReportedFinding(judged, about, details, _place(judged, wanted))
+        )
 
 
-def _shown_by(name: str, finding: Finding) -> Finding:
+def _shown_by(name: str, finding: ReportedFinding) -> ReportedFinding:
     """The finding with the counterexample of that name, if there is one."""
     judged = finding.judged
     return replace(finding, path=judged.traces.get(name), in_memory=judged.in_memory.get(name))
 
 
-def _place(judged: Judged, name: str | None) -> Place | None:
+def _place(judged: Judged, name: str | None) -> SourceLine | None:
     """Where a property is defined; of another one, or none, where the first is."""
     claims = sorted(judged.claims, key=lambda claim: claim.name != name)
-    return next((Place(claim.file, claim.line) for claim in claims if claim.file), None)
+    return next((SourceLine(claim.file, claim.line) for claim in claims if claim.file), None)

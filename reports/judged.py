@@ -27,7 +27,7 @@ class Standing(Enum):
 
 
 @dataclass(frozen=True)
-class Place:
+class SourceLine:
     """Where something is defined; a file of the project is relative to its folder."""
 
     file: str
@@ -82,10 +82,10 @@ class Judged:
     traces: Mapping[str, Path] = field(default_factory=dict)
     problem: str = ""
     cached: bool = False
-    actions: Mapping[str, Place] = field(default_factory=dict)
-    place: Place | None = None
-    code: Mapping[str, Sequence[Sequence[Place]]] = field(default_factory=dict)
-    described: Place | None = None
+    actions: Mapping[str, SourceLine] = field(default_factory=dict)
+    place: SourceLine | None = None
+    code: Mapping[str, Sequence[Sequence[SourceLine]]] = field(default_factory=dict)
+    described: SourceLine | None = None
     implementation: str = ""
     readings: tuple[Reading, ...] = ()
     unsaved: str = ""

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from itertools import groupby
 from xml.etree import ElementTree
 
-from .findings import INSTANCE, Finding, findings
+from .findings import INSTANCE, ReportedFinding, findings
 from .judged import Judged, Standing
 
 _FAILED = "failure"
@@ -57,7 +57,7 @@ def _cases(judged: Judged) -> list[ElementTree.Element]:
     return cases
 
 
-def _case(judged: Judged, name: str, finding: Finding | None = None) -> ElementTree.Element:
+def _case(judged: Judged, name: str, finding: ReportedFinding | None = None) -> ElementTree.Element:
     case = ElementTree.Element(
         "testcase",
         classname=f"{judged.model}.{judged.instance}",
@@ -77,7 +77,7 @@ def _case(judged: Judged, name: str, finding: Finding | None = None) -> ElementT
     return case
 
 
-def _next(finding: Finding) -> list[str]:
+def _next(finding: ReportedFinding) -> list[str]:
     lines = [f"check again: {finding.command}"] if finding.command else []
     return lines + ([f"trace: {finding.path}"] if finding.path else [])
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from ..language.counting import counted
 from ..language.plain import plain
 from ..traces.mermaid import mermaid
-from .findings import Finding, findings
+from .findings import ReportedFinding, findings
 from .implementations import implementations, instances
 from .judged import Judged, Standing
 
@@ -47,7 +47,7 @@ def _head(judged: Sequence[Judged]) -> Iterator[str]:
     yield ""
 
 
-def _findings(found: Sequence[Finding]) -> Iterator[str]:
+def _findings(found: Sequence[ReportedFinding]) -> Iterator[str]:
     drawn = False
     for finding in found[:_MOST]:
         yield f"### {_plain(finding.title)}"

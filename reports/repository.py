@@ -7,7 +7,7 @@ import sysconfig
 from collections.abc import Sequence
 from pathlib import Path
 
-from .judged import Place
+from .judged import SourceLine
 
 _INSTALLED = tuple(Path(sysconfig.get_path(kind)) for kind in ("purelib", "platlib", "stdlib"))
 
@@ -19,7 +19,7 @@ def root() -> Path:
     return next((folder for folder in folders if (folder / ".git").exists()), here)
 
 
-def from_root(place: Place) -> Place | None:
+def from_root(place: SourceLine) -> SourceLine | None:
     """The place with its file from the repository's root.
 
     None for files outside of it, and for packages that are installed in it: they are not committed.
@@ -28,9 +28,9 @@ def from_root(place: Place) -> Place | None:
     folder = root()
     if not file.is_relative_to(folder) or any(file.is_relative_to(one) for one in _INSTALLED):
         return None
-    return Place(file.relative_to(folder).as_posix(), place.line)
+    return SourceLine(file.relative_to(folder).as_posix(), place.line)
 
 
-def shown(places: Sequence[Place]) -> Place | None:
+def shown(places: Sequence[SourceLine]) -> SourceLine | None:
     """Of the places that something is about, the first that the repository has; else the first."""
     return next((one for one in places if from_root(one)), places[0] if places else None)

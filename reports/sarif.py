@@ -20,8 +20,8 @@ from ..language.version import VERSION
 from ..traces.events import events, lanes
 from ..traces.show import show
 from ..traces.trace import Trace
-from .findings import Finding, findings
-from .judged import Judged, Place, Standing
+from .findings import ReportedFinding, findings
+from .judged import Judged, SourceLine, Standing
 from .repository import from_root, shown
 
 _SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json"
@@ -40,7 +40,7 @@ def sarif(judged: Sequence[Judged]) -> str:
     aside = [one for one in found if one.judged.standing is not Standing.SURPRISING]
     rules = {_rule_name(finding): _rule(finding) for finding in wrong}
     numbers = {name: number for number, name in enumerate(rules)}
-    same: dict[str, list[Finding]] = {}
+    same: dict[str, list[ReportedFinding]] = {}
     for finding in wrong:
         same.setdefault(_fingerprint(finding, finding.trace()), []).append(finding)
     driver = {
@@ -65,11 +65,11 @@ def sarif(judged: Sequence[Judged]) -> str:
     return json.dumps({"$schema": _SCHEMA, "version": "2.1.0", "runs": [run]}, indent=2) + "\n"
 
 
-def _rule_name(finding: Finding) -> str:
+def _rule_name(finding: ReportedFinding) -> str:
     return f"{finding.judged.model}/{finding.about}"
 
 
-def _rule(finding: Finding) -> Json:
+def _rule(finding: ReportedFinding) -> Json:
     """A rule, with the texts that GitHub shows above a finding and beside it."""
     model, about = finding.judged.model, finding.about
     texts = {claim.name: claim.text for claim in finding.judged.claims if claim.text}
@@ -85,7 +85,9 @@ def _rule(finding: Finding) -> Json:
     }
 
 
-def _result(finding: Finding, more: Sequence[Finding], fingerprint: str, rule: int) -> Json:
+def _result(
+    finding: ReportedFinding, more: Sequence[ReportedFinding], fingerprint: str, rule: int
+) -> Json:
     trace = finding.trace()
     lines = [finding.title, finding.text]
     lines += [f"check again: {finding.command}"] if finding.command else []
@@ -104,7 +106,7 @@ def _result(finding: Finding, more: Sequence[Finding], fingerprint: str, rule: i
     return result
 
 
-def _notification(finding: Finding) -> Json:
+def _notification(finding: ReportedFinding) -> Json:
     failed = finding.judged.standing is Standing.FAILED
     return {
         "level": "error" if failed else "warning",
@@ -113,14 +115,14 @@ def _notification(finding: Finding) -> Json:
     }
 
 
-def _fingerprint(finding: Finding, trace: Trace | None) -> str:
+def _fingerprint(finding: ReportedFinding, trace: Trace | None) -> str:
     actions = [label.action for label in trace.labels] if trace is not None else []
     instance = finding.judged.instance if trace is None else ""
     facts = (finding.judged.model, instance, finding.about, *actions)
     return hashlib.sha256("\0".join(facts).encode()).hexdigest()
 
 
-def _flows(finding: Finding, trace: Trace) -> Iterator[Json]:
+def _flows(finding: ReportedFinding, trace: Trace) -> Iterator[Json]:
     """A thread for each process that takes part, its steps numbered in the order of all."""
     found = events(trace.labels)
     for name in lanes(found):
@@ -134,7 +136,7 @@ def _flows(finding: Finding, trace: Trace) -> Iterator[Json]:
             yield {"id": name, "message": {"text": name}, "locations": steps}
 
 
-def _step(finding: Finding, trace: Trace, number: int, text: str) -> Iterator[Json]:
+def _step(finding: ReportedFinding, trace: Trace, number: int, text: str) -> Iterator[Json]:
     """A step of the spec, with what it changes; below it, the code that takes it."""
     before, after = trace.named(number - 1), trace.named(number)
     changes = {n: {"text": show(v)} for n, v in after.items() if v != before[n]}
@@ -155,20 +157,20 @@ def _step(finding: Finding, trace: Trace, number: int, text: str) -> Iterator[Js
         }
 
 
-def _locations(finding: Finding) -> list[Json]:
+def _locations(finding: ReportedFinding) -> list[Json]:
     return [_location(_shown(finding))]
 
 
-def _shown(finding: Finding) -> Place:
-    return shown(finding.places) or Place(".", 1)
+def _shown(finding: ReportedFinding) -> SourceLine:
+    return shown(finding.places) or SourceLine(".", 1)
 
 
-def _location(place: Place, text: str = "") -> Json:
+def _location(place: SourceLine, text: str = "") -> Json:
     message = {"message": {"text": text}} if text else {}
     return {"physicalLocation": _physical(place)} | message
 
 
-def _physical(place: Place) -> Json:
+def _physical(place: SourceLine) -> Json:
     inside = from_root(place)
     if inside is None:
         artifact = {"uri": Path(place.file).absolute().as_uri()}

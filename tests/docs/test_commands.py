@@ -7,11 +7,10 @@ import shlex
 from pathlib import Path
 
 import pytest
-import typer
 
 from quorate.cli import registry
 from quorate.cli.check import build
-from quorate.cli.commands import app
+from quorate.cli.commands import load_command
 from quorate.cli.engines import ENGINES
 from quorate.cli.settings import settle
 
@@ -40,8 +39,7 @@ def models_of_documents() -> set[str]:
 @pytest.mark.parametrize("command", commands())
 def test_a_command_names_what_is_there(command: str) -> None:
     _, name, *words = shlex.split(command)
-    parser = typer.main.get_command(app).commands[name]  # type: ignore[attr-defined]
-    given = parser.make_context(name, words).params
+    given = load_command(name).make_context(name, words).params
     if given.get("engine"):
         assert given["engine"] in ENGINES
     model = None

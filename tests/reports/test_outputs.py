@@ -16,7 +16,7 @@ from quorate.cli.judging import cases_of, judge
 from quorate.cli.manifest import load
 from quorate.reports.annotations import workflow_commands
 from quorate.reports.findings import findings
-from quorate.reports.judged import Claim, Judged, Place, Standing
+from quorate.reports.judged import Claim, Judged, SourceLine, Standing
 from quorate.reports.junit import junit
 from quorate.reports.markdown import markdown
 from quorate.reports.sarif import sarif
@@ -48,7 +48,7 @@ def judged(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Judged]:
     found = {n: judge(c, Limits(), folder / "traces", cache=False) for n, c in cases.items()}
     found["open"] = judge(cases["three"], Limits(max_states=1), folder / "traces", cache=False)
     found["broken"] = cases["three"].failed(
-        "no <module>, 100%:\n  at lock.py:3", Place("lock.py", 3)
+        "no <module>, 100%:\n  at lock.py:3", SourceLine("lock.py", 3)
     )
     return found
 
@@ -202,7 +202,7 @@ def test_sarif_has_the_shape_of_its_schema(judged: dict[str, Judged]) -> None:
 
 def test_sarif_runs_through_the_lines_of_a_counterexample(judged: dict[str, Judged]) -> None:
     one = judged["unexpected"]
-    line = Place("server.py", 7)
+    line = SourceLine("server.py", 7)
     one = dataclasses.replace(one, code={"exclusive": ((line,), ())})
     (run,) = json.loads(sarif([one]))["runs"]
     (result,) = run["results"]
@@ -245,7 +245,7 @@ def test_paths_are_from_the_root_of_the_repository(
     place = run["results"][0]["locations"][0]["physicalLocation"]["artifactLocation"]
     assert place == {"uri": "part/specs/lock.py", "uriBaseId": "%SRCROOT%"}
     outside = (Claim("exclusive", "always", "", pytest.__file__, 7),)
-    described = Place("specs/manifest.toml", 3)
+    described = SourceLine("specs/manifest.toml", 3)
     one = dataclasses.replace(one, claims=outside, described=described)
     assert "::error file=part/specs/manifest.toml,line=3," in workflow_commands([one])
 
@@ -265,7 +265,7 @@ def test_a_finding_is_known_again_wherever_its_lines_are(judged: dict[str, Judge
         one,
         instance="renamed",
         claims=tuple(dataclasses.replace(claim, line=claim.line + 9) for claim in one.claims),
-        actions={name: Place("other.py", 1) for name in one.actions},
+        actions={name: SourceLine("other.py", 1) for name in one.actions},
     )
     other = dataclasses.replace(one, model="another")
     prints = [

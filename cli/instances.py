@@ -1,0 +1,46 @@
+"""Builds the inputs of an engine: an instance of a spec, and an implementation's adapter."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from ..language.failures import UsageError
+from ..language.instance import Instance, instantiate
+from ..traces.adapter import Adapter
+from ..traces.trace import Setting
+from .doing import doing
+from .registry import Model
+from .settings import values
+
+CORRECT = "/correct"
+"""Suffix of an implementation's name that switches all its flaws off."""
+
+
+def build(
+    model: Model,
+    parameters: Mapping[str, Setting],
+    flaws: tuple[str, ...],
+    *,
+    followed: bool = False,
+) -> Instance:
+    """The instance of a model with its parameters fixed. Raises UsageError, SpecErrors.
+
+    `followed`: its steps will be told, not searched for.
+    """
+    with doing("translating the spec"):
+        given = values(model, parameters)
+        missing = [n for n, p in model.parameters.items() if p.default is None and n not in given]
+        if missing:
+            what = "values for its parameters" if len(missing) > 1 else "a value for its parameter"
+            options = " ".join(f"--set {name}=..." for name in missing)
+            needed = f"{model.spec.__name__} needs {what} {', '.join(missing)}"
+            raise UsageError(f"{needed}: {options}")
+        return instantiate(model.spec, given, flaws, model.outside, followed=followed)
+
+
+def implementation(
+    model: Model, against: str, flaws: tuple[str, ...]
+) -> tuple[Adapter, tuple[str, ...]]:
+    """The adapter of an implementation, and its flaws: those given, or none. Raises UsageError."""
+    name = against.removesuffix(CORRECT)
+    return model.adapter(name), flaws if name == against else ()

@@ -1,0 +1,111 @@
+"""Options that several commands share. All others are declared with their command."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Callable
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from .suggest import brief
+
+
+def int_option(
+    text: str, least: int = 1, most: int | None = None, *names: str, metavar: str = "N"
+) -> Any:
+    """Declare an integer option with an allowed range."""
+    return typer.Option(*names, metavar=metavar, parser=_whole(least, most), help=text)
+
+
+def text_option(metavar: str, text: str, *names: str) -> Any:
+    """Declare a string option; `names` replace the name of the function's parameter."""
+    return typer.Option(*names, metavar=metavar, help=text)
+
+
+def path_option(metavar: str, text: str) -> Any:
+    """Declare an option that names a file or folder."""
+    return typer.Option(metavar=metavar, parser=parse_path, help=text)
+
+
+def path_argument(metavar: str, text: str) -> Any:
+    """Declare an argument that names a file or folder."""
+    return typer.Argument(metavar=metavar, parser=parse_path, help=text)
+
+
+def output_option(text: str) -> Any:
+    """Declare an option that names an output file, or `-` for stdout."""
+    return typer.Option(metavar="FILE|-", parser=_target, help=text)
+
+
+def parse_path(text: str) -> Path:
+    """Convert an argument to a path; reject one that is blank."""
+    if not text.strip() or "\0" in text:  # Path("") would be the folder we are in
+        raise typer.BadParameter(f"{text!r} names no file or folder")
+    return Path(text)
+
+
+def _target(text: str) -> str:
+    return str(parse_path(text))
+
+
+def _whole(least: int, most: int | None = None) -> Callable[[str | int], int]:
+    """A parser of whole numbers; what it refuses it names, with what is allowed."""
+
+    def parse(given: str | int) -> int:
+        text = str(given)  # a default comes as it is
+        if re.fullmatch(r"[0-9]{1,18}", text):
+            number = int(text)
+            if number >= least and (most is None or number <= most):
+                return number
+        allowed = f"from {least}" if most is None else f"from {least} to {most}"
+        raise typer.BadParameter(f"{brief(text)!r} is not a whole number {allowed}")
+
+    return parse
+
+
+def _seconds(text: str) -> float:
+    try:
+        number = float(text)
+    except ValueError:
+        number = math.nan
+    if not 0 < number < math.inf:
+        raise typer.BadParameter(f"{brief(text)!r} is not a number of seconds above 0")
+    return number
+
+
+MODEL_HELP = "A name from `quorate list`, path/to/file.py[:Class] or package.module:Class."
+AGAINST_HELP = "Implementation: a name from the manifest, or module:name."
+ModelArgument = Annotated[str, typer.Argument(metavar="MODEL", help=MODEL_HELP)]
+ModelOption = Annotated[str, text_option("MODEL", MODEL_HELP, "--model")]
+TracedOption = Annotated[
+    str | None,
+    text_option("MODEL", "Default: the trace's model, if it belongs to this project.", "--model"),
+]
+InstanceOption = Annotated[
+    str | None,
+    text_option("NAME", "Instance from the manifest. Default without --set and --flaw: the first."),
+]
+SetOption = Annotated[
+    list[str] | None,
+    text_option("NAME=VALUE", "Set a parameter, or the size of a node set.", "--set"),
+]
+FlawOption = Annotated[list[str] | None, text_option("NAME", "Switch on a known flaw.")]
+_PROPERTY = "Property to check, or `deadlock`. Default: the instance's, or all except witnesses."
+PropertyOption = Annotated[list[str] | None, text_option("NAME", _PROPERTY, "--property")]
+WorkersOption = Annotated[int, int_option("Number of parallel workers.", most=64)]
+JobsOption = Annotated[int | None, int_option("Number of parallel jobs.", most=64)]
+MaxStatesOption = Annotated[int | None, int_option("Stop as inconclusive after N states.")]
+TimeLimitOption = Annotated[
+    float | None,
+    typer.Option(metavar="SECONDS", parser=_seconds, help="Stop as inconclusive after this time."),
+]
+TraceDirOption = Annotated[Path | None, path_option("DIR", "Folder for counterexamples.")]
+JsonOption = Annotated[str | None, output_option("Write the result as one JSON object.")]
+ConfigOption = Annotated[
+    Path | None, path_option("FILE", "Configuration. Default: [tool.quorate] in pyproject.toml.")
+]
+SlowOption = Annotated[bool | None, typer.Option("--slow/--fast", help="Include slow instances.")]
+CacheOption = Annotated[bool, typer.Option("--cache/--no-cache", help="Reuse earlier verdicts.")]

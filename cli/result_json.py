@@ -1,0 +1,133 @@
+"""The JSON object of a check. Its keys are a contract with scripts."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from ..checkers.result import CheckResult, Verdict, Violation
+from ..traces.trace import Setting
+from .engines import EXPLORE, Limits
+from .registry import Model
+from .results import CheckReport, command_line, not_checked_by
+from .settings import Settings, full
+
+
+def document(report: CheckReport) -> dict[str, Any]:
+    """The JSON object of a check."""
+    known = about(report.model, report.settings, report.parameters, report.limits, report.command)
+    return _document(known, report.result, report.saved, report.not_checked)
+
+
+def about(
+    model: Model,
+    settings: Settings,
+    parameters: Mapping[str, Setting],
+    limits: Limits,
+    command: str,
+) -> dict[str, Any]:
+    """What the JSON object of a check says of the question, not of the answer."""
+    return {
+        "model": model.name,
+        "instance": settings.entry.name if settings.entry else None,
+        "parameters": dict(parameters),
+        "flaws": list(settings.flaws),
+        "workers": limits.workers,
+        "command": command,
+    }
+
+
+def remembered(
+    model: Model, settings: Settings, limits: Limits, result: CheckResult
+) -> dict[str, Any]:
+    """The JSON object of a result that an earlier run had, without counterexamples."""
+    parameters = full(model, settings.parameters)
+    command = command_line(model, settings, parameters, limits, result.engine)
+    known = about(model, settings, parameters, limits, command)
+    return _document(known, result, {}, not_checked_by(model, settings, parameters, result))
+
+
+def unanswered(about: Mapping[str, Any], reason: str, engine: str = EXPLORE) -> dict[str, Any]:
+    """The JSON object of a check that came to no answer.
+
+    `about` has what is known of `model`, `instance`, `parameters`, `flaws`, `workers`, `command`.
+    """
+    unknown: dict[str, Any] = {
+        "instance": None,
+        "parameters": {},
+        "flaws": [],
+        "workers": 1,
+        "command": None,
+    }
+    result = CheckResult(
+        engine=engine,
+        verdict=Verdict.INCONCLUSIVE,
+        reason=reason,
+        distinct_states=0 if engine == EXPLORE else None,
+        generated_states=0 if engine == EXPLORE else None,
+        depth=0,
+        seconds=0.0,
+        peak_memory_bytes=0,
+        engine_bytes=0,
+        properties={},
+        violations=(),
+        coverage={},
+        covered="nothing was checked",
+    )
+    return _document({**unknown, **about}, result, {}, [f"everything: {reason}"])
+
+
+def _document(
+    about: Mapping[str, Any],
+    result: CheckResult,
+    saved: Mapping[str, Path],
+    not_checked: Sequence[str],
+) -> dict[str, Any]:
+    counted = result.distinct_states is not None and result.seconds > 0
+    rate = (result.distinct_states or 0) / result.seconds if counted else None
+    return {
+        "model": about["model"],
+        "instance": about["instance"],
+        "parameters": about["parameters"],
+        "flaws": about["flaws"],
+        "engine": result.engine,
+        "workers": about["workers"],
+        "verdict": result.verdict.value,
+        "reason": result.reason or None,
+        "covered": result.covered,
+        "distinct_states": result.distinct_states,
+        "generated_states": result.generated_states,
+        "depth": result.depth,
+        "levels": list(result.levels),
+        "seconds": result.seconds,
+        "states_per_second": rate,
+        "peak_memory_bytes": result.peak_memory_bytes,
+        "engine_bytes": result.engine_bytes,
+        "properties": {name: verdict.value for name, verdict in result.properties.items()},
+        "violations": [_described(violation, saved) for violation in result.violations],
+        "unproved": [_described(violation, saved) for violation in result.unproved],
+        "assumptions": list(result.assumptions),
+        "other_sizes": [dataclasses.asdict(one) for one in result.other_sizes],
+        "obligations": [dataclasses.asdict(one) for one in result.obligations],
+        "events": result.events,
+        "queries": [dataclasses.asdict(one) for one in result.queries],
+        "witnesses": dict(result.witnesses),
+        "coverage": dict(result.coverage),
+        "reach": None if result.reach is None else dataclasses.asdict(result.reach),
+        "unreduced": list(result.unreduced),
+        "left_out": dict(result.left_out),
+        "not_checked": list(not_checked),
+        "command": about["command"],
+    }
+
+
+def _described(violation: Violation, saved: Mapping[str, Path]) -> dict[str, Any]:
+    return {
+        "property": violation.property,
+        "kind": violation.kind,
+        "length": None if violation.trace is None else len(violation.trace),
+        "trace": str(saved[violation.property]) if violation.property in saved else None,
+        "message": violation.message,
+    }

@@ -1,0 +1,185 @@
+"""Finishes an engine's result: signs and saves its traces, and lists what was not checked."""
+
+from __future__ import annotations
+
+import dataclasses
+import platform
+import shlex
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from ..checkers.result import CheckResult, Verdict, Violation
+from ..language.instance import Instance
+from ..language.version import VERSION
+from ..traces.trace import Setting, Trace
+from .engines import EXPLORE, Limits
+from .instances import build
+from .outputs import DEFAULT_TRACE_DIR
+from .registry import Model
+from .saving import file_name, save
+from .settings import Settings, assignments, instance_options, stored
+from .status import Status
+
+
+@dataclass(frozen=True)
+class CheckReport:
+    """A finished check, with what is needed to print it and to run it again."""
+
+    model: Model
+    settings: Settings
+    limits: Limits
+    parameters: Mapping[str, Setting]
+    instance: Instance
+    result: CheckResult
+    engine: str
+    saved: Mapping[str, Path]
+    """Property -> where its counterexample was saved."""
+    command: str
+    not_checked: tuple[str, ...]
+    unsaved: str = ""
+    """Why counterexamples are not saved, where some are not."""
+
+
+def finished(
+    model: Model,
+    settings: Settings,
+    limits: Limits,
+    instance: Instance,
+    result: CheckResult,
+    *,
+    engine: str,
+    command: str,
+    trace_dir: Path | None,
+) -> CheckReport:
+    """The report of a result, whose traces are saved and say where they come from."""
+    parameters = stored(instance.parameters)
+
+    def signed(violation: Violation) -> Violation:
+        if violation.trace is None:
+            return violation
+        own = violation.trace.meta.parameters
+        trace = sign(violation.trace, model, settings, own, command)
+        if own != parameters:  # a proof for any number may show what goes wrong in other sizes
+            meta = dataclasses.replace(trace.meta, instance="")
+            trace = dataclasses.replace(trace, meta=meta)
+        return dataclasses.replace(violation, trace=trace)
+
+    result = dataclasses.replace(
+        result,
+        violations=tuple(map(signed, result.violations)),
+        unproved=tuple(map(signed, result.unproved)),
+    )
+    traces = {v.property: v.trace for v in (*result.unproved, *result.violations) if v.trace}
+    names = {
+        name: file_name(model, settings, trace.meta.parameters, name, engine)
+        for name, trace in traces.items()
+    }
+
+    def instance_of(trace: Trace) -> Instance:
+        if trace.meta.parameters == parameters:
+            return instance
+        return build(model, trace.meta.parameters, settings.flaws)
+
+    saved, unsaved = save(traces, names, instance_of, trace_dir or DEFAULT_TRACE_DIR)
+    silent = not_checked_by(model, settings, parameters, result)
+    return CheckReport(
+        model,
+        settings,
+        limits,
+        parameters,
+        instance,
+        result,
+        engine,
+        saved,
+        command,
+        silent,
+        unsaved,
+    )
+
+
+def sign(
+    trace: Trace,
+    model: Model,
+    settings: Settings,
+    parameters: Mapping[str, Setting],
+    command: str,
+) -> Trace:
+    """The trace, saying where it comes from, as only the command line knows."""
+    versions = {
+        **trace.meta.versions,
+        "quorate": VERSION,
+        "python": platform.python_version(),
+    }
+    meta = dataclasses.replace(
+        trace.meta,
+        model=model.name,
+        instance=settings.entry.name if settings.entry else "",
+        parameters=parameters,
+        flaws=settings.flaws,
+        command=command,
+        versions=versions,
+    )
+    return dataclasses.replace(trace, meta=meta)
+
+
+def status_of(result: CheckResult) -> Status:
+    """The exit status of a verdict. A value outside its bound is a fault of the spec."""
+    match result.verdict:
+        case Verdict.HOLDS:
+            return Status.HOLDS
+        case Verdict.VIOLATED:
+            return Status.VIOLATED
+        case Verdict.INCONCLUSIVE:
+            return Status.INCONCLUSIVE
+        case Verdict.ERROR:
+            return Status.USAGE
+
+
+def command_line(
+    model: Model,
+    settings: Settings,
+    parameters: Mapping[str, Setting],
+    limits: Limits,
+    engine: str = EXPLORE,
+) -> str:
+    """The command that does this check again."""
+    entry, given = settings.entry, settings.given
+    words = ["quorate", "check", model.name, *instance_options(settings, parameters)]
+    for name in given.properties or settings.lent_properties:
+        words += ["--property", name]
+    if engine != EXPLORE:
+        words += ["--engine", engine]
+    elif settings.symmetry is not None and not (entry and settings.symmetry is entry.symmetry):
+        words.append("--symmetry" if settings.symmetry else "--no-symmetry")
+    for option in ("max_states", "max_depth", "time_limit", "k", "runs", "seed", "against"):
+        limit = getattr(limits, option)
+        if limit is not None:
+            words += ["--" + option.replace("_", "-"), str(limit)]
+    return shlex.join(words)
+
+
+def not_checked_by(
+    model: Model, settings: Settings, parameters: Mapping[str, Setting], result: CheckResult
+) -> tuple[str, ...]:
+    """What the run says nothing about: the engine's list, and what the settings left out."""
+    notes = list(result.not_checked)
+    bound = {n: value for n, value in parameters.items() if n not in result.any_value}
+    if bound:
+        given = ", ".join(assignments(bound))
+        notes.append(f"other parameters than {given}")
+    drawn = result.events is not None or result.reach is not None  # such engines say it themselves
+    if result.verdict is Verdict.INCONCLUSIVE and not (result.obligations or drawn):
+        notes.append(f"states not reached yet: {result.reason}")
+    elif not result.any_value and any(violation.trace for violation in result.violations):
+        notes.append(
+            f"states beyond depth {result.depth}: the search ends where it finds something"
+        )
+    idle = [action for action, times in result.coverage.items() if not times]
+    if idle:
+        notes.append(f"actions never taken: {', '.join(idle)}")
+    if model.flaws and not settings.flaws:
+        notes.append(f"the flaws: {', '.join(model.flaws)}")
+    if model.unclaimed:
+        notes.append(f"claimed only of specs that this one extends: {', '.join(model.unclaimed)}")
+    return tuple(notes)
