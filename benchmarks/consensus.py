@@ -16,9 +16,9 @@ from typing import Any
 
 from ..checkers.result import CheckResult
 from ..language import Instance, Spec, instantiate
+from ..models.atomic_commit.two_phase import TwoPhaseCommit
 from ..models.paxos.spec import Paxos
-from ..models.raft_core.spec import RaftCore, Variant
-from ..models.two_phase_commit.spec import TwoPhaseCommit
+from ..models.raft.calibration import RaftCore, Variant
 from .measure import Known, explored, prepare
 
 WORKERS = (1, 2)

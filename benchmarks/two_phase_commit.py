@@ -19,7 +19,7 @@ from statistics import median
 
 from ..checkers.explorer import explore
 from ..language import instantiate
-from ..models.two_phase_commit.spec import TwoPhaseCommit
+from ..models.atomic_commit.two_phase import TwoPhaseCommit
 from . import yardstick
 from .measure import Known, explored, prepare
 

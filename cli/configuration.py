@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..language.failures import UsageError
+from .built_in import manifests_in
 from .loading import PROJECT
 from .manifest import (
-    MANIFEST,
     Manifest,
     ManifestError,
     describes_a_model,
@@ -119,9 +119,9 @@ def _files(folder: Path, name: str) -> list[Path]:
     place = folder / name
     if place.is_file():
         return [place]
-    pattern = f"{name}/**/{MANIFEST}" if place.is_dir() else name
     try:
-        return sorted(path for path in folder.glob(pattern) if path.is_file() and _ours(path))
+        found = manifests_in(folder, f"{name}/**") if place.is_dir() else folder.glob(name)
+        return sorted(path for path in found if path.is_file() and _ours(path))
     except (ValueError, NotImplementedError):  # an absolute pattern, or none at all
         return []
 

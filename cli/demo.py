@@ -93,7 +93,7 @@ def _where(report: CheckReport, path: Path, implementation: str) -> None:
     tell(f"  {program} replay {path} --against {implementation}")
     if model.manifest is not None:
         folder = os.path.relpath(model.manifest.path.parent)
-        tell(f"The spec is {folder}/spec.py, {folder}/README.md says what it is after.")
+        tell(f"The specs are in {folder}/, and its README.md explains them.")
 
 
 if __name__ == "__main__":

@@ -206,7 +206,7 @@ def claims(model: Model, settings: Settings) -> tuple[Claim, ...]:
 def actions(model: Model) -> Mapping[str, SourceLine]:
     """Where the actions of a spec are defined: the lines that a counterexample runs through."""
     found = {}
-    for owner in reversed(model.spec.__mro__):
+    for owner in reversed((*model.spec.__mro__, *model.flawed.__mro__)):
         for name, function in vars(owner).items():
             mark = mark_of(function)
             if mark is not None and mark.role == "action":

@@ -20,10 +20,10 @@ from ..language.diagnostics import Code, Diagnostic, SpecErrors
 from ..language.failures import UsageError
 from ..language.files import read_python
 from ..language.ir.nodes import Span
+from .built_in import SUITE as SUITE
 from .outputs import stdout_is_ours
 from .suggest import unknown
 
-SUITE = Path(__file__).resolve().parent.parent
 PROJECT = "pyproject.toml"
 
 

@@ -8,25 +8,25 @@ from __future__ import annotations
 
 import dataclasses
 import functools
-import re
-import tomllib
 import types
 import typing
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
-from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
 from ..language.failures import FileError, UsageError
 from ..language.files import LARGEST_WRITTEN, read_text
+from ..language.flaws import MANIFEST as MANIFEST
+from ..language.toml import toml_table
 from ..traces.trace import Outcome, Setting
+from .built_in import adapter_of, is_built_in
 from .suggest import unknown
 
 T = typing.TypeVar("T")
 
-MANIFEST = "manifest.toml"
-"""Beside a spec, its name."""
+_ADAPTER = "adapter:adapter"
+SURVIVORS = "survivors.toml"
 EXPECTED = ("holds", "violated", "error")
 CODE_EXPECTED = ("conforms", "diverges")
 DEADLOCK = "deadlock"
@@ -68,7 +68,7 @@ class ImplementationEntry:
     """
 
     name: str
-    adapter: str
+    adapter: str = _ADAPTER
     package: str = ""
     instance: str = ""
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
@@ -262,6 +262,15 @@ class Manifest:
     runs: tuple[RunEntry, ...] = ()
     defects: tuple[DefectEntry, ...] = ()
     survivors: tuple[SurvivorEntry, ...] = ()
+    flawed: str = ""
+    invariants: tuple[str, ...] = ()
+    without: tuple[str, ...] = ()
+
+    def explained_mutants(self) -> tuple[SurvivorEntry, ...]:
+        """Read the model's entries in `survivors.toml` beside the manifest, and add its own."""
+        path = self.path.with_name(SURVIVORS)
+        table = read_table(path) if path.is_file() else {}
+        return self.survivors + _entries(table, self.name, SurvivorEntry, path)
 
     def instance(self, name: str) -> InstanceEntry:
         """The instance of that name; UsageError where there is none."""
@@ -297,12 +306,7 @@ def describes_a_model(path: Path) -> bool:
 
     Raises ManifestError for a file that is not TOML.
     """
-    return _has_model(path, _text(path))
-
-
-@lru_cache(maxsize=256)
-def _has_model(path: Path, text: str) -> bool:
-    return "model" in _table(path, text)
+    return "model" in read_table(path)
 
 
 def _text(path: Path) -> str:
@@ -320,32 +324,10 @@ def read_table(path: Path) -> dict[str, Any]:
 
 
 def _table(path: Path, text: str) -> dict[str, Any]:
-    if _LONG_KEY.search(text):  # tomllib takes memory with the square of its length
-        raise ManifestError(_TOO_DEEP.format(path))
     try:
-        table = tomllib.loads(text)
-    except RecursionError:
-        raise ManifestError(_TOO_DEEP.format(path)) from None
-    except ValueError as error:  # also a number beyond all measure
-        raise ManifestError(f"{path}: not TOML: {error}") from None
-    level: list[Any] = [table]
-    for _ in range(_DEEPEST):
-        level = [inner for one in level for inner in _inside(one)]
-    if level:
-        raise ManifestError(_TOO_DEEP.format(path))
-    return table
-
-
-_DEEPEST = 50
-_KEY = r"""(?:[\w-]+|"[^"\n]*"|'[^'\n]*')[ \t]*"""
-_LONG_KEY = re.compile(rf"^[ \t]*(?:{_KEY}\.[ \t]*){{{_DEEPEST}}}", re.MULTILINE)
-_TOO_DEEP = f"{{}}: tables and arrays stand in each other more than {_DEEPEST} deep"
-
-
-def _inside(value: Any) -> Iterable[Any]:
-    """The tables and arrays in one."""
-    inner = value.values() if isinstance(value, dict) else value
-    return (one for one in inner if isinstance(one, dict | list))
+        return toml_table(path, text)
+    except FileError as error:
+        raise ManifestError(str(error)) from None
 
 
 def load(path: Path) -> Manifest:
@@ -377,7 +359,7 @@ def _manifest(path: Path, text: str) -> Manifest:
         **dataclasses.asdict(about),
         properties=_entries(table, "properties", PropertyEntry, path),
         instances=_entries(table, "instances", InstanceEntry, path),
-        implementations=_entries(table, "implementations", ImplementationEntry, path),
+        implementations=_implementations(table, about.name, path),
         flaws=_sources(table, path),
         out_of_reach=_entries(table, "out_of_reach", OutOfReachEntry, path),
         logs=_entries(table, "logs", LogEntry, path),
@@ -400,10 +382,28 @@ class _ModelEntry:
     source: str = ""
     asked_for: tuple[str, ...] = ()
     inductive: tuple[str, ...] = ()
+    flawed: str = ""
+    invariants: tuple[str, ...] = ()
+    without: tuple[str, ...] = ()
+
+
+def _implementations(
+    table: Mapping[str, Any], model: str, path: Path
+) -> tuple[ImplementationEntry, ...]:
+    """Read `[[implementations]]`. The adapter of a built-in model is found without an entry."""
+    listed = _entries(table, "implementations", ImplementationEntry, path)
+    found = adapter_of(model) if is_built_in(path) else None
+    if found is None:
+        return listed
+    return tuple(
+        dataclasses.replace(one, adapter=found) if one.adapter == _ADAPTER else one
+        for one in listed or [ImplementationEntry(model)]
+    )
 
 
 def _targets(manifest: Manifest) -> None:
     targets = [("[model] spec", manifest.spec)]
+    targets += [("[model] flawed", manifest.flawed)] if manifest.flawed else []
     targets += [(f"property {e.name!r}", e.target) for e in manifest.properties]
     targets += [(f"implementation {e.name!r}", e.adapter) for e in manifest.implementations]
     targets += [(f"log {e.name!r}", e.map) for e in manifest.logs]

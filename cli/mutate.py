@@ -9,15 +9,15 @@ import sys
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 from ..language.counting import counted
 from ..language.failures import UsageError
 from ..language.files import from_here
+from ..language.flaws import manifest_beside
 from ..language.plain import plain
 from .instances import build
-from .manifest import MANIFEST, InstanceEntry
+from .manifest import InstanceEntry
 from .options import (
     JobsOption,
     JsonOption,
@@ -155,7 +155,7 @@ def _elsewhere(model: Model) -> frozenset[str]:
     found = set()
     for base in model.spec.__mro__[1:-1]:
         file = inspect.getsourcefile(base)
-        if file and file != own and (Path(file).parent / MANIFEST).is_file():
+        if file and file != own and manifest_beside(file).is_file():
             found |= {inspect.getsourcefile(one) for one in base.__mro__[:-1]}
     return frozenset(file for file in found if file and file != own)
 

@@ -10,9 +10,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ..language.failures import UsageError
+from .built_in import manifests_in
 from .configuration import configured, manifests_of
 from .loading import PROJECT
-from .manifest import MANIFEST, Manifest, ManifestError, describes_a_model, load
+from .manifest import Manifest, ManifestError, describes_a_model, load
 
 
 @dataclass
@@ -40,8 +41,9 @@ def project_of(folder: Path) -> Project:
             project.add(path, found)
     except UsageError as error:
         project.problems.append(str(error))
-    beside = _nearest(folder, MANIFEST)
-    if beside is not None:
+    full = folder.resolve()
+    for file in next(filter(None, map(manifests_in, (full, *full.parents))), ()):
+        beside = Path(os.path.relpath(file))
         try:
             if describes_a_model(beside):
                 project.add(beside, load(beside))

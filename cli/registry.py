@@ -21,9 +21,10 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from ..language.annotations import node_class_of
-from ..language.declarations import ParameterDeclaration, mark_of
+from ..language.declarations import ParameterDeclaration, given_name, mark_of
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
+from ..language.flaws import manifest_beside, with_flaws
 from ..language.instance import require_annotations
 from ..language.ir.nodes import PropertyKind
 from ..language.shape import flaws_of, parameter_attributes
@@ -33,7 +34,7 @@ from ..traces.log_map import LogMap
 from ..traces.raised import told
 from ..traces.trace import Setting
 from . import loading
-from .loading import SUITE
+from .built_in import SUITE, is_built_in, manifests_in
 from .manifest import (
     DEADLOCK,
     MANIFEST,
@@ -91,6 +92,11 @@ class Model:
         flaws = flaws_of(self.spec)
         found = parameter_attributes(self.spec)
         return {a.name: _parameter(a) for a in found if a.name not in flaws}
+
+    @property
+    def flawed(self) -> type[Spec]:
+        """The spec combined with the classes of flaws that stand beside it."""
+        return with_flaws(self.spec)
 
     @functools.cached_property
     def flaws(self) -> dict[str, str]:
@@ -213,7 +219,7 @@ class Model:
         """The module in which that is, and its name there."""
         if self.manifest is not None and name in entries:
             place, attribute = loading.split(entries[name])
-            place = _beside(self.manifest, place, "quorate.implementations.adapters.")
+            place = _beside(self.manifest, place, "quorate.implementations.")
         elif ":" in name:
             place, attribute = loading.split(name)
         else:
@@ -237,21 +243,21 @@ def _of_version(model: str, implementation: str, package: str, version: str) -> 
 def manifests(folder: Path = SUITE / "models") -> dict[str, Manifest]:
     """The suite's own models by name, in order. Raises ManifestError."""
     found: dict[str, Manifest] = {}
-    for path in sorted(folder.glob(f"*/{MANIFEST}")):
+    for path in manifests_in(folder, "*"):
         manifest = load(path)
         if manifest.name in found:
             raise ManifestError(f"{path}: {found[manifest.name].path} has the same name")
         found[manifest.name] = manifest
-    return found
+    return dict(sorted(found.items()))
 
 
 def manifest_of(name: str) -> Manifest | None:
-    """The suite's own model of a name, which its folder has too: the others are not read."""
-    path = SUITE / "models" / name.replace("-", "_") / MANIFEST
-    if not os.path.isfile(path):  # a name that no path can have is none either
-        return None
-    manifest = load(path)
-    return manifest if manifest.name == name else None
+    """Find a built-in model by name, parsing only the manifests that mention it."""
+    for path in manifests_in(SUITE / "models", "*"):
+        text = path.read_text(encoding="utf-8", errors="replace")
+        if (f'"{name}"' in text or f"'{name}'" in text) and load(path).name == name:
+            return load(path)
+    return None
 
 
 def registered() -> tuple[dict[str, Manifest], list[str]]:
@@ -262,7 +268,7 @@ def registered() -> tuple[dict[str, Manifest], list[str]]:
     from .projects import project_of
 
     known, project = manifests(), project_of(Path())
-    own = {n: m for n, m in project.manifests.items() if not _is_ours(m.path)}
+    own = {n: m for n, m in project.manifests.items() if not is_built_in(m.path)}
     named = {(spec_place(m) if n in known else n): m for n, m in own.items()}
     return named | known, project.problems
 
@@ -282,7 +288,7 @@ def find(text: str, folder: Path = Path()) -> Model:
     known, project = manifest_of(text), project_of(folder)
     own = project.manifests.get(text)
     if known is not None:
-        if own is not None and not _is_ours(own.path):
+        if own is not None and not is_built_in(own.path):
             theirs = f"{own.path} is of {spec_place(own)}"
             _say_once(f"{text} is the model that comes with Quorate; {theirs}")
         return from_manifest(known)
@@ -314,7 +320,7 @@ def from_manifest(manifest: Manifest) -> Model:
     """
     place, name = loading.split(spec_place(manifest))
     spec = _spec_class(loading.load_module(place), name)
-    known = manifest.name if _is_ours(manifest.path) else f"{place}:{name}"
+    known = manifest.name if is_built_in(manifest.path) else f"{place}:{name}"
     return _described(known, spec, manifest)
 
 
@@ -326,7 +332,7 @@ def spec_place(manifest: Manifest) -> str:
 
 def extended(model: Model) -> list[Manifest]:
     """The manifests of the suite's models whose specs this one extends, the nearest first."""
-    known = {f"quorate.models.{one.spec}": one for one in manifests().values()}
+    known = {spec_place(one): one for one in manifests().values()}
     places = (f"{owner.__module__}:{owner.__name__}" for owner in model.spec.__mro__[1:])
     return [known[place] for place in places if place in known]
 
@@ -350,7 +356,7 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     """The model that a spec and its manifest make, if all that is named there exists."""
     _known_flaws(manifest, spec)
     # A manifest that lists none leaves it to those of the specs that this one extends.
-    outside = _outside(manifest) if manifest.properties else _inherited(spec)
+    outside = _outside(manifest) if manifest.properties or manifest.invariants else _inherited(spec)
     model = Model(name, spec, manifest, outside)
     for key, names in (("asked_for", manifest.asked_for), ("inductive", manifest.inductive)):
         for named in names:
@@ -384,17 +390,21 @@ def _of_module(text: str, spec: type[Spec], module: ModuleType) -> Model:
     if manifest is not None:
         return _described(text, spec, manifest)
     # Without a manifest, the property functions that the spec's module defines or imports.
-    outside = {
-        key: value
+    return Model(text, spec, None, {**_inherited(spec), **_properties_in(module)})
+
+
+def _properties_in(module: ModuleType) -> dict[str, Callable[..., Any]]:
+    """Find the property functions that a module defines or imports."""
+    return {
+        (given_name(value) if value.__module__ == module.__name__ else None) or key: value
         for key, value in vars(module).items()
         if isinstance(value, FunctionType) and _property(key, value) is not None
     }
-    return Model(text, spec, None, {**_inherited(spec), **outside})
 
 
 def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
     """The manifest beside the module of a spec, if it is about this spec."""
-    beside = Path(module.__file__ or ".").parent / MANIFEST
+    beside = manifest_beside(module.__file__ or "spec.py")
     if not (beside.is_file() and describes_a_model(beside)):
         return None
     manifest = load(beside)
@@ -436,7 +446,23 @@ def _known_flaws(manifest: Manifest, spec: type[Spec]) -> None:
 
 
 def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
-    found = {}
+    """Collect the properties of the modules `invariants`, and those listed one by one."""
+    where = f"{manifest.path}: [model]"
+    every: dict[str, Callable[..., Any]] = {}
+    for place in manifest.invariants:
+        module = loading.load_module(_beside(manifest, place, "quorate.invariants."))
+        functions = [one for one in vars(module).items() if _property(*one) is not None]
+        if not functions:
+            raise ManifestError(f"{where} invariants: {place!r} has no properties")
+        for key, function in functions:
+            name = given_name(function) or key
+            if every.setdefault(name, function) is not function:
+                raise ManifestError(f"{where} invariants: two properties are called {name!r}")
+    words = {name: {name, _subject(function)} for name, function in every.items()}
+    for word in manifest.without:
+        if not any(word in known for known in words.values()):
+            raise ManifestError(f"{where} without: {unknown('property', word, every)}")
+    found = {name: every[name] for name in every if words[name].isdisjoint(manifest.without)}
     for entry in manifest.properties:
         place, name = loading.split(entry.target)
         module = loading.load_module(_beside(manifest, place, "quorate.invariants."))
@@ -444,16 +470,21 @@ def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
     return found
 
 
+def _subject(function: Callable[..., Any]) -> str:
+    """Return the name of the type that a property function is about."""
+    annotation = next(iter(function.__annotations__.values()), function)
+    return str(getattr(annotation, "__name__", annotation))
+
+
 def _beside(manifest: Manifest, place: str, prefix: str) -> str:
-    """A module named in a manifest: below `prefix` for our own, else a file beside the manifest."""
-    if _is_ours(manifest.path):
-        return prefix + place
+    """Resolve a module of a manifest: a file beside it; for built-in ones, below `prefix` first."""
     file = manifest.path.parent / f"{place.replace('.', '/')}.py"
-    return str(file) if file.is_file() else place
-
-
-def _is_ours(path: Path) -> bool:
-    return path.resolve().is_relative_to(SUITE / "models")
+    if not is_built_in(manifest.path):
+        return str(file) if file.is_file() else place
+    shared = SUITE.joinpath(*(prefix + place).split(".")[1:]).with_suffix(".py")
+    if file.is_file() and not shared.is_file():
+        return f"quorate.models.{manifest.path.resolve().parent.name}.{place}"
+    return prefix + place
 
 
 def _parameter(attribute: Any) -> Parameter:

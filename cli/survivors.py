@@ -56,5 +56,5 @@ def _about(entry: SurvivorEntry, one: Judged) -> bool:
 
 def reasons(model: Model, against: str | None) -> tuple[SurvivorEntry, ...]:
     """What the manifest says of mistakes in the spec, or in an implementation."""
-    entries = model.manifest.survivors if model.manifest else ()
+    entries = model.manifest.explained_mutants() if model.manifest else ()
     return tuple(one for one in entries if one.implementation == (against or ""))

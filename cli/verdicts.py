@@ -101,7 +101,7 @@ class Known:
 
 def source_of(model: Model) -> str | None:
     """A digest of what a model is made from, as its files are now; None: unsure."""
-    return identity((model.spec, *sorted(model.outside.items())))
+    return identity((*model.flawed.__mro__, *sorted(model.outside.items())))
 
 
 def code_key(model: Model, implementation: str, *asked: object) -> str | None:
@@ -112,7 +112,7 @@ def code_key(model: Model, implementation: str, *asked: object) -> str | None:
     after it: only while it is the same was this the code that was judged.
     """
     module = model.adapter_module(implementation)
-    spec = (model.spec, *sorted(model.outside.items()))
+    spec = (*model.flawed.__mro__, *sorted(model.outside.items()))
     source = identity((module, *spec), installed=True)
     return None if source is None else _key("code", source, implementation, model.adapters, asked)
 

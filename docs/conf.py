@@ -14,7 +14,7 @@ include_patterns = [
     "CONTRIBUTING.md",
     "benchmarks/README.md",
     "docs/**",
-    "models/*/README.md",
+    "models/*/*.md",
 ]
 # Whole folders that are not looked into; the environment has a link back to the repository.
 exclude_patterns = [".*", "build", "out", "quorate-traces", "tests", "traces", "**/__pycache__"]

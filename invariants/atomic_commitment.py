@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Node, Set, always_possible, invariant, step_property, witness
+from ..language import Node, Set, always_possible, invariant, named, step_property, witness
 
 
 class AtomicCommitment(Protocol):
@@ -74,12 +74,14 @@ def decided(spec: AtomicCommitment, participant: Node) -> bool:
     return spec.committed(participant) or spec.aborted(participant)
 
 
+@named("AC1")
 @invariant
 def ac1(spec: AtomicCommitment) -> bool:
     """AC1: all processes that reach a decision reach the same one."""
     return not (some_commit(spec) and some_abort(spec))
 
 
+@named("AC2")
 @step_property
 def ac2(spec: AtomicCommitment, after: AtomicCommitment) -> bool:
     """AC2: a process cannot reverse its decision after it has reached one."""
@@ -91,12 +93,14 @@ def ac2(spec: AtomicCommitment, after: AtomicCommitment) -> bool:
     )
 
 
+@named("AC3")
 @invariant
 def ac3(spec: AtomicCommitment) -> bool:
     """AC3: the decision is to commit only if all processes voted yes."""
     return unanimous(spec) or not some_commit(spec)
 
 
+@named("AC4")
 @invariant
 def ac4(spec: FailingCommitment) -> bool:
     """AC4: if there are no failures and all processes voted yes, the decision is to commit.
@@ -106,6 +110,7 @@ def ac4(spec: FailingCommitment) -> bool:
     return spec.failure_occurred() or not unanimous(spec) or not some_abort(spec)
 
 
+@named("AC4-reached")
 @always_possible(repairs=False)
 def ac4_reached(spec: FailingCommitment) -> bool:
     """AC4, its other half: as long as nothing fails, a unanimous yes leads to commit everywhere."""
@@ -116,6 +121,7 @@ def ac4_reached(spec: FailingCommitment) -> bool:
     )
 
 
+@named("AC5")
 @always_possible()
 def ac5(spec: FailingCommitment) -> bool:
     """AC5: with failures that are tolerated, once all are repaired and no new ones occur for long
@@ -124,6 +130,7 @@ def ac5(spec: FailingCommitment) -> bool:
     return not spec.tolerated() or all(decided(spec, p) for p in spec.voters())
 
 
+@named("non-blocking")
 @always_possible(repairs=False)
 def non_blocking(spec: FailingCommitment) -> bool:
     """Non-blocking: the processes that did not fail decide, without waiting for any repair."""
@@ -133,18 +140,21 @@ def non_blocking(spec: FailingCommitment) -> bool:
     )
 
 
+@named("all-commit")
 @witness
 def all_commit(spec: AtomicCommitment) -> bool:
     """All participants commit."""
     return all(spec.committed(p) for p in spec.voters())
 
 
+@named("all-abort")
 @witness
 def all_abort(spec: AtomicCommitment) -> bool:
     """All participants abort."""
     return all(spec.aborted(p) for p in spec.voters())
 
 
+@named("some-abort")
 @witness
 def yes_voter_aborts(spec: AtomicCommitment) -> bool:
     """Somebody aborts that voted yes: the decision was not its own."""

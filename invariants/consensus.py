@@ -12,8 +12,8 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Node, Set, always_possible, invariant, step_property, witness
-from ..models.consensus.spec import Value
+from ..language import Node, Set, always_possible, invariant, named, step_property, witness
+from ..models.paxos.consensus import Value
 
 
 class Choosing(Protocol):
@@ -42,6 +42,7 @@ class Learning(Choosing, Protocol):
         """Whether nothing more can be asked of the proposers: their numbers have run out."""
 
 
+@named("Agreement")
 @invariant
 def agreement(spec: Choosing) -> bool:
     """Agreement: only a single value is chosen."""
@@ -52,18 +53,21 @@ def agreement(spec: Choosing) -> bool:
     )
 
 
+@named("Validity")
 @invariant
 def validity(spec: Choosing) -> bool:
     """Validity: only a value that has been proposed is chosen."""
     return all(spec.proposed(value) or not spec.is_chosen(value) for value in spec.choosable())
 
 
+@named("Integrity")
 @step_property
 def integrity(spec: Choosing, after: Choosing) -> bool:
     """Integrity: what is chosen stays chosen."""
     return all(after.is_chosen(value) or not spec.is_chosen(value) for value in spec.choosable())
 
 
+@named("learners-agree")
 @invariant
 def learners_agree(spec: Learning) -> bool:
     """Agreement, as learners see it: all that was ever learned is the same value."""
@@ -76,6 +80,7 @@ def learners_agree(spec: Learning) -> bool:
     )
 
 
+@named("learned-is-chosen")
 @invariant
 def learned_is_chosen(spec: Learning) -> bool:
     """A process never learns that a value has been chosen unless it actually has been."""
@@ -86,12 +91,14 @@ def learned_is_chosen(spec: Learning) -> bool:
     )
 
 
+@named("can-choose")
 @always_possible()
 def can_choose(spec: Choosing) -> bool:
     """A value can still be chosen."""
     return any(spec.is_chosen(value) for value in spec.choosable())
 
 
+@named("can-learn")
 @always_possible()
 def can_learn(spec: Learning) -> bool:
     """All that learn can still learn a value, as long as proposers have numbers left."""
@@ -107,12 +114,14 @@ def can_choose_unless_given_up(spec: Learning) -> bool:
     return spec.given_up() or any(spec.is_chosen(value) for value in spec.choosable())
 
 
+@named("some-chosen")
 @witness
 def some_chosen(spec: Choosing) -> bool:
     """A value is chosen."""
     return any(spec.is_chosen(value) for value in spec.choosable())
 
 
+@named("all-learn")
 @witness
 def all_learn(spec: Learning) -> bool:
     """All that learn have learned a value."""

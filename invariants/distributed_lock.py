@@ -9,8 +9,18 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Map, Node, Nodes, Set, always_possible, invariant, step_property, witness
-from ..models.distributed_lock.spec import Locked, Message, Transfer
+from ..language import (
+    Map,
+    Node,
+    Nodes,
+    Set,
+    always_possible,
+    invariant,
+    named,
+    step_property,
+    witness,
+)
+from ..models.locks.distributed import Locked, Message, Transfer
 
 
 class Handing(Protocol):
@@ -37,6 +47,7 @@ def is_under_way(spec: Handing, transfer: Transfer) -> bool:
     return transfer.epoch > spec.epoch[transfer.to]
 
 
+@named("MutualExclusion")
 @invariant
 def mutual_exclusion(spec: Handing) -> bool:
     """At most one node holds the lock."""
@@ -49,6 +60,7 @@ def mutual_exclusion(spec: Handing) -> bool:
     )
 
 
+@named("OneHolderPerEpoch")
 @invariant
 def one_holder_per_epoch(spec: Handing) -> bool:
     """No two nodes ever hold the lock in the same epoch."""
@@ -60,6 +72,7 @@ def one_holder_per_epoch(spec: Handing) -> bool:
     )
 
 
+@named("HistoryGrows")
 @step_property
 def history_grows_at_its_end(spec: Handing, after: Handing) -> bool:
     """A node takes the lock in an epoch above all in which it was held before."""
@@ -69,6 +82,7 @@ def history_grows_at_its_end(spec: Handing, after: Handing) -> bool:
     )
 
 
+@named("holder-is-ahead-of-nodes")
 @invariant
 def holder_is_ahead_of_nodes(spec: Handing) -> bool:
     """No node has an epoch above the holder's."""
@@ -80,6 +94,7 @@ def holder_is_ahead_of_nodes(spec: Handing) -> bool:
     )
 
 
+@named("holder-is-ahead-of-transfers")
 @invariant
 def holder_is_ahead_of_transfers(spec: Handing) -> bool:
     """While a node holds the lock, no transfer has an epoch above its own: all are taken."""
@@ -91,6 +106,7 @@ def holder_is_ahead_of_transfers(spec: Handing) -> bool:
     )
 
 
+@named("held-or-under-way")
 @invariant
 def held_or_under_way(spec: Handing) -> bool:
     """While the lock is under way, nobody holds it."""
@@ -99,6 +115,7 @@ def held_or_under_way(spec: Handing) -> bool:
     )
 
 
+@named("transfer-is-ahead-of-nodes")
 @invariant
 def transfer_is_ahead_of_nodes(spec: Handing) -> bool:
     """The epoch of a transfer that is under way is above that of every node."""
@@ -110,6 +127,7 @@ def transfer_is_ahead_of_nodes(spec: Handing) -> bool:
     )
 
 
+@named("transfer-is-ahead-of-transfers")
 @invariant
 def transfer_is_ahead_of_transfers(spec: Handing) -> bool:
     """The epoch of a transfer that is under way is above that of every other transfer."""
@@ -121,18 +139,21 @@ def transfer_is_ahead_of_transfers(spec: Handing) -> bool:
     )
 
 
+@named("holders-know-their-epoch")
 @invariant
 def holders_know_their_epoch(spec: Handing) -> bool:
     """A node that has held the lock in an epoch has forgotten no later one than that."""
     return all(locked.epoch <= spec.epoch[locked.node] for locked in holdings(spec))
 
 
+@named("can-be-held")
 @always_possible()
 def can_be_held(spec: Handing) -> bool:
     """Some node can still hold the lock: it is held, or under way."""
     return any(spec.held[node] for node in spec.nodes)
 
 
+@named("handed-back")
 @witness
 def handed_back(spec: Handing) -> bool:
     """The lock is with a node that has held it before, and others in between."""
@@ -144,6 +165,7 @@ def handed_back(spec: Handing) -> bool:
     )
 
 
+@named("old-transfer-is-refused")
 @witness
 def old_transfer_is_refused(spec: Handing) -> bool:
     """A transfer has come to a node that has left its epoch behind."""

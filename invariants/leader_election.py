@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Map, OrderedNodes, Set, always_possible, invariant, witness
-from ..models.ring_leader_election.spec import Message, Process
+from ..language import Map, OrderedNodes, Set, always_possible, invariant, named, witness
+from ..models.leader_election.ring import Message, Process
 
 
 class Ring(Protocol):
@@ -29,12 +29,14 @@ class Ring(Protocol):
         """Whether a message of the one goes to the other."""
 
 
+@named("UniqueLeader")
 @invariant
 def unique_leader(spec: Ring) -> bool:
     """There is at most one leader."""
     return all(leader == other for leader in spec.leaders for other in spec.leaders)
 
 
+@named("LeaderIsHighest")
 @invariant
 def leader_is_highest(spec: Ring) -> bool:
     """No process has a number above the leader's."""
@@ -45,6 +47,7 @@ def leader_is_highest(spec: Ring) -> bool:
     )
 
 
+@named("NumbersDiffer")
 @invariant
 def numbers_differ(spec: Ring) -> bool:
     """Once the processes are numbered, no two have the same number."""
@@ -55,12 +58,14 @@ def numbers_differ(spec: Ring) -> bool:
     )
 
 
+@named("numbered-first")
 @invariant
 def numbered_first(spec: Ring) -> bool:
     """Before the processes are numbered, nothing is sent and nobody leads."""
     return spec.numbered or (len(spec.messages) == 0 and len(spec.leaders) == 0)
 
 
+@named("highest-comes-back")
 @invariant
 def highest_comes_back(spec: Ring) -> bool:
     """A number that is back at its own process is the highest."""
@@ -72,6 +77,7 @@ def highest_comes_back(spec: Ring) -> bool:
     )
 
 
+@named("passed-are-lower")
 @invariant
 def passed_are_lower(spec: Ring) -> bool:
     """A number that has passed a process on its way from its own is above that process's."""
@@ -85,6 +91,7 @@ def passed_are_lower(spec: Ring) -> bool:
     )
 
 
+@named("can-elect")
 @always_possible()
 def can_elect(spec: Ring) -> bool:
     """A leader can still be elected."""
@@ -97,6 +104,7 @@ def elected(spec: Ring) -> bool:
     return len(spec.leaders) > 0
 
 
+@named("elected-by-others")
 @witness
 def elected_by_others(spec: Ring) -> bool:
     """A process leads though another has not sent its own number."""
@@ -108,6 +116,7 @@ def elected_by_others(spec: Ring) -> bool:
     )
 
 
+@named("thrown-away")
 @witness
 def thrown_away(spec: Ring) -> bool:
     """A number is with a process that has a higher one, and goes no further."""

@@ -23,7 +23,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import invariant
+from ..language import invariant, named
 
 
 class Answer(Protocol):
@@ -46,6 +46,7 @@ class AnsweredReads(Protocol):
         """That read; None before the first."""
 
 
+@named("Linearizability")
 @invariant
 def linearizable_reads(spec: AnsweredReads) -> bool:
     """A read returns all that clients knew of when it was invoked: it is never stale.

@@ -10,8 +10,8 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Map, Nodes, Set, invariant, step_property, witness
-from ..models.lock_service.spec import Client, Lease, Message, Release, Write
+from ..language import Map, Nodes, Set, invariant, named, step_property, witness
+from ..models.locks.service import Client, Lease, Message, Release, Write
 
 
 class Fencing(Protocol):
@@ -32,18 +32,21 @@ def granted(spec: Fencing) -> Set[Lease]:
     return {message for message in spec.messages if isinstance(message, Lease)}
 
 
+@named("Fencing")
 @invariant
 def fencing(spec: Fencing) -> bool:
     """Fencing: the storage's last write has the newest token of all that it has accepted."""
     return all(write.token <= spec.last for write in spec.accepted)
 
 
+@named("TokensRise")
 @step_property
 def tokens_rise(spec: Fencing, after: Fencing) -> bool:
     """Fencing, step by step: what the storage accepts is never older than what it accepted last."""
     return spec.last <= after.last
 
 
+@named("OneWriterPerToken")
 @invariant
 def one_writer_per_token(spec: Fencing) -> bool:
     """Fencing, for equal tokens: all accepted writes with the same token are of one client."""
@@ -55,6 +58,7 @@ def one_writer_per_token(spec: Fencing) -> bool:
     )
 
 
+@named("TokensAreGivenOnce")
 @invariant
 def tokens_are_given_once(spec: Fencing) -> bool:
     """No token is given to two clients."""
@@ -66,24 +70,28 @@ def tokens_are_given_once(spec: Fencing) -> bool:
     )
 
 
+@named("OneLease")
 @invariant
 def one_lease(spec: Fencing) -> bool:
     """Mutual exclusion, as far as the service goes: at most one lease runs."""
     return all(lease == other for lease in spec.leases for other in spec.leases)
 
 
+@named("leases-lock")
 @invariant
 def leases_lock(spec: Fencing) -> bool:
     """While a lease runs, the service takes the lock for held."""
     return spec.locked or len(spec.leases) == 0
 
 
+@named("given-tokens-are-known")
 @invariant
 def given_tokens_are_known(spec: Fencing) -> bool:
     """No client was told of a token above the newest that the service knows."""
     return all(lease.token <= spec.newest for lease in granted(spec))
 
 
+@named("leases-were-granted")
 @invariant
 def leases_were_granted(spec: Fencing) -> bool:
     """A client believes to hold the lock only with a token that it was given."""
@@ -93,6 +101,7 @@ def leases_were_granted(spec: Fencing) -> bool:
     )
 
 
+@named("writers-had-leases")
 @invariant
 def writers_had_leases(spec: Fencing) -> bool:
     """A client shows the storage only tokens that it was given."""
@@ -103,12 +112,14 @@ def writers_had_leases(spec: Fencing) -> bool:
     )
 
 
+@named("accepted-were-sent")
 @invariant
 def accepted_were_sent(spec: Fencing) -> bool:
     """The storage accepts only writes that a client has sent."""
     return all(write in spec.messages for write in spec.accepted)
 
 
+@named("two-believe")
 @witness
 def two_believe(spec: Fencing) -> bool:
     """Two clients believe at once to hold the lock."""
@@ -119,12 +130,14 @@ def two_believe(spec: Fencing) -> bool:
     )
 
 
+@named("two-have-written")
 @witness
 def two_have_written(spec: Fencing) -> bool:
     """The storage has accepted writes of two clients."""
     return any(write.client != other.client for write in spec.accepted for other in spec.accepted)
 
 
+@named("stale-write-waits")
 @witness
 def stale_write_waits(spec: Fencing) -> bool:
     """A write is on its way that the storage will refuse: it has accepted a newer token."""
@@ -133,6 +146,7 @@ def stale_write_waits(spec: Fencing) -> bool:
     )
 
 
+@named("released-in-time")
 @witness
 def released_in_time(spec: Fencing) -> bool:
     """A client gives the lock back while its lease still runs."""

@@ -13,9 +13,9 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Set, invariant, is_quorum, step_property, witness
-from ..models.consensus.spec import Value
-from ..models.voting.spec import Acceptor
+from ..language import Set, invariant, is_quorum, named, step_property, witness
+from ..models.paxos.consensus import Value
+from ..models.paxos.voting import Acceptor
 
 
 class Voters(Protocol):
@@ -115,6 +115,7 @@ def shows_safe_at(spec: Voters, ballot: int, value: Value) -> bool:
     )
 
 
+@named("VotesSafe")
 @invariant
 def votes_safe(spec: Voters) -> bool:
     """VotesSafe: a value that is voted for in a ballot is safe at that ballot."""
@@ -125,6 +126,7 @@ def votes_safe(spec: Voters) -> bool:
     )
 
 
+@named("OneValuePerBallot")
 @invariant
 def one_value_per_ballot(spec: Voters) -> bool:
     """OneValuePerBallot: all votes of a ballot are for the same value."""
@@ -138,6 +140,7 @@ def one_value_per_ballot(spec: Voters) -> bool:
     )
 
 
+@named("P1a")
 @step_property
 def votes_are_kept(spec: Voters, after: Voters) -> bool:
     """P1a: nobody votes in a ballot that it has promised to leave alone."""
@@ -150,6 +153,7 @@ def votes_are_kept(spec: Voters, after: Voters) -> bool:
     )
 
 
+@named("last-vote-was-cast")
 @invariant
 def last_vote_was_cast(spec: Messengers) -> bool:
     """What an acceptor has down as its last vote is a vote that it has cast."""
@@ -161,6 +165,7 @@ def last_vote_was_cast(spec: Messengers) -> bool:
     )
 
 
+@named("promises-are-kept")
 @invariant
 def promises_are_kept(spec: Messengers) -> bool:
     """Whoever has promised a ballot has left all below it behind."""
@@ -172,6 +177,7 @@ def promises_are_kept(spec: Messengers) -> bool:
     )
 
 
+@named("reported-votes-were-cast")
 @invariant
 def reported_votes_were_cast(spec: Messengers) -> bool:
     """A vote that a promise reports has been cast."""
@@ -183,6 +189,7 @@ def reported_votes_were_cast(spec: Messengers) -> bool:
     )
 
 
+@named("P2c")
 @invariant
 def requests_are_shown_safe(spec: Messengers) -> bool:
     """P2c: of the value that an accept request is for, some quorum shows that it is safe."""
@@ -193,6 +200,7 @@ def requests_are_shown_safe(spec: Messengers) -> bool:
     )
 
 
+@named("one-request-per-ballot")
 @invariant
 def one_request_per_ballot(spec: Messengers) -> bool:
     """All accept requests of a ballot are for the same value."""
@@ -204,6 +212,7 @@ def one_request_per_ballot(spec: Messengers) -> bool:
     )
 
 
+@named("votes-were-asked-for")
 @invariant
 def votes_were_asked_for(spec: Messengers) -> bool:
     """Acceptors vote for nothing but what an accept request of the ballot is for."""
@@ -214,6 +223,7 @@ def votes_were_asked_for(spec: Messengers) -> bool:
     )
 
 
+@named("voters-take-part")
 @invariant
 def voters_take_part(spec: Messengers) -> bool:
     """Whoever has voted in a ballot takes part in no lower one."""
@@ -225,6 +235,7 @@ def voters_take_part(spec: Messengers) -> bool:
     )
 
 
+@named("no-vote-is-forgotten")
 @invariant
 def no_vote_is_forgotten(spec: Messengers) -> bool:
     """Nobody has voted in a ballot later than that of the last vote it has down."""
@@ -236,6 +247,7 @@ def no_vote_is_forgotten(spec: Messengers) -> bool:
     )
 
 
+@named("promises-report-the-last-vote")
 @invariant
 def promises_report_the_last_vote(spec: Messengers) -> bool:
     """Between the vote that a promise names and the ballot promised, the acceptor did not vote."""
@@ -248,6 +260,7 @@ def promises_report_the_last_vote(spec: Messengers) -> bool:
     )
 
 
+@named("no-other-is-choosable")
 @invariant
 def no_other_is_choosable(spec: Messengers) -> bool:
     """Below a ballot with an accept request, no quorum voted, or still may, for another value.
@@ -275,6 +288,7 @@ def may_vote_for(spec: Voters, ballot: int, value: Value) -> Set[Acceptor]:
     }
 
 
+@named("chosen-after-first-vote")
 @witness
 def chosen_after_first_vote(spec: Voters) -> bool:
     """A value is chosen in a later ballot than the first in which it got votes."""
@@ -302,6 +316,7 @@ def outvoted(spec: Voters) -> bool:
     )
 
 
+@named("chosen-twice")
 @witness
 def chosen_twice(spec: Voters) -> bool:
     """A value is chosen in two ballots: whoever comes later proposes it again."""

@@ -22,6 +22,7 @@ from ..language import (
     always_possible,
     invariant,
     is_quorum,
+    named,
     step_property,
     step_witness,
     witness,
@@ -65,6 +66,7 @@ def known_committed(spec: Replication, server: Node) -> int:
     return min(spec.commit_index[server], len(spec.log[server]))
 
 
+@named("ElectionSafety")
 @invariant
 def election_safety(spec: Elections) -> bool:
     """Election Safety: at most one leader can be elected in a given term (5.2)."""
@@ -83,6 +85,7 @@ def single_leader(spec: Replication) -> bool:
     )
 
 
+@named("LeaderAppendOnly")
 @step_property
 def leader_append_only(spec: Replication, after: Replication) -> bool:
     """Leader Append-Only: a leader never overwrites or deletes entries in its log (5.3)."""
@@ -94,6 +97,7 @@ def leader_append_only(spec: Replication, after: Replication) -> bool:
     )
 
 
+@named("LogMatching")
 @invariant
 def log_matching(spec: Replication) -> bool:
     """Log Matching: logs with an entry of the same index and term are identical up to it (5.3)."""
@@ -106,6 +110,7 @@ def log_matching(spec: Replication) -> bool:
     )
 
 
+@named("LeaderCompleteness")
 @invariant
 def leader_completeness(spec: Replication) -> bool:
     """Leader Completeness: what was committed is in the logs of the leaders of later terms (5.4).
@@ -121,6 +126,7 @@ def leader_completeness(spec: Replication) -> bool:
     )
 
 
+@named("StateMachineSafety")
 @invariant
 def state_machine_safety(spec: Replication) -> bool:
     """State Machine Safety: no two servers apply different entries for the same index (5.4.3)."""
@@ -133,6 +139,7 @@ def state_machine_safety(spec: Replication) -> bool:
     )
 
 
+@named("CommittedOnMajority")
 @invariant
 def committed_on_majority(spec: Replication) -> bool:
     """A committed entry is stored on a majority of the servers (5.3)."""
@@ -145,6 +152,7 @@ def committed_on_majority(spec: Replication) -> bool:
     )
 
 
+@named("CommitsWhatItMay")
 @invariant
 def commits_what_it_may(spec: Replication) -> bool:
     """A leader commits, once it knows that a majority has an entry of its term (5.3, 5.4.2).
@@ -163,6 +171,7 @@ def commits_what_it_may(spec: Replication) -> bool:
     )
 
 
+@named("CommitsByOwnTerm")
 @step_property
 def commits_by_own_term(spec: Replication, after: Replication) -> bool:
     """What a leader commits ends with an entry of its term: only these are counted (5.4.2)."""
@@ -176,6 +185,7 @@ def commits_by_own_term(spec: Replication, after: Replication) -> bool:
     )
 
 
+@named("NextAboveMatch")
 @invariant
 def next_above_match(spec: Replication) -> bool:
     """A leader never sends an entry that it knows to be there: nextIndex > matchIndex (5.3)."""
@@ -188,6 +198,7 @@ def next_above_match(spec: Replication) -> bool:
     )
 
 
+@named("OneVotePerTerm")
 @step_property
 def one_vote_per_term(spec: Replication, after: Replication) -> bool:
     """A server votes for at most one candidate in a given term (5.2): votedFor stays."""
@@ -199,6 +210,7 @@ def one_vote_per_term(spec: Replication, after: Replication) -> bool:
     )
 
 
+@named("VotesForCandidates")
 @invariant
 def votes_for_candidates(spec: Replication) -> bool:
     """Whoever received a vote in a term was a candidate in it, so has come that far (5.2).
@@ -213,12 +225,14 @@ def votes_for_candidates(spec: Replication) -> bool:
     )
 
 
+@named("TermMonotonic")
 @step_property
 def term_monotonic(spec: Replication, after: Replication) -> bool:
     """Through crashes too, currentTerm increases monotonically (Figure 2)."""
     return all(after.current_term[s] >= spec.current_term[s] for s in spec.servers)
 
 
+@named("CommitMonotonic")
 @step_property
 def commit_monotonic(spec: Elections, after: Elections) -> bool:
     """From start to crash, commitIndex increases monotonically (Figure 2)."""
@@ -229,6 +243,7 @@ def commit_monotonic(spec: Elections, after: Elections) -> bool:
     )
 
 
+@named("MatchMonotonic")
 @step_property
 def match_monotonic(spec: Replication, after: Replication) -> bool:
     """As long as a server leads a term, matchIndex increases monotonically (Figure 2)."""
@@ -242,6 +257,7 @@ def match_monotonic(spec: Replication, after: Replication) -> bool:
     )
 
 
+@named("two-leaders")
 @witness
 def two_leaders(spec: Replication) -> bool:
     """Two servers lead at once, in different terms."""
@@ -254,6 +270,7 @@ def two_leaders(spec: Replication) -> bool:
     )
 
 
+@named("earlier-term-committed")
 @witness
 def earlier_term_committed(spec: Replication) -> bool:
     """A leader has committed an entry of an earlier term."""
@@ -265,6 +282,7 @@ def earlier_term_committed(spec: Replication) -> bool:
     )
 
 
+@named("suffix-overwritten")
 @step_witness
 def suffix_overwritten(spec: Replication, after: Replication) -> bool:
     """A server's log loses an entry, to make room for the leader's: a conflict (5.3)."""
@@ -284,6 +302,7 @@ def electable(spec: Elections) -> bool:
     return any(spec.leads(server) for server in spec.servers)
 
 
+@named("LeadersHaveCommitted")
 @invariant
 def leaders_have_committed(spec: Replication) -> bool:
     """Leader Completeness, of what is committed and still there: leaders of later terms have it.

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Map, Node, Nodes, Set, invariant, is_quorum, witness
-from ..models.raft_election.spec import Leader, Vote
+from ..language import Map, Node, Nodes, Set, invariant, is_quorum, named, witness
+from ..models.raft.election import Leader, Vote
 
 
 class Electing(Protocol):
@@ -23,6 +23,7 @@ class Electing(Protocol):
     leaders: Set[Leader]
 
 
+@named("ElectionSafety")
 @invariant
 def election_safety(spec: Electing) -> bool:
     """Election Safety: at most one leader can be elected in a given term (5.2)."""
@@ -34,6 +35,7 @@ def election_safety(spec: Electing) -> bool:
     )
 
 
+@named("OneVotePerTerm")
 @invariant
 def one_vote_per_term(spec: Electing) -> bool:
     """A server votes for at most one candidate in a given term (5.2)."""
@@ -45,12 +47,14 @@ def one_vote_per_term(spec: Electing) -> bool:
     )
 
 
+@named("votes-are-of-seen-terms")
 @invariant
 def votes_are_of_seen_terms(spec: Electing) -> bool:
     """A server has come at least as far as the terms that it has voted in."""
     return all(vote.term <= spec.current_term[vote.voter] for vote in spec.votes)
 
 
+@named("votes-are-remembered")
 @invariant
 def votes_are_remembered(spec: Electing) -> bool:
     """A server that has voted in its current term knows that it has."""
@@ -61,6 +65,7 @@ def votes_are_remembered(spec: Electing) -> bool:
     )
 
 
+@named("leaders-have-a-majority")
 @invariant
 def leaders_have_a_majority(spec: Electing) -> bool:
     """A leader has the votes of a majority, in its term."""
@@ -73,6 +78,7 @@ def leaders_have_a_majority(spec: Electing) -> bool:
     )
 
 
+@named("two-leaders")
 @witness
 def two_leaders(spec: Electing) -> bool:
     """Two terms have leaders, and they are different servers."""
@@ -83,6 +89,7 @@ def two_leaders(spec: Electing) -> bool:
     )
 
 
+@named("elected-by-late-votes")
 @witness
 def elected_by_late_votes(spec: Electing) -> bool:
     """A server leads a term that all the others who voted for it have left behind."""
@@ -99,6 +106,7 @@ def elected_by_late_votes(spec: Electing) -> bool:
     )
 
 
+@named("split-vote")
 @witness
 def split_vote(spec: Electing) -> bool:
     """Two candidates have votes in the same term."""

@@ -7,35 +7,40 @@ other.
 
 from __future__ import annotations
 
-from ..language import invariant
-from ..models.transaction_commit.spec import RmState
-from ..models.two_phase_commit.spec import Abort, Commit, Prepared, TmState, TwoPhaseCommit
+from ..language import invariant, named
+from ..models.atomic_commit.transaction import RmState
+from ..models.atomic_commit.two_phase import Abort, Commit, Prepared, TmState, TwoPhaseCommit
 
 
+@named("commit-is-the-decision")
 @invariant
 def commit_is_the_decision(spec: TwoPhaseCommit) -> bool:
     """Commit is sent if and only if the transaction manager has committed."""
     return (Commit() in spec.messages) == (spec.tm_state is TmState.COMMITTED)
 
 
+@named("abort-is-the-decision")
 @invariant
 def abort_is_the_decision(spec: TwoPhaseCommit) -> bool:
     """Abort is sent if and only if the transaction manager has aborted."""
     return (Abort() in spec.messages) == (spec.tm_state is TmState.ABORTED)
 
 
+@named("decided-on-all-votes")
 @invariant
 def decided_on_all_votes(spec: TwoPhaseCommit) -> bool:
     """The transaction manager has committed only if it has heard Prepared from all."""
     return spec.tm_state is not TmState.COMMITTED or spec.tm_prepared == spec.rms
 
 
+@named("heard-what-was-sent")
 @invariant
 def heard_what_was_sent(spec: TwoPhaseCommit) -> bool:
     """Whoever the transaction manager has heard Prepared from has sent it."""
     return all(Prepared(rm) in spec.messages for rm in spec.tm_prepared)
 
 
+@named("votes-bind")
 @invariant
 def votes_bind(spec: TwoPhaseCommit) -> bool:
     """Whoever has sent Prepared is not working, and has aborted only if told to."""
@@ -49,6 +54,7 @@ def votes_bind(spec: TwoPhaseCommit) -> bool:
     )
 
 
+@named("committed-when-told")
 @invariant
 def committed_when_told(spec: TwoPhaseCommit) -> bool:
     """Whoever has committed was told to."""

@@ -2,6 +2,7 @@
 
 from typing import TYPE_CHECKING
 
+from .. import moved  # noqa: F401 - keeps old import paths working
 from .collections import Bag
 from .declarations import (
     action,
@@ -23,6 +24,7 @@ from .declarations import (
     heal,
     invariant,
     is_quorum,
+    named,
     parameter,
     partition,
     record,
@@ -81,6 +83,7 @@ __all__ = [
     "instantiate",
     "invariant",
     "is_quorum",
+    "named",
     "parameter",
     "partition",
     "record",

@@ -213,6 +213,25 @@ def refines(abstract: type) -> Callable[[F], F]:
     return _marker(Mark("refinement", abstract=abstract))
 
 
+def named(name: str) -> Callable[[F], F]:
+    """Give a property function outside a spec the name that commands and reports use."""
+    if not isinstance(name, str) or not name.strip():
+        raise UsageError('write @named("ElectionSafety")')
+
+    def give(function: F) -> F:
+        if "." in function.__qualname__.rpartition("<locals>.")[2]:
+            raise UsageError(f"@named is for functions: rename the method {function.__qualname__}")
+        vars(function)["__quorate_name__"] = name
+        return function
+
+    return give
+
+
+def given_name(function: object) -> str | None:
+    """Return the name given with `@named`, if any."""
+    return getattr(function, "__quorate_name__", None)
+
+
 def mark_of(function: object) -> Mark | None:
     """What a decorator said about a function, None where none did."""
     mark = getattr(function, "__quorate__", None)

@@ -17,6 +17,7 @@ from .assumptions import Assumption, AssumptionError, require_assumptions, sente
 from .collections import Nodes, OrderedNodes
 from .declarations import FlawDeclaration, InitialValue, Mark, ParameterDeclaration, mark_of
 from .failures import UsageError
+from .flaws import with_flaws
 from .ir.nodes import Durability
 from .ir.types import Sort, Type
 from .values import Node, Universe
@@ -108,7 +109,8 @@ class Shape:
 
 
 def attributes_of(spec: type[Spec]) -> list[Attribute]:
-    """The annotated names of a spec class, those of its bases first."""
+    """The annotated names of a spec class, those of its bases first, its flaws' included."""
+    spec = with_flaws(spec)
     found: dict[str, Attribute] = {}
     for owner in reversed(spec.__mro__):
         if not _is_spec(owner):
@@ -199,10 +201,12 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any]) -> Shape:
 
     Raises UsageError for a wrong parameter, DeclarationErrors for wrong declarations.
     """
-    errors = list(_overridden(spec))
     attributes = attributes_of(spec)
     declared = [a for a in attributes if _is_parameter(a)]
     values = _bind(spec, declared, given)
+    if any(isinstance(a.value, FlawDeclaration) and values[a.name] for a in declared):
+        spec = with_flaws(spec)
+    errors = list(_overridden(spec))
     sorts, parameters = _node_sets(declared, values)
     methods = tuple(_methods(spec, errors))
     try:
@@ -211,7 +215,7 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any]) -> Shape:
     except AssumptionError as error:
         advice = "an assumption is a condition on parameters, and its docstring says what they are"
         errors.append(DeclarationError(str(error), error.found.owner, error.found.name, advice))
-    resolver = Resolver(sorts, _integers(parameters), type_variables(spec))
+    resolver = Resolver(sorts, _integers(parameters), type_variables(with_flaws(spec)))
     variables: dict[str, VariableShape] = {}
     for attribute in attributes:
         errors.extend(_clashes(attribute))

@@ -26,6 +26,7 @@ class Spec:
     def __init__(self, **values: Any) -> None:
         names = {one.name for one in variable_attributes(type(self))}
         shape = shape_of(type(self), {n: v for n, v in values.items() if n not in names})
+        object.__setattr__(self, "__class__", shape.spec)  # another one, if a flaw is on
         object.__setattr__(self, "_Spec__shape", shape)
         for name, value in shape.parameters.items():
             object.__setattr__(self, name, value)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from .. import moved  # noqa: F401 - keeps old import paths working
 from .adapter import (
     IGNORE,
     Adapter,

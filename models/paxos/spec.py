@@ -19,8 +19,8 @@ from ...language import (
     refines,
     require,
 )
-from ..consensus.spec import Value
-from ..voting.spec import Acceptor, Ballot, BallotOrNone, Vote, Voting
+from .consensus import Value
+from .voting import Acceptor, Ballot, BallotOrNone, Vote, Voting
 
 
 @record

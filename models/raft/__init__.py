@@ -1,1 +1,1 @@
-"""Raft, to hold beside Figure 2 of its paper."""
+"""Raft, from Figure 2 to all options of the dissertation."""

@@ -64,13 +64,13 @@ def test_a_reason_says_something(tmp_path: Path) -> None:
         load(file)
 
 
-EXPLAINED = [manifest for manifest in registry.manifests().values() if manifest.survivors]
+EXPLAINED = [one for one in registry.manifests().values() if one.explained_mutants()]
 
 
 @pytest.mark.parametrize("manifest", EXPLAINED, ids=lambda manifest: manifest.name)
 def test_what_survives_in_our_specs_is_still_written_there(manifest: Manifest) -> None:
     functions = set(_functions(manifest))
-    for entry in manifest.survivors:
+    for entry in manifest.explained_mutants():
         assert any(entry.text in text for name, text in functions if name == entry.within), entry
 
 

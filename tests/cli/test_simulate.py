@@ -60,7 +60,7 @@ def test_where_the_implementation_parts_from_the_spec_is_said(quorate: Quorate) 
 
 STRANGE = """
 from quorate.implementations import sessions
-from quorate.implementations.adapters.raft import RaftSession
+from quorate.implementations.raft.adapter import RaftSession
 
 
 class Session(RaftSession):
@@ -119,7 +119,7 @@ def test_wrong_input_is_refused(quorate: Quorate, words: tuple[str, ...], said: 
 ODD = """
 import sys
 from quorate.implementations import sessions
-from quorate.implementations.adapters.raft import RaftSession
+from quorate.implementations.raft.adapter import RaftSession
 
 
 class Session(RaftSession):

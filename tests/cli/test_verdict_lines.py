@@ -167,7 +167,7 @@ def test_random_runs_that_find_nothing_are_inconclusive(
 
 
 EXTENDS = """
-from quorate.models.two_phase_commit.spec import TwoPhaseCommit
+from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
 
 
 class Ours(TwoPhaseCommit):

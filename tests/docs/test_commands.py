@@ -15,7 +15,7 @@ from quorate.cli.engines import ENGINES
 from quorate.cli.settings import settle
 
 ROOT = Path(__file__).parents[2]
-PAGES = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/README.md")]
+PAGES = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/*.md")]
 
 
 def commands() -> list[str]:

@@ -134,7 +134,7 @@ def _logs() -> list[str]:
 
 
 def _manifests() -> list[str]:
-    found = sorted((ROOT / "models").glob("*/manifest.toml"))
+    found = sorted((ROOT / "models").glob("*/*manifest.toml"))
     texts = [path.read_text(encoding="utf-8") for path in found]
     return sorted(texts, key=len)[:12]
 

@@ -12,9 +12,9 @@ from quorate.invariants import consensus, paxos
 from quorate.language import Set, action, deliver, instantiate, require
 from quorate.language.declarations import mark_of
 from quorate.language.ir.nodes import PropertyKind
-from quorate.models.consensus.spec import Value
+from quorate.models.paxos.consensus import Value
 from quorate.models.paxos.spec import Accept, Accepted, Paxos, Prepare, Promise
-from quorate.models.voting.spec import Acceptor, Ballot
+from quorate.models.paxos.voting import Acceptor, Ballot
 
 
 class Renouncing(Paxos):

@@ -12,7 +12,7 @@ import pytest
 
 from quorate.language import instantiate
 from quorate.language.ir.printer import print_ir
-from quorate.models.two_phase_commit.spec import TwoPhaseCommit
+from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
 
 from .feature_specs import Messages, Service
 

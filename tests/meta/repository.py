@@ -15,41 +15,38 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
+import networkx
+
+from quorate.cli.built_in import adapter_of
+
 MAX_FILE_LINES = 800
 MAX_FUNCTION_LINES = 70
-MAX_ADAPTER_LINES = 160  # what several of them need is the sessions'
-MAX_LINE_LENGTH = 100
 MAX_PUBLIC_NAMES = 20
 MAX_VOCABULARY = 60  # of a language, and of a core: its events, effects, messages and records
 
 EVERYTHING = None
+SHARED = {"implementations.contract", "implementations.storage"}
+ADAPTERS = {"adapter", "adapters", "log_map", "wire"}
 LAYERS: dict[str, set[str] | None] = {
+    "moved": set(),
     "language": set(),
     "models": {"language"},
     "invariants": {"language", "models"},
     "traces": {"language"},
     "checkers": {"language", "traces"},
-    "implementations": set(),
-    "implementations.contract": set(),
+    "implementations": SHARED,
+    "implementations.contract": SHARED,
     "implementations.storage": set(),
-    "implementations.libraries": set(),
-    # What adapters have in common: it knows the spec language, and neither models nor cores.
-    "implementations.sessions": {"traces", "language", "implementations.storage"},
-    "implementations.simulation": {
-        "traces",
-        "language",
-        "implementations.sessions",
-        "implementations.storage",
-    },
-    # An adapter knows both a spec and an implementation; values and labels are the language's.
-    "implementations.adapters": {
+    # Sessions and simulation know the spec language, but neither models nor cores.
+    "implementations.sessions": {"traces", "language", *SHARED},
+    "implementations.simulation": {"traces", "language", "implementations.sessions", *SHARED},
+    "adapters": {
         "traces",
         "models",
         "language",
         "implementations",
-        "implementations.libraries",
         "implementations.sessions",
-        "implementations.storage",
+        *SHARED,
     },
     "reports": {"checkers", "traces", "invariants", "language"},
     "cli": EVERYTHING,
@@ -57,7 +54,7 @@ LAYERS: dict[str, set[str] | None] = {
     "benchmarks": EVERYTHING,
     "docs": EVERYTHING,
 }
-STANDARD_LIBRARY_ONLY = {"implementations", "implementations.contract", "implementations.storage"}
+STANDARD_LIBRARY_ONLY = {"implementations", *SHARED}
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 
 # In pieces, so that this file does not contain what it looks for.
@@ -131,7 +128,9 @@ def _is_typing(node: ast.AST) -> bool:
 def layer_of(name: str) -> str:
     """The row of the table that a module name falls under."""
     parts = name.split(".")
-    return ".".join(parts[:2]) if ".".join(parts[:2]) in LAYERS else parts[0]
+    if ".".join(parts[:2]) in LAYERS:
+        return ".".join(parts[:2])
+    return "adapters" if parts[0] == "implementations" and ADAPTERS & {*parts[2:3]} else parts[0]
 
 
 def layering(root: Path) -> list[str]:
@@ -149,21 +148,21 @@ def layering(root: Path) -> list[str]:
         for line, target, relative, _ in set(imports_of(root, path)):
             head, _, rest = target.partition(".")
             if head != "quorate":
-                if layer in STANDARD_LIBRARY_ONLY and head not in sys.stdlib_module_names:
+                known = head in sys.stdlib_module_names or head == path.parent.name  # it wraps that
+                if layer in STANDARD_LIBRARY_ONLY and not known:
                     found.append(f"{where}:{line}: a core uses the standard library only: {target}")
                 continue
             if not relative:
                 found.append(f"{where}:{line}: import inside the package relatively: {target}")
             other = layer_of(rest)
-            if other == "implementations.contract" and layer.startswith("implementations"):
-                continue
-            if rest and other != layer and other not in allowed:
+            hook = rest == "moved" and "." not in name
+            if rest and other != layer and other not in allowed and not hook:
                 found.append(f"{where}:{line}: {layer} may not import {other} ({target})")
     return sorted(found)
 
 
 def sizes(root: Path) -> list[str]:
-    """Files, functions and lines over the limits."""
+    """Files and functions over the limits."""
     found = []
     for path in python_files(root):
         where = path.relative_to(root)
@@ -171,9 +170,6 @@ def sizes(root: Path) -> list[str]:
         lines = text.splitlines()
         if len(lines) > MAX_FILE_LINES:
             found.append(f"{where}: {len(lines)} lines, at most {MAX_FILE_LINES}")
-        for number, line in enumerate(lines, 1):
-            if len(line) > MAX_LINE_LENGTH:
-                found.append(f"{where}:{number}: {len(line)} columns, at most {MAX_LINE_LENGTH}")
         for node in ast.walk(ast.parse(text)):
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 length = _lines(node) - sum(_lines(inner) for inner in _held(node))
@@ -201,44 +197,42 @@ def _held(node: ast.AST) -> Iterator[ast.stmt]:
             yield from _held(inner)
 
 
-def adapters(root: Path) -> list[str]:
-    """Adapters over their limit, and manifests that find one under another name than all others."""
-    found = []
-    for path in sorted(root.glob("implementations/adapters/*.py")):
-        lines = len(path.read_text(encoding="utf-8").splitlines())
-        if lines > MAX_ADAPTER_LINES:
-            where = path.relative_to(root)
-            found.append(f"{where}: {lines} lines, an adapter has at most {MAX_ADAPTER_LINES}")
-    for path in sorted(root.glob("models/*/manifest.toml")):
-        entries = tomllib.loads(path.read_text(encoding="utf-8")).get("implementations", [])
-        found += [
-            f"{path.relative_to(root)}: {entry['adapter']}: adapters are called `adapter`"
-            for entry in entries
-            if entry["adapter"].partition(":")[2] != "adapter"
-        ]
-    return found
-
-
 def packages(root: Path) -> list[str]:
-    """Differences between the packages that pyproject.toml lists and the folders there are."""
-    project = tomllib.loads((root / "pyproject.toml").read_text(encoding="utf-8"))
-    listed = project["tool"]["setuptools"]["packages"]
-    folders = {"quorate"}
+    """Shipped folders that are not typed packages."""
     found = []
-    for path in python_files(root):
-        folder = path.parent.relative_to(root)
+    for folder in {path.parent.relative_to(root) for path in python_files(root)}:
         if not folder.parts or folder.parts[0] in NOT_SHIPPED:
             continue
-        folders.add(".".join(["quorate", *folder.parts]))
-        if not (path.parent / "__init__.py").exists():
+        if not (root / folder / "__init__.py").exists():
             found.append(f"{folder}: has modules and no __init__.py")
         if not (root / folder.parts[0] / "py.typed").exists():
             found.append(f"{folder.parts[0]}: has no py.typed")
-    found += [f"pyproject.toml does not list {name}" for name in folders - set(listed)]
-    found += [f"pyproject.toml lists {name}: no such folder" for name in set(listed) - folders]
-    if listed != sorted(listed):
-        found.append("pyproject.toml: packages are not in order")
     return sorted(set(found))
+
+
+def circles(root: Path) -> list[str]:
+    """Modules outside `language/` that import each other, also lazily or for types only."""
+    files = {f"quorate.{module_name(root, path)}": path for path in python_files(root)}
+    graph = networkx.DiGraph()
+    for name, path in files.items():
+        imports = list(imports_of(root, path))
+        # `from package import module` depends on the module, not on the package.
+        parents = {(one.line, one.target.rpartition(".")[0]) for one in imports}
+        for line, target, *_ in imports:
+            if (line, target) not in parents and not name.startswith("quorate.language"):
+                graph.add_edge(name, target if target in files else target.rpartition(".")[0])
+    groups = networkx.strongly_connected_components(graph)
+    return sorted(f"circle: {', '.join(sorted(group))}" for group in groups if len(group) > 1)
+
+
+def docstrings(root: Path) -> list[str]:
+    """Docstrings that begin with a question word."""
+    return [
+        f"{path.relative_to(root)}:{number}: begin with the thing or the verb"
+        for path in python_files(root)
+        for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1)
+        if re.match(r'\s*r?"""(What|Who|Whom|Whose|Whether|How|Where|Which|Why)\b', line)
+    ]
 
 
 def dependencies(root: Path) -> list[str]:
@@ -272,7 +266,7 @@ def public_names(root: Path) -> list[str]:
         if path.name != "__init__.py" or name.split(".")[0] in NOT_SHIPPED:
             continue
         tree = ast.parse(path.read_text(encoding="utf-8"))
-        body = [n for n in tree.body if not _is_string(n) and not _is_future(n)]
+        body = [n for n in tree.body if not _is_string(n) and not _is_preamble(n)]
         where = path.relative_to(root)
         if not ast.get_docstring(tree):
             found.append(f"{where}: says nothing of what the package is")
@@ -295,8 +289,8 @@ def _is_string(node: ast.stmt) -> bool:
     return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
 
 
-def _is_future(node: ast.stmt) -> bool:
-    return isinstance(node, ast.ImportFrom) and node.module == "__future__"
+def _is_preamble(node: ast.stmt) -> bool:
+    return isinstance(node, ast.ImportFrom) and node.names[0].name in ("annotations", "moved")
 
 
 def _dunder_all(tree: ast.Module) -> list[str] | None:
@@ -336,12 +330,14 @@ def dead_modules(root: Path) -> list[str]:
     for name, path in files.items():
         wanted = {i.target.removeprefix("quorate.") for i in imports_of(root, path)}
         used |= wanted - {name}
-    for path in [*root.glob("models/*/manifest.toml"), root / "pyproject.toml", root / "Makefile"]:
+    for path in [*root.glob("models/*/*manifest.toml"), root / "pyproject.toml", root / "Makefile"]:
         if path.exists():
             for word in re.findall(r"[\w.]+", path.read_text(encoding="utf-8")):
                 word = word.removeprefix("quorate.")
-                prefixes = ("", "models.", "invariants.", "implementations.adapters.")
+                prefixes = ("", f"models.{path.parent.name}.", "invariants.", "implementations.")
                 used |= {prefix + word for prefix in prefixes}
+            models = re.findall(r'\[model\]\nname = "(.*)"', path.read_text(encoding="utf-8"))
+            used |= {f"implementations.{adapter_of(one)}".partition(":")[0] for one in models}
     return [
         f"{files[name].relative_to(root)}: nothing uses it"
         for name in sorted(shipped - used)

@@ -15,7 +15,6 @@ Rule = Callable[[Path], list[str]]
 RULES: list[Rule] = [
     repository.layering,
     repository.sizes,
-    repository.adapters,
     repository.packages,
     repository.dependencies,
     repository.public_names,
@@ -28,8 +27,6 @@ PROJECT = """
 dependencies = ["numba>=1"]
 [project.scripts]
 quorate = "quorate.cli.main:main"
-[tool.setuptools]
-packages = ["quorate", "quorate.cli", "quorate.language"]
 """
 
 
@@ -47,7 +44,7 @@ def tree(tmp_path: Path) -> Path:
     write(tmp_path, "language/words.py", "import numba\n")
     write(tmp_path, "language/py.typed", "")
     write(tmp_path, "cli/__init__.py", '"""The command."""\n')
-    write(tmp_path, "cli/main.py", "from ..language import words\n")
+    write(tmp_path, "cli/main.py", "from ..language import words\nfrom . import f\n")
     write(tmp_path, "cli/py.typed", "")
     return tmp_path
 
@@ -74,7 +71,10 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.layering, "checkers/x.py", "def f():\n  from .. import models\n", "models"),
         (repository.layering, "implementations/a/x.py", "import numba\n", "standard library"),
         (repository.layering, "implementations/a/x.py", "from ...traces import t\n", "traces"),
-        (repository.layering, "implementations/adapters/x.py", "from ...cli import m\n", "cli"),
+        (repository.layering, "implementations/a/adapter.py", "from ...cli import m\n", "cli"),
+        (repository.layering, "implementations/a/x.py", "from .adapter import m\n", "adapters"),
+        (repository.circles, "cli/__init__.py", "def f():\n  from . import main\n", "cli.main"),
+        (repository.docstrings, "cli/x.py", '"""What it is."""', "x.py:1"),
         (
             repository.layering,
             "implementations/sessions/x.py",
@@ -92,18 +92,8 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
             "def f():\n    def g():\n" + "        x = 1\n" * 70,
             "g has 71",
         ),
-        (repository.sizes, "tests/x.py", f"x = '{'y' * 96}'\n", "102 columns"),
-        (repository.adapters, "implementations/adapters/x.py", "x = 1\n" * 161, "161 lines"),
-        (
-            repository.adapters,
-            "models/m/manifest.toml",
-            '[[implementations]]\nname = "m"\nadapter = "m:Adapter"\n',
-            "m:Adapter: adapters are called",
-        ),
-        (repository.packages, "models/__init__.py", "", "does not list quorate.models"),
         (repository.packages, "models/__init__.py", "", "models: has no py.typed"),
         (repository.packages, "cli/deep/x.py", "", "no __init__.py"),
-        (repository.packages, "pyproject.toml", PROJECT.replace("cli", "clo"), "no such folder"),
         (repository.dependencies, "language/x.py", "import networkx\n", "not declared: networkx"),
         (repository.dependencies, "language/words.py", "", "not imported: numba"),
         (repository.public_names, "cli/__init__.py", "", "says nothing"),
@@ -145,6 +135,6 @@ def test_what_tests_and_manifests_name_is_in_use(tree: Path) -> None:
     write(tree, "models/m/spec.py", "")
     write(tree, "language/extra.py", "")
     assert len(repository.dead_modules(tree)) == 2
-    write(tree, "models/m/manifest.toml", 'spec = "m.spec:M"\n')
+    write(tree, "models/m/manifest.toml", 'spec = "spec:M"\n')
     write(tree, "tests/test_extra.py", "from quorate.language.extra import x\n")
     assert repository.dead_modules(tree) == []

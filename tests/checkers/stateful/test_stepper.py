@@ -17,7 +17,7 @@ from quorate.language.ir.nodes import If, SpecIR, Stmt
 from quorate.language.ir.verifier import verify
 from quorate.language.labels import Label, Trap
 from quorate.language.values import State
-from quorate.models.two_phase_commit_system.spec import TwoPhaseCommitSystem
+from quorate.models.atomic_commit.two_phase_system import TwoPhaseCommitSystem
 from quorate.tests.generated.specs import random_spec
 from quorate.tests.language.feature_specs import SPECS, Ring
 from quorate.tests.language.odd_specs import ODD_SPECS

@@ -22,11 +22,11 @@ from quorate.checkers.validation import (
 )
 from quorate.language import Spec, instantiate
 from quorate.language.instance import Instance
-from quorate.models.distributed_lock.spec import DistributedLock
-from quorate.models.lock_service.spec import LockService
-from quorate.models.three_phase_commit_quorum.spec import QuorumThreePhaseCommit
-from quorate.models.two_phase_commit.spec import TwoPhaseCommit
-from quorate.models.two_phase_commit_system.spec import TwoPhaseCommitSystem
+from quorate.models.atomic_commit.three_phase_quorum import QuorumThreePhaseCommit
+from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
+from quorate.models.atomic_commit.two_phase_system import TwoPhaseCommitSystem
+from quorate.models.locks.distributed import DistributedLock
+from quorate.models.locks.service import LockService
 from quorate.tests.checkers.validation.brute import (
     Said,
     Twin,

@@ -11,9 +11,9 @@ from quorate.checkers.conformance import conform
 from quorate.checkers.simulation import Judge
 from quorate.cli import check, registry
 from quorate.implementations import multi_paxos
-from quorate.implementations.adapters.raft_membership import MembershipSession
 from quorate.implementations.multi_paxos.gate import Gate
 from quorate.implementations.raft import membership
+from quorate.implementations.raft.adapters.membership import MembershipSession
 from quorate.implementations.raft.server import Server
 from quorate.implementations.simulation import RAISES, SETTLES, simulate
 

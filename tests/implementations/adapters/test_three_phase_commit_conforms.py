@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from quorate.implementations.adapters.three_phase_commit import adapter
-from quorate.implementations.adapters.three_phase_commit_quorum import adapter as quorum_adapter
+from quorate.implementations.three_phase_commit.adapters.quorum import adapter as quorum_adapter
+from quorate.implementations.three_phase_commit.adapters.system import adapter
 from quorate.language import Instance, instantiate
 from quorate.language.labels import Trap
 from quorate.language.values import State
-from quorate.models.three_phase_commit_quorum.spec import QuorumThreePhaseCommit
-from quorate.models.three_phase_commit_system.spec import ThreePhaseCommitSystem
+from quorate.models.atomic_commit.three_phase_quorum import QuorumThreePhaseCommit
+from quorate.models.atomic_commit.three_phase_system import ThreePhaseCommitSystem
 from quorate.traces.adapter import Adapter
 
 FLAWS = (

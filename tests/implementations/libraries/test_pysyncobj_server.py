@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import pytest
 from pysyncobj import FAIL_REASON
 
-from quorate.implementations.libraries.pysyncobj import (
+from quorate.implementations.pysyncobj.server import (
     Command,
     Compact,
     Connected,

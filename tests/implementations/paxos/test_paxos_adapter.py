@@ -6,7 +6,7 @@ import pytest
 
 from quorate.cli.corpus import CORPUS
 from quorate.cli.replay import load
-from quorate.implementations.adapters.paxos_system import adapter
+from quorate.implementations.paxos.adapters.system import adapter
 from quorate.traces.replay import follow
 from quorate.traces.trace import Outcome
 

@@ -14,7 +14,7 @@ from quorate.checkers.simulation import Judge
 from quorate.cli.check import build
 from quorate.cli.registry import find
 from quorate.implementations import raft, sessions
-from quorate.implementations.adapters.raft import RaftSession
+from quorate.implementations.raft.adapter import RaftSession
 from quorate.implementations.simulation import (
     NO_FAULTS,
     RAISES,

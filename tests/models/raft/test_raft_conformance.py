@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from quorate.cli import check, registry
-from quorate.implementations.adapters.raft import adapter
+from quorate.implementations.raft.adapter import adapter
 from quorate.language import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.labels import Label, Trap

@@ -7,7 +7,7 @@ import pytest
 from quorate.cli import check, registry
 from quorate.language import UsageError
 from quorate.language.failures import Disabled
-from quorate.models.raft_reads.spec import RaftReads, Reads
+from quorate.models.raft.reads import RaftReads, Reads
 from quorate.traces import Setting
 
 LAYERS = ("raft-prevote", "raft-membership", "raft-snapshots", "raft-reads", "raft-full")

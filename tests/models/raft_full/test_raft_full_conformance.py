@@ -6,7 +6,7 @@ import pytest
 
 from quorate.checkers.conformance import conform
 from quorate.cli import check, registry
-from quorate.implementations.adapters.raft_full import adapter
+from quorate.implementations.raft.adapters.full import adapter
 from quorate.traces import Setting, check_adapter
 
 MODEL = registry.find("raft-full")

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.checkers.conformance import Conformance, conform
 from quorate.cli import check, registry
-from quorate.implementations.adapters.raft_prevote import adapter
+from quorate.implementations.raft.adapters.prevote import adapter
 from quorate.traces import Setting, check_adapter
 
 MODEL = registry.find("raft-prevote")

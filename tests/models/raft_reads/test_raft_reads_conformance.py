@@ -9,7 +9,7 @@ import pytest
 
 from quorate.checkers.conformance import conform
 from quorate.cli import check, registry
-from quorate.implementations.adapters.raft_reads import adapter
+from quorate.implementations.raft.adapters.reads import adapter
 from quorate.traces import Setting, check_adapter
 
 MODEL = registry.find("raft-reads")

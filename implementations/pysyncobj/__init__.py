@@ -1,0 +1,1 @@
+"""The PySyncObj library, driven one event at a time."""

@@ -1,0 +1,83 @@
+"""Replays `pysyncobj` on the library of that name, in whichever version is installed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ...language.values import Value
+from ...models.pysyncobj import spec
+from ...traces.adapter import IGNORE
+from ...traces.trace import Setting
+from .. import sessions
+from ..storage import Log
+from . import server as library
+from . import wire
+
+
+class LibrarySession(sessions.ConnectedSession):
+    """Servers of the library. They have the flaws that they have, whatever a trace switches on."""
+
+    connected, disconnected = library.Connected, library.Disconnected
+    vocabulary = sessions.Vocabulary.of(
+        library,
+        spec=spec.PySyncObj,
+        network=sessions.FifoNetwork,
+        actions={
+            "time_out": library.ElectionTimeout(),
+            "replicate": library.Replicate(),
+            "command": library.Command(),
+            "compact": library.Compact(),
+        },
+    )
+
+    def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
+        """Nobody was elected yet."""
+        super().__init__(parameters, flaws)
+        self.elected: Any = {term: set() for term in range(self.parameters["max_term"] + 1)}
+
+    def create(self, name: str) -> library.Server:
+        """A server that finds no journal."""
+        return library.Server(name, self.names, {}, self.parameters["batch"])
+
+    def recover(self, name: str, log: Log) -> tuple[library.Server, tuple[library.Send, ...]]:
+        """A server that finds the journal of the one before."""
+        return self.sites[name].core.successor(), ()
+
+    def crash(self, name: str) -> None:
+        """The process ends; its files stay."""
+        self.feed(name, library.Killed())
+        super().crash(name)
+
+    def observe(self, site: sessions.Site) -> None:
+        """Who led in which term."""
+        if site.core.role == "leader":
+            self.elected[site.core.known("raftCurrentTerm")].add(site.name)
+
+    def image(self, sender: str, to: str, message: Any) -> Value:
+        """A message as the spec writes it."""
+        return wire.image(self.sites[sender].core, message)
+
+    def state(self) -> Mapping[str, Any]:
+        """The spec's variables."""
+        return {
+            "current_term": self.each(lambda on: on.core.known("raftCurrentTerm")),
+            "voted_for": self.each(lambda on: on.core.known("votedForNodeId")),
+            "log": self.each(lambda on: IGNORE if on.core.log is None else wire.log(on.core.log)),
+            "commit_index": self.each(lambda on: on.core.known("raftCommitIndex") - 1),
+            "dumped": self.each(lambda on: on.core.dumped - 1 if on.core.dumped else 0),
+            "role": self.each(lambda on: on.core.role),
+            "votes": self.each(lambda on: on.core.known("votesCount", only="candidate") or 0),
+            "next_index": self.each(lambda on: of_others(on, "raftNextIndex", 1)),
+            "match_index": self.each(lambda on: of_others(on, "raftMatchIndex", 0)),
+            "elected": self.elected,
+        }
+
+
+def of_others(site: sessions.Site, name: str, initially: int) -> dict[str, Any]:
+    """What a leader knows of the others; what the spec has of itself, nobody reads."""
+    known, peers = site.core.known(name, only="leader") or {}, site.core.known("otherNodes")
+    return {p.id: max(known.get(p, 0) - 1, initially) for p in peers} | {site.name: IGNORE}
+
+
+adapter = sessions.InProcess(LibrarySession)

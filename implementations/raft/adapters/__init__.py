@@ -1,0 +1,1 @@
+"""Adapters between this core and its specs."""

@@ -1,0 +1,73 @@
+"""Simulates Raft with changes of members: no trace tells the first members, or what values mean."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from ....traces.adapter import StepRefused
+from ....traces.trace import Setting
+from ... import raft as core
+from ... import sessions
+from ..adapter import RaftSession
+
+
+class ChangingCluster(RaftSession):
+    """Mixed into the sessions with changes of members. The first servers are the newcomers."""
+
+    switched_off: frozenset[str] = frozenset()
+
+    def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
+        """The servers start with the first configuration."""
+        super().__init__(parameters, flaws)
+        self.common["configurations"] = dict.fromkeys(self.parameters["values"], ())
+        self.members = self.names
+        if self.options().membership is not core.Membership.NONE:
+            self.members = self.names[self.parameters["newcomers"] :]
+            for name in self.names:
+                self.restart(name)
+
+    def step(self, given: sessions.Given) -> None:
+        """Give the values their meaning first: an entry is not taken back if they have another."""
+        if self.options().membership is core.Membership.NONE or not {"value", "new"} & {*given}:
+            super().step(given)
+            return
+        known, shown = self.meanings, self.common["configurations"]
+        self.meanings = sessions.Meanings(dict(known.of), dict(known.value))
+        old = self.sites[given["server"].name].core.configuration.members
+        try:
+            if "new" in given:
+                new = frozenset(one.name for one in given["members"])
+                self.meanings.note(given["joint"], (old, new))
+                self.meanings.note(given["new"], (new,))
+            else:
+                meant = (old ^ {given["peer"].name},) if "peer" in given else ()
+                self.meanings.note(given["value"], meant)
+            self.common["configurations"] = shown | self.meanings.of
+            super().step(given)
+        except (StepRefused, core.ProtocolError):
+            self.meanings, self.common["configurations"] = known, shown
+            raise
+
+    def restart(self, name: str) -> None:
+        """A server that was switched off stays so."""
+        if name in self.switched_off:
+            raise StepRefused(f"{name} is switched off")
+        super().restart(name)
+
+    def observe(self, site: sessions.Site) -> None:
+        """A server that knows of its own removal stops at once."""
+        super().observe(site)
+        if site.name in site.core.removed:
+            self.switch_off(site.name)
+
+    def unsettled(self) -> str:
+        """Once faults have stopped, a server is switched off as soon as any core allows it."""
+        for name in {name for site in self.sites.values() for name in site.core.removed}:
+            self.switch_off(name)
+        return super().unsettled()
+
+    def switch_off(self, name: str) -> None:
+        """A server stops for good."""
+        self.switched_off |= {name}
+        if self.sites[name].up:
+            self.crash(name)

@@ -1,0 +1,144 @@
+"""Replays `three-phase-commit-quorum` on `implementations.three_phase_commit.quorum`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import lru_cache
+from typing import Any, TypeVar
+
+from ....models.atomic_commit import three_phase_quorum as spec
+from ....traces.adapter import IGNORE, StepRefused
+from ... import sessions
+from ...storage import Log, MemoryLog
+from .. import AskVote, CommitError, Decide, Notify, RemoteError, Vote, VoteCast
+from .. import quorum as core
+from .. import quorum_messages as wire
+
+N = TypeVar("N", bound=sessions.Network)
+T = "t"
+VOTES = {True: spec.Vote.YES, False: spec.Vote.NO}
+NO_RECORD = wire.QuorumEntered(T, (), wire.QuorumState.INITIAL, 1, 0)
+
+
+class QuorumSites(sessions.CoreSession[N]):
+    """The sites, on any network. A subclass says how they are elected."""
+
+    vocabulary = sessions.Vocabulary(
+        spec=spec.QuorumThreePhaseCommit,
+        network=sessions.FifoNetwork,
+        send=wire.QuorumSend,
+        received=wire.QuorumReceived,
+        persist=wire.persist,
+        refusal=CommitError,
+        accusation=RemoteError,
+        wire={
+            Vote: lambda sender, to, vote: spec.VoteReply(VOTES[vote.yes]),
+            wire.Inquire: spec.Inquiry,
+            wire.Number: spec.Numbered,
+            Decide: spec.DecisionNotice,
+        },
+        actions={
+            "begin": lambda self, given: self.feed(
+                given["site"].name, wire.QuorumBegin(T, self.names)
+            ),
+            "elect": lambda self, given: self.elect(given["leader"].name),
+        },
+        once=("begin",),
+        unprompted=("elect",),
+        answers={AskVote: lambda _, given: VoteCast(T, given["vote"] is spec.Vote.YES)},
+    )
+
+    def create(self, name: str) -> core.QuorumSite:
+        """A site."""
+        return core.QuorumSite(name, flaws=self.flaws)
+
+    def recover(self, name: str, log: Log) -> tuple[Any, tuple[wire.QuorumEffect, ...]]:
+        """The site from its log."""
+        return core.QuorumSite.recover(name, wire.load(log), flaws=self.flaws)
+
+    def effects(self) -> Iterable[str]:
+        """An application that was not told exactly the decision in its site's log."""
+        for name, site in self.sites.items():
+            decided = {core.DECIDED.get(last_record(site).state)} - {None}
+            if {one.decision for one in site.past(Notify)} != decided:
+                yield f"the notifications of {name} differ from its log"
+
+    def unsettled(self) -> str:
+        """A site that has voted Yes and not decided."""
+        for name, site in self.sites.items():
+            if last_record(site).state not in (wire.QuorumState.INITIAL, *core.DECIDED):
+                return f"{name} is undecided"
+        return ""
+
+    def state(self) -> Mapping[str, Any]:
+        """The spec's variables. What a role does not have is as in the beginning."""
+        return {
+            **self.each_field(last_record, state=None, last_elected=1, last_attempt=0),
+            "role": self.each(role_name),
+            **self.each_field(role, leader=None, awaited=(), members=(), highest=0),
+            **self.each_field(role, reports={}, target=None, accepted=()),
+            "vote": self.each(vote),
+        }
+
+
+class QuorumSession(QuorumSites[sessions.FifoNetwork], sessions.SidedSession[sessions.FifoNetwork]):
+    """Some sites, and channels between them that lose what a partition separates."""
+
+    def elect(self, name: str) -> None:
+        """The membership service tells who is connected to a leader."""
+        if not self.due(name) or last_record(self.sites[name]).state is wire.QuorumState.INITIAL:
+            raise StepRefused(f"no election of {name} is due")
+        self.feed(name, wire.Elected(T, self.view(name)))
+
+    def due(self, name: str) -> bool:
+        """True once after each change of the connections."""
+        return self.sites[name].up and name in self.changed
+
+
+class SimulatedSession(QuorumSession):
+    """The same on a network that also loses messages between connected sites."""
+
+    def due(self, name: str) -> bool:
+        """True while a site is undecided."""
+        return bool(self.unsettled())
+
+    def state(self) -> Mapping[str, Any]:
+        """The simulation carries the messages, so the channels here say nothing."""
+        return {**super().state(), "channels": IGNORE}
+
+
+def last_record(site: sessions.Site) -> wire.QuorumEntered:
+    """The last record in the log of a site, or what it means to have none."""
+    entries = site.log.entries()
+    return decoded(*entries[-1]) if entries else NO_RECORD
+
+
+@lru_cache(maxsize=1024)
+def decoded(key: str, entry: bytes) -> wire.QuorumEntered:
+    """The record of a log entry; cached, as every step reads it many times."""
+    log = MemoryLog()
+    log.append(key, entry, forced=True)
+    return wire.load(log)[0]
+
+
+def role(site: sessions.Site) -> core.QuorumRole:
+    """What a site that is up and undecided is about; any other follows nobody."""
+    known = site.running and site.running.state(T)
+    undecided = known and known.state not in core.DECIDED
+    return known.role if undecided else core.Follower(None)
+
+
+def role_name(site: sessions.Site) -> str:
+    """What the spec calls it."""
+    name = type(role(site)).__name__.lower()
+    return "following" if name == "follower" else name
+
+
+def vote(site: sessions.Site) -> spec.Vote | None:
+    """The vote that was cast; who begins a transaction votes yes."""
+    if site.past(wire.QuorumBegin):
+        return spec.Vote.YES
+    return next((VOTES[cast.yes] for cast in site.past(VoteCast)), None)
+
+
+adapter = sessions.InProcess(QuorumSession, simulated=SimulatedSession)

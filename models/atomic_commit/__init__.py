@@ -1,0 +1,1 @@
+"""Atomic commitment: two-phase and three-phase commit."""

@@ -1,0 +1,246 @@
+"""Enhanced three-phase commit (E3PC): a quorum that is connected never blocks."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from ...language import (
+    Map,
+    Node,
+    Set,
+    always_possible,
+    between,
+    crash,
+    deliver,
+    each,
+    empty,
+    flaw,
+    invariant,
+    is_quorum,
+    partition,
+    require,
+    timeout,
+    within,
+)
+from ..environment import CrashRestart, FifoNetwork
+from .three_phase_sites import (
+    Accept,
+    Attempt,
+    Counter,
+    Decision,
+    DecisionNotice,
+    Inquiry,
+    Message,
+    Number,
+    Numbered,
+    QuorumCommit,
+    Report,
+    Role,
+    State,
+    Vote,
+    VoteReply,
+    VoteRequest,
+)
+
+__all__ = [
+    "Accept",
+    "Attempt",
+    "Counter",
+    "Decision",
+    "DecisionNotice",
+    "Inquiry",
+    "Message",
+    "Number",
+    "Numbered",
+    "QuorumThreePhaseCommit",
+    "Report",
+    "Role",
+    "State",
+    "Vote",
+    "VoteReply",
+    "VoteRequest",
+]
+
+
+class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
+    """Three-phase commit in which a majority of the sites decides, one transaction.
+
+    The coordinator, itself a site, collects votes, pre-commits, and commits once a quorum has
+    pre-committed. Whenever it changes who is connected, the connected sites elect a leader, which
+    collects their states and by rule moves them to pre-committed or to pre-aborted; a quorum there
+    decides. Keidar and Dolev, 'Increasing the Resilience of Distributed and Replicated Database
+    Systems' (JCSS 57(3), 1998), sections 4 and 5; the flaw is the rule of Skeen, 'A Quorum-Based
+    Commit Protocol' (1982).
+
+    The network splits into two sides; a message between the sides is lost. Electing takes no
+    messages: a membership service says who is connected and who leads, once after each change, and
+    keeps what was sent before a change from arriving after the election (view synchrony; without it
+    two leaders can come to wait for each other). Left out: electing again and again.
+    """
+
+    quorum3pc_lost_quorum_blocks: bool = flaw("D06: Skeen's rule, without the two counters")
+
+    # The environment: on which side a site is, and whether that changed since the last election.
+    far_side: Set[Node] = empty()
+    changed: Map[Node, bool] = each(False)
+    regroupings: Annotated[int, between(0, "max_regroupings")] = 0
+
+    # Voting
+
+    @deliver
+    def receive_vote_request(self, sender: Node, to: Node, vote: Vote) -> None:
+        """A site votes; no is a decision."""
+        self.receive(sender, to, VoteRequest())
+        self.on_vote_request(sender, to, vote)
+
+    @deliver
+    def receive_vote(self, sender: Node, to: Node, message: VoteReply) -> None:
+        """The last yes makes the coordinator pre-commit; a no aborts."""
+        self.receive(sender, to, message)
+        self.on_vote(sender, to, message)
+
+    # Recovery: section 5 of the paper
+
+    @timeout
+    def elect(self, leader: Node) -> None:
+        """The sites connected have changed: one that knows the transaction leads them.
+
+        What they had sent each other before is not delivered any more.
+        """
+        require(self.up[leader] and self.changed[leader])
+        require(self.state[leader] is not State.INITIAL)
+        others = Set(s for s in self.sites if s != leader and self.connected(leader, s))
+        self.changed[leader] = False
+        for site in others:
+            self.changed[site] = False
+            self.cut(leader, site)
+            for other in others:
+                self.cut(site, other)
+        self.lead(leader, others)
+
+    @deliver
+    def receive_inquiry(self, sender: Node, to: Node) -> None:
+        """A site follows the new leader; one that has not voted aborts first."""
+        self.receive(sender, to, Inquiry())
+        self.on_inquiry(sender, to)
+
+    @deliver
+    def receive_counter(self, sender: Node, to: Node, message: Counter) -> None:
+        """With the last counter the leader numbers its election."""
+        self.receive(sender, to, message)
+        self.on_counter(sender, to, message)
+
+    @deliver
+    def receive_number(self, sender: Node, to: Node, message: Numbered) -> None:
+        """A site that follows the sender takes the number, and reports."""
+        self.receive(sender, to, message)
+        self.on_number(sender, to, message)
+
+    @deliver
+    def receive_report(self, sender: Node, to: Node, message: Report) -> None:
+        """With the last report the leader applies the rule."""
+        self.receive(sender, to, message)
+        self.on_report(sender, to, message)
+
+    @deliver
+    def receive_attempt(self, sender: Node, to: Node, message: Attempt) -> None:
+        """A site that follows the sender moves, as far as it may, and accepts."""
+        self.receive(sender, to, message)
+        self.on_attempt(sender, to, message)
+
+    @deliver
+    def receive_accept(self, sender: Node, to: Node, message: Accept) -> None:
+        """A quorum that has moved decides."""
+        self.receive(sender, to, message)
+        self.on_accept(sender, to, message)
+
+    @deliver
+    def receive_decision(self, sender: Node, to: Node, message: DecisionNotice) -> None:
+        """A site is told the decision. A notice that contradicts what it did is refused."""
+        self.receive(sender, to, message)
+        self.on_decision(to, message)
+
+    # Failures
+
+    @partition
+    def regroup(self, node: Node) -> None:
+        """A site comes to the other side; what is between the sides is lost."""
+        within(self.regroupings < self.max_regroupings, "more changes of sides")
+        self.regroupings += 1
+        if node in self.far_side:
+            self.far_side.discard(node)
+        else:
+            self.far_side.add(node)
+        self.changed = each(True)
+        for other in self.sites:
+            if not self.same_side(node, other):
+                self.cut(node, other)
+
+    @crash
+    def crash_node(self, node: Node) -> None:
+        """A site crashes; what is on its way to it or from it is lost."""
+        super().crash_node(node)
+        self.changed = each(True)
+        for other in self.sites:
+            self.cut(node, other)
+
+    def recover(self, node: Node) -> None:
+        """A restarted site waits for the next election."""
+        self.changed = each(True)
+
+    def cut(self, one: Node, other: Node) -> None:
+        """What is between two sites is lost."""
+        self.channels[one][other] = empty()
+        self.channels[other][one] = empty()
+
+    def by_skeen(self) -> bool:
+        """True with the flaw."""
+        return self.quorum3pc_lost_quorum_blocks
+
+    def same_side(self, one: Node, other: Node) -> bool:
+        """Whether no partition separates two sites."""
+        return (one in self.far_side) == (other in self.far_side)
+
+    def connected(self, one: Node, other: Node) -> bool:
+        """Whether two sites are up and can talk to each other."""
+        return self.up[one] and self.up[other] and self.same_side(one, other)
+
+    def dispatch(self, sender: Node, to: Node, message: Message) -> None:
+        """A site sends to another; what cannot arrive is lost at once."""
+        if self.connected(sender, to):
+            self.send(sender, to, message)
+
+    # Properties
+
+    @invariant
+    def quorum_never_blocks(self) -> bool:
+        """No leader of a quorum blocks.
+
+        One that blocks follows itself, and nothing is under way that could tell it more.
+        """
+        return not any(
+            self.follows(s, s) and self.in_quorum(s) and self.left_alone(s) for s in self.sites
+        )
+
+    def left_alone(self, site: Node) -> bool:
+        """Whether no election is due or under way at a site, and no message."""
+        return not self.changed[site] and not any(
+            self.connected(site, s)
+            and (self.role[s] is not Role.FOLLOWING or len(self.channels[s][site]) > 0)
+            for s in self.sites
+        )
+
+    @always_possible(repairs=False)
+    def quorum_decides(self) -> bool:
+        """The sites of a quorum that is connected decide, without waiting for any repair.
+
+        Those that have not heard of the transaction cannot.
+        """
+        return all(
+            self.decided(s) or self.state[s] is State.INITIAL or not self.in_quorum(s)
+            for s in self.sites
+        )
+
+    def in_quorum(self, site: Node) -> bool:
+        """Whether the site is connected to a quorum, itself included."""
+        return is_quorum(Set(s for s in self.sites if self.connected(site, s)), self.sites)

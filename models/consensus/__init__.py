@@ -1,1 +1,0 @@
-"""Agreeing on one value, before any algorithm."""

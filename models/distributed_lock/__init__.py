@@ -1,1 +1,0 @@
-"""A lock that nodes hand to each other, with epochs."""

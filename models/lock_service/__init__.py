@@ -1,1 +1,0 @@
-"""A lock service with leases, and a storage that checks fencing tokens."""

@@ -1,1 +1,0 @@
-"""Multi-Paxos whose acceptors lose their disks."""

@@ -1,1 +1,0 @@
-"""Multi-Paxos with crashes and refusals."""

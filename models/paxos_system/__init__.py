@@ -1,1 +1,0 @@
-"""Paxos as a system: proposers, acceptors and learners, crashes, a bad network."""

@@ -1,1 +1,0 @@
-"""Raft as its author specified it, for calibration: the semantics of ongardie/raft.tla."""

@@ -1,1 +1,0 @@
-"""How Raft elects leaders, without logs."""

@@ -1,1 +1,0 @@
-"""Raft with all options in one spec."""

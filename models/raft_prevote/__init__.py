@@ -1,1 +1,0 @@
-"""Raft with PreVote: nobody begins a term in which it could not be elected."""

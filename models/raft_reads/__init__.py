@@ -1,1 +1,0 @@
-"""Raft with linearizable reads that are not written to the log."""

@@ -1,1 +1,0 @@
-"""Raft with client sessions: a command that comes again is executed once."""

@@ -1,1 +1,0 @@
-"""Raft with its votes remembered: elections as those of raft-election."""

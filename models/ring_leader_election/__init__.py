@@ -1,1 +1,0 @@
-"""Leader election on a ring: the process with the highest number leads."""

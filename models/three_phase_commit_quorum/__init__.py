@@ -1,1 +1,0 @@
-"""Three-phase commit where a quorum terminates a transaction, whatever the network does."""

@@ -1,1 +1,0 @@
-"""What atomic commitment means, before any protocol."""

@@ -1,1 +1,0 @@
-"""Two-phase commit with messages that are never lost."""

@@ -1,1 +1,0 @@
-"""Two-phase commit with a backup coordinator that drives termination."""

@@ -1,1 +1,0 @@
-"""Two-phase commit in which participants and coordinator forget a finished transaction."""

@@ -1,1 +1,0 @@
-"""Two-phase commit as a system: durable logs, time-outs, crashes, recovery, termination."""

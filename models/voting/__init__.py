@@ -1,1 +1,0 @@
-"""Acceptors that vote: what makes a choice safe, before any messages."""

@@ -1,0 +1,132 @@
+"""Old module paths and names, kept working for users' code. Nothing in Quorate uses them."""
+
+from __future__ import annotations
+
+import importlib
+import pkgutil
+import sys
+from collections.abc import Sequence
+from importlib.abc import Loader
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from types import ModuleType
+from typing import Any
+
+# All below `quorate`. A line has one of three forms:
+#   old.module = new.module          the module has moved as a whole
+#   old.module > one.module other    names that it no longer has are in these modules
+#   old.module:Name = module:Name    a single name has moved or changed
+TABLE = """
+implementations.adapters.multi_paxos = implementations.multi_paxos.adapter
+implementations.adapters.multi_paxos_cluster = implementations.multi_paxos.adapters.cluster
+implementations.adapters.multi_paxos_disk_loss = implementations.multi_paxos.adapters.disk_loss
+implementations.adapters.multi_paxos_system = implementations.multi_paxos.adapters.system
+implementations.adapters.paxos_system = implementations.paxos.adapters.system
+implementations.adapters.pysyncobj = implementations.pysyncobj.adapter
+implementations.adapters.pysyncobj_wire = implementations.pysyncobj.wire
+implementations.adapters.raft = implementations.raft.adapter
+implementations.adapters.raft_cluster = implementations.raft.adapters.cluster
+implementations.adapters.raft_full = implementations.raft.adapters.full
+implementations.adapters.raft_log = implementations.raft.log_map
+implementations.adapters.raft_membership = implementations.raft.adapters.membership
+implementations.adapters.raft_prevote = implementations.raft.adapters.prevote
+implementations.adapters.raft_reads = implementations.raft.adapters.reads
+implementations.adapters.raft_sessions = implementations.raft.adapters.sessions
+implementations.adapters.raft_snapshots = implementations.raft.adapters.snapshots
+implementations.adapters.three_phase_commit = implementations.three_phase_commit.adapters.system
+implementations.adapters.three_phase_commit_late = implementations.three_phase_commit.adapters.late
+implementations.adapters.three_phase_commit_quorum = implementations.three_phase_commit.adapters.quorum
+implementations.adapters.two_phase_commit = implementations.two_phase_commit.adapters.system
+implementations.adapters.two_phase_commit_backup = implementations.two_phase_commit.adapters.backup
+implementations.adapters.two_phase_commit_forgetting = implementations.two_phase_commit.adapters.forgetting
+implementations.adapters.two_phase_commit_forwarding = implementations.two_phase_commit.adapters.forwarding
+implementations.libraries.pysyncobj = implementations.pysyncobj.server
+models.consensus.spec = models.paxos.consensus
+models.distributed_lock.spec = models.locks.distributed
+models.lock_service.spec = models.locks.service
+models.multi_paxos.spec = models.paxos.multi
+models.multi_paxos_disk_loss.spec = models.paxos.multi_disk_loss
+models.multi_paxos_system.spec = models.paxos.multi_system
+models.paxos_system.spec = models.paxos.system
+models.raft_core.spec = models.raft.calibration
+models.raft_election.spec = models.raft.election
+models.raft_full.spec = models.raft.full
+models.raft_membership.spec = models.raft.membership
+models.raft_prevote.spec = models.raft.prevote
+models.raft_reads.spec = models.raft.reads
+models.raft_sessions.spec = models.raft.sessions
+models.raft_snapshots.spec = models.raft.snapshots
+models.raft_votes.spec = models.raft.election_proof
+models.ring_leader_election.spec = models.leader_election.ring
+models.three_phase_commit_late.spec = models.atomic_commit.three_phase_late
+models.three_phase_commit_quorum.sites = models.atomic_commit.three_phase_sites
+models.three_phase_commit_quorum.spec = models.atomic_commit.three_phase_quorum
+models.three_phase_commit_system.spec = models.atomic_commit.three_phase_system
+models.transaction_commit.spec = models.atomic_commit.transaction
+models.two_phase_commit.spec = models.atomic_commit.two_phase
+models.two_phase_commit_backup.spec = models.atomic_commit.two_phase_backup
+models.two_phase_commit_forgetting.spec = models.atomic_commit.two_phase_forgetting
+models.two_phase_commit_forwarding.spec = models.atomic_commit.two_phase_forwarding
+models.two_phase_commit_system.spec = models.atomic_commit.two_phase_system
+models.voting.spec = models.paxos.voting
+"""
+
+_ROWS = [line.split() for line in TABLE.strip().splitlines()]
+_MOVED = {f"quorate.{old}": f"quorate.{new[0]}" for old, sign, *new in _ROWS if sign == "="}
+_SPLIT = [
+    (f"quorate.{old}", f"quorate.{one}") for old, sign, *new in _ROWS if sign == ">" for one in new
+]
+_CHANGED = {f"quorate.{old.partition(':')[0]}" for old, *_ in _ROWS}
+_PARENTS = {name.rpartition(".")[0] for name in _CHANGED}
+
+
+def _add_old_names(module: ModuleType) -> None:
+    own = vars(module).get("__getattr__")
+
+    def find(name: str) -> Any:
+        if (key := f"{module.__name__}:{name}") in _MOVED:
+            return pkgutil.resolve_name(_MOVED[key])
+        for old, new in _SPLIT:
+            wanted = old == module.__name__ and not name.startswith("__")
+            if wanted and name in (names := vars(importlib.import_module(new))):
+                return names[name]
+        if own is None:
+            raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+        return own(name)
+
+    vars(module)["__getattr__"] = find
+
+
+class _Changed(SourceFileLoader):
+    """Loads a module that has lost names."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        super().exec_module(module)
+        _add_old_names(module)
+
+
+class _Gone(Loader):
+    """Loads a module that no longer has a file."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        if module.__name__ in _MOVED:
+            sys.modules[module.__name__] = importlib.import_module(_MOVED[module.__name__])
+        else:
+            _add_old_names(module)
+
+
+class _Finder:
+    def find_spec(
+        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
+    ) -> ModuleSpec | None:
+        if name not in _CHANGED and name not in _PARENTS:
+            return None
+        found = PathFinder.find_spec(name, path)
+        if found is None or found.origin is None:
+            gone = name.count(".") > 1  # an editable install finds the top folders its own way
+            return ModuleSpec(name, _Gone(), is_package=name in _PARENTS) if gone else None
+        if name in _CHANGED and isinstance(found.loader, SourceFileLoader):
+            found.loader = _Changed(name, found.origin)
+        return found
+
+
+sys.meta_path.insert(0, _Finder())
