@@ -156,6 +156,8 @@ def layering(root: Path) -> list[str]:
                 found.append(f"{where}:{line}: import inside the package relatively: {target}")
             other = layer_of(rest)
             hook = rest == "moved" and "." not in name
+            if name.startswith(f"{rest}."):  # `from .. import module` is judged by the module
+                continue
             if rest and other != layer and other not in allowed and not hook:
                 found.append(f"{where}:{line}: {layer} may not import {other} ({target})")
     return sorted(found)
