@@ -25,7 +25,7 @@ from dataclasses import dataclass, replace
 from ..checkers.simulation import Judge
 from ..cli.instances import build
 from ..cli.registry import find
-from ..cli.seeds import AHEAD, in_processes
+from ..cli.seeds import in_processes
 from ..cli.settings import settle
 from ..implementations.simulation import NO_FAULTS, Faults, simulate
 from ..language.instance import Instance
@@ -81,7 +81,7 @@ def by_the_clock(workers: int, events: int, length: int) -> float:
     seeds = itertools.count()
     runs = in_processes(model, settings, against, seeds, events=length, workers=workers)
     with closing(runs):
-        for _ in itertools.islice(runs, AHEAD * workers):
+        for _ in itertools.islice(runs, 4 * workers):  # warm up
             pass
         began, count = time.perf_counter(), 0
         while count < events:

@@ -1,7 +1,7 @@
-"""Processes that end when the one that started them has ended, however that came about.
+"""Ends child processes when their parent dies, even by SIGKILL.
 
-The starter keeps one end of a pipe open, and nobody else does. In each process that it starts a
-thread waits at the other end, which closes when the starter is gone, be it killed.
+The parent holds the only write end of a pipe. A thread in each child blocks on the read end, and
+kills the child at end of file.
 """
 
 from __future__ import annotations
@@ -13,10 +13,12 @@ import os
 import runpy
 import signal
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from multiprocessing.connection import Connection
 from multiprocessing.process import BaseProcess
 from typing import Any
+
+INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
 
 _ends: tuple[Connection[Any, Any], Connection[Any, Any]] | None = None
 
@@ -73,10 +75,16 @@ def watch(watched: Connection[Any, Any] | int) -> None:
     """
     if isinstance(watched, int):
         watched = Connection(watched, writable=False)
-    # Signals are for the thread that works: one that is blocked there must not be heard here.
-    before = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
-    try:
+    with blocked(signal.valid_signals()):  # signals must go to the main thread
         _thread.start_new_thread(_wait, (watched,))
+
+
+@contextlib.contextmanager
+def blocked(signals: Iterable[int]) -> Iterator[None]:
+    """Delay signals until the block ends. Threads and processes started in it inherit the mask."""
+    before = signal.pthread_sigmask(signal.SIG_BLOCK, signals)
+    try:
+        yield
     finally:
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
 

@@ -9,23 +9,15 @@ from __future__ import annotations
 import contextlib
 import functools
 import math
-import multiprocessing
-import os
 import re
-import signal
-import sys
-import tempfile
 import time
-from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from multiprocessing.connection import Connection, wait
-from multiprocessing.process import BaseProcess
+from itertools import zip_longest
 from pathlib import Path
-from typing import IO, Any
 
-from ..checkers import lifeline
 from ..checkers.memory import machine_memory
+from ..checkers.processes import Finished, Overdue, Pool, ProcessDied
 from ..language.counting import counted
 from ..language.failures import UsageError
 from ..reports.judged import Judged
@@ -78,23 +70,20 @@ def judge_all(
     """
     waiting = list(cases)
     run = _Run(budget or Budget(), workers, _folders(waiting, trace_dir))
-    try:
-        if cache:
-            engine_version()  # of the code that is loaded, which the processes have from here
-            known = run.all(_recalled, _by_manifest(waiting))
-            waiting = []
-            for group, end in known:
-                answers = end.answers or [None] * len(group)
-                yield from (judged for judged in answers if judged is not None)
-                waiting += [c for c, judged in zip(group, answers, strict=True) if judged is None]
-        if waiting:
-            _prepare()
-        work = _judged if cache else _judged_anew
-        for group, end in run.all(work, _together(waiting)):
-            for case, answer in zip(group, end.answers or [None] * len(group), strict=True):
-                yield answer or end.of(case)
-    finally:
-        run.end()
+    if cache:
+        engine_version()  # cached here, so that it describes the code the workers inherit
+        groups, waiting = _by_manifest(waiting), []
+        for group in run.all(_recalled, groups):
+            for case, judged in zip_longest(group.task, group.value or ()):
+                if judged is None:
+                    waiting.append(case)
+                else:
+                    yield judged
+    if waiting:
+        _prepare()
+    for group in run.all(functools.partial(_judged, cache=cache), _together(waiting)):
+        for case, judged in zip_longest(group.task, group.value or ()):
+            yield judged or run.without_answer(case, group.error)
 
 
 def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
@@ -151,35 +140,17 @@ def _together(cases: Iterable[AnyCase]) -> Iterator[tuple[AnyCase, ...]]:
         yield from (tuple(group[at : at + _TRIED]) for at in range(0, len(group), _TRIED))
 
 
-@dataclass(frozen=True)
-class _End:
-    """How a process ended: with answers, or with a `problem`, or at the limit that is `reason`."""
-
-    answers: Sequence[Judged | None] = ()
-    problem: str = ""
-    reason: str = ""
-
-    def of(self, case: AnyCase) -> Judged:
-        """What that means for a case without an answer."""
-        return case.failed(self.problem) if self.problem else case.unanswered(self.reason)
+_Group = tuple[AnyCase, ...]
+_Answers = Sequence[Judged | None]
 
 
-_Work = Callable[[Sequence[AnyCase], Limits, Path], Sequence[Judged | None]]
-"""What a process does with its cases."""
-
-
-def _judged(cases: Sequence[AnyCase], limits: Limits, trace_dir: Path) -> list[Judged | None]:
-    return [_one(case, limits, trace_dir, cache=True) for case in cases]
-
-
-def _judged_anew(cases: Sequence[AnyCase], limits: Limits, trace_dir: Path) -> list[Judged | None]:
-    return [_one(case, limits, trace_dir, cache=False) for case in cases]
-
-
-def _one(case: AnyCase, limits: Limits, trace_dir: Path, *, cache: bool) -> Judged:
-    if isinstance(case, CodeCase):
-        return judge_code(case, limits, trace_dir, cache=cache)
-    return judge(case, limits, trace_dir, cache=cache)
+def _judged(cases: _Group, limits: Limits, trace_dir: Path, *, cache: bool) -> _Answers:
+    return [
+        judge_code(case, limits, trace_dir, cache=cache)
+        if isinstance(case, CodeCase)
+        else judge(case, limits, trace_dir, cache=cache)
+        for case in cases
+    ]
 
 
 def _recalled(cases: Sequence[AnyCase], limits: Limits, trace_dir: Path) -> list[Judged | None]:
@@ -189,25 +160,18 @@ def _recalled(cases: Sequence[AnyCase], limits: Limits, trace_dir: Path) -> list
     return recalled_code([case for case in cases if isinstance(case, CodeCase)], limits)
 
 
-@dataclass
-class _Job:
-    """A process under way. What it writes is in `said`: the last of it may say why it died."""
-
-    cases: tuple[AnyCase, ...]
-    process: BaseProcess
-    answer: Connection[Any, Any]
-    said: IO[bytes]
-    deadline: float
-
-
 class _Run:
-    """The processes of a run."""
+    """Divides a budget among the workers."""
 
     def __init__(self, budget: Budget, workers: int, folders: Mapping[Path, Path]) -> None:
-        self._jobs: list[_Job] = []
-        self._budget, self._workers, self._folders = budget, workers, folders
-        self._end = math.inf if budget.total is None else time.monotonic() + budget.total
-        self._over = _End(reason=f"the {budget.total} seconds of the whole run were over")
+        self._budget, self._folders = budget, folders
+        each = math.inf if budget.seconds is None else 2 * budget.seconds + _PATIENCE
+        self._pool = Pool(
+            workers,
+            capture=True,
+            time_limit=lambda cases: each * len(cases),
+            deadline=math.inf if budget.total is None else time.monotonic() + budget.total,
+        )
         self._limits = Limits(
             max_states=budget.max_states,
             max_depth=budget.max_depth,
@@ -216,101 +180,24 @@ class _Run:
         )
 
     def all(
-        self, work: _Work, groups: Iterable[tuple[AnyCase, ...]]
-    ) -> Iterator[tuple[tuple[AnyCase, ...], _End]]:
-        """Do some work on groups of cases, each in a process; how it ended, as it ends."""
-        waiting = deque(groups)
-        while waiting or self._jobs:
-            while waiting and len(self._jobs) < self._workers and time.monotonic() < self._end:
-                self._start(work, waiting.popleft())
-            if self._jobs:
-                yield from self._ended()
-            else:
-                yield from ((waiting.popleft(), self._over) for _ in range(len(waiting)))
+        self, work: Callable[[_Group, Limits, Path], _Answers], groups: Iterable[_Group]
+    ) -> Iterator[Finished[_Group, _Answers]]:
+        """Apply `work` to each group in its own process."""
+        return self._pool.run(
+            lambda cases: work(cases, self._limits, self._folders[cases[0].manifest.path]), groups
+        )
 
-    def end(self) -> None:
-        """End what still runs."""
-        for job in list(self._jobs):
-            self._close(job)
-
-    def _start(self, work: _Work, cases: tuple[AnyCase, ...]) -> None:
-        ours, theirs = multiprocessing.Pipe(duplex=False)
-        said = _scratch_file()
-        # Code of users may start processes of its own, which a daemon may not.
-        daemon = not any(isinstance(case, CodeCase) for case in cases)
-        given = (theirs, said, work, cases, self._limits, self._folders[cases[0].manifest.path])
-        process = lifeline.start(_work, *given, daemon=daemon)
-        theirs.close()
-        most = self._budget.seconds
-        each = math.inf if most is None else 2 * most + _PATIENCE
-        deadline = time.monotonic() + each * len(cases)
-        self._jobs.append(_Job(cases, process, ours, said, deadline))
-
-    def _ended(self) -> Iterator[tuple[tuple[AnyCase, ...], _End]]:
-        """Wait until something has happened, and yield what is done."""
-        end = min(self._end, *(job.deadline for job in self._jobs))
-        left = None if end == math.inf else max(0.0, end - time.monotonic())
-        ready = wait([job.answer for job in self._jobs], left)
-        for job in list(self._jobs):
-            if job.answer in ready:
-                end_of_it = _received(job)
-            elif time.monotonic() >= self._end:
-                end_of_it = self._over
-            elif time.monotonic() >= job.deadline:
-                end_of_it = _End(
-                    reason=f"no answer within {counted(self._budget.seconds or 0, 'second')}"
-                )
-            else:
-                continue
-            self._close(job)
-            yield job.cases, end_of_it
-
-    def _close(self, job: _Job) -> None:
-        self._jobs.remove(job)
-        job.process.kill()
-        job.process.join()
-        job.answer.close()
-        job.said.close()
-
-
-def _scratch_file() -> IO[bytes]:
-    """A file for the output of a process. On a full disk that output is dropped."""
-    try:
-        return tempfile.TemporaryFile()
-    except OSError:
-        return open(os.devnull, "w+b")
-
-
-def _received(job: _Job) -> _End:
-    try:
-        end: _End = job.answer.recv()
-        return end
-    except EOFError:
-        job.process.join()
-        job.said.seek(0)
-        last = job.said.read().decode(errors="replace").strip().splitlines()[-1:]
-        code = job.process.exitcode or 0
-        how = f"signal {signal.Signals(-code).name}" if code < 0 else f"exit status {code}"
-        return _End(problem=": ".join([f"the process that judged it ended ({how})", *last]))
-
-
-def _work(
-    answer: Connection[Any, Any],
-    said: IO[bytes],
-    work: _Work,
-    cases: Sequence[AnyCase],
-    limits: Limits,
-    trace_dir: Path,
-) -> None:
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # who started it hears an interrupt, and ends it
-    signal.signal(signal.SIGTERM, signal.SIG_DFL)
-    os.dup2(said.fileno(), 1)
-    os.dup2(said.fileno(), 2)
-    sys.stdout = sys.stderr = open(2, "w", buffering=1, closefd=False)  # noqa: SIM115
-    try:
-        end = _End(work(cases, limits, trace_dir))
-    except MemoryError:
-        end = _End(reason="out of memory")
-    except Exception as error:  # noqa: BLE001 - our bug in one instance does not end the run
-        end = _End(problem=f"internal error: {type(error).__name__}: {error}")
-    answer.send(end)
+    def without_answer(self, case: AnyCase, error: Exception | None) -> Judged:
+        """Report a case whose worker failed."""
+        total, seconds = self._budget.total, self._budget.seconds or 0
+        match error:
+            case Overdue() if time.monotonic() >= self._pool.deadline:
+                return case.unanswered(f"the {total} seconds of the whole run were over")
+            case Overdue():
+                return case.unanswered(f"no answer within {counted(seconds, 'second')}")
+            case MemoryError():
+                return case.unanswered("out of memory")
+            case ProcessDied(last_line=line):
+                ended = f"the process that judged it ended ({error})"
+                return case.failed(f"{ended}: {line}" if line else ended)
+        return case.failed(f"internal error: {type(error).__name__}: {error}")

@@ -14,6 +14,7 @@ from typing import Annotated
 
 import typer
 
+from ..checkers.processes import ProcessDied, apart
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
 from ..language.plain import plain
@@ -21,7 +22,6 @@ from ..language.version import VERSION
 from ..reports.contents import Contents, Protocol
 from ..reports.findings import findings
 from ..reports.judged import Judged, Standing
-from .apart import ProcessDied, apart
 from .ci import STATUS_OF, judge_cases, judge_implementations
 from .configuration import Configuration, changed, manifests_of, read_configuration
 from .engines import PROVE

@@ -2,31 +2,20 @@
 
 from __future__ import annotations
 
-import itertools
-import multiprocessing
-import signal
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Generator, Iterator, Mapping
-from concurrent.futures import Future, ProcessPoolExecutor
-from concurrent.futures.process import BrokenProcessPool
-from contextlib import contextmanager
+from contextlib import closing
 from dataclasses import dataclass
-from multiprocessing.connection import Connection
-from typing import Any
 
-from ..checkers import lifeline
+from ..checkers.processes import Pool, ProcessDied
 from ..checkers.simulation import Judge
 from ..implementations.simulation import Run, simulate
 from ..language.failures import UsageError
 from ..language.instance import Instance
 from ..traces.adapter import Adapter
 from .instances import build
-from .interrupts import unheard
-from .registry import Model, find
+from .registry import Model
 from .settings import Settings
-
-AHEAD = 4
-"""Seeds that each process has been given, at most, while earlier results are awaited."""
 
 
 @dataclass(frozen=True)
@@ -96,53 +85,15 @@ def in_processes(
     time_limit: float | None = None,
     workers: int,
 ) -> Generator[Tried]:
-    """Try seeds in so many processes; results come in the order of seeds, whoever is first.
+    """Simulate seeds in parallel, and yield the results in the order of the seeds.
 
-    A process builds the model by itself. Raises UsageError where one ends before its time.
+    Raises UsageError if a worker dies.
     """
-    waiting: deque[Future[Tried]] = deque()
-    with _processes(workers, (model.name, settings, against)) as pool:
-        try:
-            for seed in itertools.islice(seeds, AHEAD * workers):
-                with unheard():
-                    waiting.append(pool.submit(_try, seed, events, time_limit))
-            while waiting:
-                yield waiting.popleft().result()
-                if (following := next(seeds, None)) is not None:
-                    waiting.append(pool.submit(_try, following, events, time_limit))
-        except BrokenProcessPool:
-            raise UsageError(
-                f"{against}: a process that simulated it has ended by itself"
-            ) from None
-
-
-@contextmanager
-def _processes(workers: int, about: tuple[str, Settings, str]) -> Iterator[ProcessPoolExecutor]:
-    """Processes that end with the block, whatever they are doing."""
-    others = set(multiprocessing.active_children())
-    context = multiprocessing.get_context("spawn")
-    given = (lifeline.end_to_watch(), *about)
-    pool = ProcessPoolExecutor(workers, context, initializer=_begin, initargs=given)
-    try:
-        yield pool
-    finally:
-        for process in set(multiprocessing.active_children()) - others:
-            process.terminate()
-        pool.shutdown(cancel_futures=True)
-
-
-_cluster: Cluster
-"""What a process of its own simulates."""
-
-
-def _begin(watched: Connection[Any, Any], name: str, settings: Settings, against: str) -> None:
-    global _cluster
-    lifeline.watch(watched)
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # whoever started it ends it
-    model = find(name)
     instance = build(model, settings.parameters, settings.flaws)
-    _cluster = Cluster.of(model, settings, instance, against)
-
-
-def _try(seed: int, events: int, time_limit: float | None) -> Tried:
-    return _cluster.tried(seed, events, time_limit)
+    cluster = Cluster.of(model, settings, instance, against)
+    pool = Pool(workers, ordered=True, reuse=True)
+    try:
+        with closing(pool.run(lambda seed: cluster.tried(seed, events, time_limit), seeds)) as run:
+            yield from (one.result() for one in run)
+    except ProcessDied:
+        raise UsageError(f"{against}: a process that simulated it has ended by itself") from None

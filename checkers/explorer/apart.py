@@ -8,15 +8,12 @@ from __future__ import annotations
 
 import hashlib
 import json
-import signal
 import subprocess
 import sys
 import tempfile
 from importlib import import_module
 
 from .. import lifeline
-
-_INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
 
 # The other process finds modules where this one does, however this one was started.
 _START = f"""
@@ -45,8 +42,7 @@ class Errand:
             question.write(given)
             question.seek(0)
             # An interrupt has to find the process started, or not started.
-            before = signal.pthread_sigmask(signal.SIG_BLOCK, _INTERRUPTS)
-            try:
+            with lifeline.blocked(lifeline.INTERRUPTS):
                 # In a session of its own: an interrupt from the terminal is not for it.
                 self._process = subprocess.Popen(
                     command,
@@ -56,8 +52,6 @@ class Errand:
                     start_new_session=True,
                     pass_fds=(end,),
                 )
-            finally:
-                signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
     def __del__(self) -> None:
         self.give_up()

@@ -44,11 +44,14 @@ class Suite:
                 raise ValueError(f"the tests fail on the code as it is: {last}")
         return cls(paths, patience + 10 * (time.perf_counter() - started))
 
-    def notice(self, name: str, code: CodeType) -> str:
-        """Which tests fail with a mistake in a module; empty where all pass."""
+    def notice(self, name: str, code: CodeType, scratch: str | None = None) -> str:
+        """Name the tests that fail with a mutated module; empty if all pass.
+
+        Temporary files are created under `scratch`.
+        """
         if not self.paths:
             return ""
-        with TemporaryDirectory() as folder:
+        with TemporaryDirectory(dir=scratch) as folder:
             planting.write(Path(folder, "module"), name, code)
             # What Hypothesis finds with a mistake is nothing to remember.
             settings = {

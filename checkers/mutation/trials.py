@@ -7,23 +7,22 @@ module takes the place of the right one there, and of nothing else.
 from __future__ import annotations
 
 import math
-import multiprocessing
 import sys
 import sysconfig
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from multiprocessing.connection import Connection
+from functools import partial
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from types import CodeType, FrameType, ModuleType
 from typing import Any
 
-from .. import lifeline
+from ..processes import Overdue, Pool, ProcessDied, shared
 from .course import Part, select, turns
 from .judging import Judged
 from .planting import Mistaken
-from .sharing import leave_interrupts, shared
 from .sources import source_mutants
 from .testing import Suite
 
@@ -113,8 +112,9 @@ def trials(
         part.prepare()
     say("the code as it is")
     reached = _reached(code)
+    stale = with_importers(code.modules)
     started = time.perf_counter()
-    passed = _tried(code, code.course, None, math.inf)
+    passed = _tried(stale, code.course, None, math.inf)
     if passed:
         raise ValueError(f"the implementation does not do the same twice: {passed}")
     patience = PATIENCE + 10 * (time.perf_counter() - started)
@@ -131,15 +131,17 @@ def trials(
         noticed, hint = "", "no run gets there"
         parts = reached.get((place.file, place.line))
         if parts:
-            noticed = _tried(code, parts, (name, mutant.code), patience)
+            noticed = _tried(stale, parts, (name, mutant.code), patience)
             hint = "" if noticed else "the code passes all the same"
-        noticed = noticed or tests.notice(name, mutant.code)
+        noticed = noticed or tests.notice(name, mutant.code, scratch)
         return Judged(mutant.mistake, place, (noticed,) if noticed else (), hint=hint)
 
-    for number, judged in enumerate(shared(judge, len(chosen), workers), 1):
-        where = f"{Path(judged.place.file).name}:{judged.place.line}"
-        say(f"mistake {number} of {len(chosen)}: {where}")
-        yield judged
+    # A worker that is killed cannot remove its own files.
+    with TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
+        for number, judged in enumerate(shared(judge, len(chosen), workers), 1):
+            where = f"{Path(judged.place.file).name}:{judged.place.line}"
+            say(f"mistake {number} of {len(chosen)}: {where}")
+            yield judged
 
 
 def _reached(code: Code) -> dict[tuple[str, int], list[Part]]:
@@ -174,36 +176,27 @@ def _reached(code: Code) -> dict[tuple[str, int], list[Part]]:
 
 
 def _tried(
-    code: Code, parts: Sequence[Part], wrong: tuple[str, CodeType] | None, patience: float
+    stale: set[str], parts: Sequence[Part], wrong: tuple[str, CodeType] | None, patience: float
 ) -> str:
-    """Who notices a module with a mistake; empty where nobody does."""
-    ours, theirs = multiprocessing.Pipe(duplex=False)
-    process = lifeline.start(_trial, theirs, code, parts, wrong)
-    theirs.close()
+    """Run a trial in a new process. Return the check that failed, or "" if the mutant survives."""
+    (trial,) = Pool(time_limit=lambda _: patience).run(partial(_trial, stale, parts), [wrong])
     try:
-        ended = ours.poll(None if patience == math.inf else patience)
-        return str(ours.recv()) if ended else "it does not end"
-    except EOFError:
+        return trial.result()
+    except Overdue:
+        return "it does not end"
+    except ProcessDied:
         return "it ends its process"
-    finally:
-        process.kill()
-        process.join()
-        ours.close()
 
 
-def _trial(
-    answer: Connection, code: Code, parts: Sequence[Part], wrong: tuple[str, CodeType] | None
-) -> None:
-    """In a process of its own: import everything anew, with the mistake, and see who notices."""
-    leave_interrupts()
-    for module in with_importers(code.modules):
+def _trial(stale: set[str], parts: Sequence[Part], wrong: tuple[str, CodeType] | None) -> str:
+    """Import the stale modules again, one of them mutated, and run the checks."""
+    for module in stale:
         del sys.modules[module]
         package, _, last = module.rpartition(".")
         vars(sys.modules.get(package, sys)).pop(last, None)  # `from package import` looks there
     if wrong is not None:
         sys.meta_path.insert(0, Mistaken(*wrong))
     try:
-        noticed = next(filter(None, (part.apart() for part in parts)), "")
+        return next(filter(None, (part.apart() for part in parts)), "")
     except Exception as error:  # noqa: BLE001 - code with a mistake raises anything
-        noticed = type(error).__name__
-    answer.send(noticed)
+        return type(error).__name__

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.checkers.processes import Overdue
 from quorate.cli import judges
 from quorate.cli.engines import Limits
 from quorate.cli.judges import AnyCase, Budget, judge_all
@@ -125,6 +126,6 @@ def test_a_process_has_the_time_of_all_its_cases(
     monkeypatch.setattr(judges, "_PATIENCE", 0.0)
     (one, _) = cases(tmp_path)
     run = judges._Run(Budget(seconds=0.25), 2, {one.manifest.path: tmp_path})
-    ends = {len(group): end for group, end in run.all(slow, [(one,), (one,) * 12])}
-    assert ends[1].reason == "no answer within 0.25 seconds"
-    assert len(ends[12].answers) == 12
+    ends = {len(end.task): end for end in run.all(slow, [(one,), (one,) * 12])}
+    assert isinstance(ends[1].error, Overdue)
+    assert len(ends[12].result()) == 12

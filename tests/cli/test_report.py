@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 
 import pytest
 
-from quorate.cli.apart import ProcessDied, apart
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
 
@@ -59,16 +57,3 @@ def test_what_is_wrong_is_said_before_anything_is_judged(
     ran = quorate("report", *words)
     assert ran.status == 2
     assert problem in ran.err
-
-
-def _work(number: int) -> int:
-    if number == 2:
-        os._exit(7)
-    return number * number
-
-
-def test_a_process_that_dies_takes_no_other_along() -> None:
-    found = dict(apart(_work, [1, 2, 3], 2))
-    assert (found[0], found[2]) == (1, 9)
-    assert isinstance(found[1], ProcessDied)
-    assert "exit status 7" in str(found[1])

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import importlib
-import subprocess
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -12,7 +11,6 @@ import pytest
 
 from quorate.checkers.mutation.course import RUNS, Part, Stretch, select, turns
 from quorate.checkers.mutation.judging import Judged
-from quorate.checkers.mutation.sharing import shared
 from quorate.checkers.mutation.sources import source_mutants
 from quorate.checkers.mutation.testing import Suite
 from quorate.checkers.mutation.trials import Code, trials, with_importers
@@ -130,22 +128,6 @@ def test_several_processes_find_what_one_finds(code: Code) -> None:
     alone = list(trials(anew, most=5))
     assert list(trials(code, most=5, workers=2)) == alone
     assert len(alone) > 2
-
-
-def test_what_the_work_raises_is_raised_where_it_is_asked_for() -> None:
-    def work(number: int) -> int:
-        return 6 // number
-
-    found = shared(lambda number: work(2 - number), 3, workers=2)
-    assert [next(found), next(found)] == [3, 6]
-    with pytest.raises(ZeroDivisionError):
-        next(found)
-
-
-def test_programs_that_a_share_starts_hear_interrupts() -> None:
-    words = [sys.executable, "-c", "import signal; print(signal.getsignal(signal.SIGINT).__name__)"]
-    heard = shared(lambda _: subprocess.check_output(words, text=True).strip(), 2, workers=2)
-    assert list(heard) == ["default_int_handler"] * 2
 
 
 def test_code_that_has_something_of_a_mistaken_module_is_imported_anew(

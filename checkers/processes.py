@@ -1,0 +1,254 @@
+"""Runs tasks in forked worker processes.
+
+Workers inherit the parent's memory, so the work may be a closure; results are pickled. Only the
+parent reacts to Ctrl-C. Workers are killed when it stops reading results, and when it dies
+(`lifeline.py`). `concurrent.futures` does not fit: it cannot stop one task, and one dead worker
+breaks the whole pool.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import math
+import multiprocessing
+import os
+import pickle
+import signal
+import sys
+import tempfile
+import time
+import traceback
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from multiprocessing.connection import Connection, wait
+from typing import IO, Any, Generic, TypeVar, cast
+
+from . import lifeline
+
+Task = TypeVar("Task")
+Result = TypeVar("Result")
+
+_POLL = 0.1  # seconds
+_AHEAD = 256  # tasks that may overtake a slow one when results are ordered
+
+
+class ProcessDied(Exception):
+    """A worker ended without a result. The message is its exit status or signal."""
+
+    last_line = ""
+    """The end of its output, if that was captured."""
+
+
+class Overdue(Exception):
+    """A task exceeded its time limit or the pool's deadline."""
+
+
+@dataclass(frozen=True)
+class Finished(Generic[Task, Result]):
+    """A task with its result, or with an error: ProcessDied, Overdue or the one it raised."""
+
+    number: int
+    task: Task
+    value: Result | None = None
+    error: Exception | None = None
+
+    def result(self) -> Result:
+        """Return the result, or raise the error."""
+        if self.error is not None:
+            raise self.error
+        return cast(Result, self.value)
+
+
+@dataclass(frozen=True)
+class Pool:
+    """Settings for running tasks, `workers` at a time."""
+
+    workers: int = 1
+    ordered: bool = False
+    """Yield results in the order of the tasks instead of as they finish."""
+    reuse: bool = False
+    """Send a worker further tasks, pickled. By default each task gets a new process."""
+    capture: bool = False
+    """Hide the workers' output."""
+    time_limit: Callable[[Any], float] = lambda _: math.inf
+    """Gives the seconds that a task may take."""
+    deadline: float = math.inf
+    """The `time.monotonic()` at which all unfinished tasks are overdue."""
+    on_wait: Callable[[], None] = lambda: None
+    """Called several times a second while tasks run."""
+    on_interrupt: Callable[[], None] | None = None
+    """Called on Ctrl-C instead of killing the workers, so that they can return partial results."""
+
+    def run(
+        self, work: Callable[[Task], Result], tasks: Iterable[Task]
+    ) -> Generator[Finished[Task, Result]]:
+        """Apply `work` to each task; there may be infinitely many. A failure affects one task."""
+        waiting = enumerate(tasks)
+        workers: list[_Worker] = []
+        done: dict[int, Finished[Task, Result]] = {}
+        yielded = 0
+        try:
+            while True:
+                free = self.workers - sum(worker.busy for worker in workers)
+                for number, task in itertools.islice(waiting, free if len(done) < _AHEAD else 0):
+                    if time.monotonic() < self.deadline:
+                        self._assign(workers, work, number, task)
+                    else:
+                        done[number] = Finished(number, task, error=Overdue())
+                due = yielded if self.ordered else next(iter(done), -1)
+                if due in done:
+                    yield done.pop(due)
+                    yielded += 1
+                elif any(worker.busy for worker in workers):
+                    done.update((one.number, one) for one in self._collect(workers))
+                else:
+                    return
+        finally:
+            for worker in workers:
+                worker.kill()
+
+    def _assign(
+        self, workers: list[_Worker], work: Callable[[Any], Any], number: int, task: Any
+    ) -> None:
+        worker = next((one for one in workers if not one.busy), None)
+        if worker is None:
+            # An interrupt must wait until the worker has its handlers and is on the list.
+            with lifeline.blocked(lifeline.INTERRUPTS):
+                workers.append(worker := _Worker(self, work, task))
+        else:
+            with contextlib.suppress(ConnectionError):  # `poll` reports its death
+                worker.pipe.send(task)
+        worker.busy, worker.number, worker.task = True, number, task
+        worker.deadline = min(self.deadline, time.monotonic() + self.time_limit(task))
+
+    def _collect(self, workers: list[_Worker]) -> Iterator[Finished[Any, Any]]:
+        """Wait briefly, and yield the tasks that have ended."""
+        busy = [worker for worker in workers if worker.busy]
+        try:
+            self.on_wait()
+            wait([worker.pipe for worker in busy], _POLL)
+        except KeyboardInterrupt:
+            if self.on_interrupt is None:
+                raise
+            self.on_interrupt()
+        for worker in busy:
+            if (answer := worker.poll()) is not None:
+                value, error = answer
+                worker.busy = False
+                if error is not None or not self.reuse:
+                    worker.kill()
+                    workers.remove(worker)
+                yield Finished(worker.number, worker.task, value, error)
+
+
+class _Worker:
+    """A forked process and its current task."""
+
+    busy: bool
+    number: int
+    task: Any
+    deadline: float
+
+    def __init__(self, pool: Pool, work: Callable[[Any], Any], task: Any) -> None:
+        self.pipe, theirs = multiprocessing.Pipe()
+        self._output = _scratch_file() if pool.capture else None
+        with theirs:
+            self._process = lifeline.start(self._serve, pool, theirs, work, task)
+
+    def poll(self) -> tuple[Any, Exception | None] | None:
+        """Return the task's value and error, or None while it runs."""
+        # The pipe alone is not enough: a child of a dead worker may keep it open.
+        alive = self._process.is_alive()
+        if self.pipe.poll():
+            with contextlib.suppress(EOFError, OSError):
+                value, error = self.pipe.recv()
+                return value, error
+        elif alive:
+            return None if time.monotonic() < self.deadline else (None, Overdue())
+        return None, self._death()
+
+    def kill(self) -> None:
+        self._process.kill()
+        self._process.join()
+        self.pipe.close()
+        if self._output is not None:
+            self._output.close()
+
+    def _death(self) -> ProcessDied:
+        self._process.join()
+        code = self._process.exitcode or 0
+        signals = {-one: f"signal {one.name}" for one in signal.Signals}
+        died = ProcessDied(signals.get(code, f"exit status {code}"))
+        if self._output is not None:
+            self._output.seek(0)
+            text = self._output.read().decode(errors="replace")
+            died.last_line = text.strip().rpartition("\n")[2]
+        return died
+
+    def _serve(
+        self, pool: Pool, pipe: Connection[Any, Any], work: Callable[[Any], Any], task: Any
+    ) -> None:
+        """Run tasks in the child until it is killed."""
+        leave_interrupts()
+        if pool.on_interrupt is not None:  # the task goes on, and so must programs it starts
+            signal.signal(signal.SIGINT, signal.SIG_IGN)
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, lifeline.INTERRUPTS)
+        multiprocessing.current_process().daemon = False  # a daemon may not start processes
+        if self._output is not None:
+            os.dup2(self._output.fileno(), 1)
+            os.dup2(self._output.fileno(), 2)
+            sys.stdout = sys.stderr = open(2, "w", buffering=1, closefd=False)  # noqa: SIM115
+        while True:
+            answer = _answer(work, task)
+            with contextlib.suppress(AttributeError, OSError, ValueError):  # it may be closed
+                sys.stdout.flush()
+            pipe.send_bytes(answer)
+            task = pipe.recv()
+
+
+def leave_interrupts() -> None:
+    """Leave Ctrl-C to the parent. Unlike SIG_IGN, this is not inherited by programs."""
+    signal.signal(signal.SIGINT, lambda *_: None)
+
+
+def _answer(work: Callable[[Any], Any], task: Any) -> bytes:
+    """Run a task, and pickle its value and error."""
+    try:
+        return pickle.dumps((work(task), None))
+    except Exception as error:  # noqa: BLE001 - raised again in the parent
+        try:
+            copy = pickle.loads(pickle.dumps(error))
+        except Exception:  # noqa: BLE001 - unpickling calls arbitrary constructors
+            copy = RuntimeError(f"{type(error).__name__}: {error}")
+        copy.add_note("In a worker:\n" + "".join(traceback.format_tb(error.__traceback__)))
+        return pickle.dumps((None, copy))
+
+
+def _scratch_file() -> IO[bytes]:
+    """Open a file for a worker's output. On a full disk the output is dropped."""
+    try:
+        return tempfile.TemporaryFile()
+    except OSError:
+        return open(os.devnull, "w+b")
+
+
+def shared(work: Callable[[int], Result], number: int, workers: int) -> Iterator[Result]:
+    """Like `map(work, range(number))`, in parallel if there are several workers."""
+    if workers == 1 or number < 2:
+        yield from map(work, range(number))
+        return
+    with contextlib.closing(
+        Pool(workers, ordered=True, reuse=True).run(work, range(number))
+    ) as run:
+        yield from (one.result() for one in run)
+
+
+def apart(
+    work: Callable[[Task], Result], given: Sequence[Task], workers: int
+) -> Iterator[tuple[int, Result | ProcessDied]]:
+    """Run each task in its own process; yield its index with its result or its failure."""
+    for one in Pool(workers).run(work, given):
+        failure = one.error and ProcessDied(f"its process ended ({one.error})")
+        yield one.number, failure or one.result()
