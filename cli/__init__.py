@@ -1,7 +1,8 @@
-"""The `quorate` command, and the registry of models behind it.
+"""The `quorate` command and its registry of models.
 
-Heavy modules (the explorer with Numba, rich) are imported where a command needs them, so that
-`quorate list` and `--help` answer at once.
+A check flows one way: `options` -> `layers` and `settings` -> `instances` -> `engines` -> `results`
+-> `present` and `result_json`. Each command has a module, listed in `commands`, that declares its
+options. Heavy modules (the engines, rich) are imported on demand to keep start-up fast.
 """
 
 from .. import moved  # noqa: F401 - keeps old import paths working

@@ -1,4 +1,4 @@
-"""`quorate bisect`: in which versions of a package does it happen, what a trace shows?"""
+"""`quorate bisect`: finds the versions of a package that reproduce a trace."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from .status import Status, guarded, tell, unread
 from .status import say as warn
 from .suggest import unknown
 
-_UNTOLD = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE)
+_UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE)
 _VERDICTS = {
     Status.HOLDS: "reproduced",
     Status.VIOLATED: "not_reproduced",
@@ -36,7 +36,7 @@ _VERDICTS = {
 
 @dataclass(frozen=True)
 class Tried:
-    """What came of a version: `bad` where the trace is reproduced, None where that is not told."""
+    """The result for one version. `bad` is True if it reproduces the trace, None if unknown."""
 
     bad: bool | None
     outcome: Outcome
@@ -45,14 +45,14 @@ class Tried:
 
 @dataclass
 class Search:
-    """Versions, oldest first, and those of them that were tried."""
+    """A binary search over versions, oldest first, that remembers each result."""
 
     versions: tuple[str, ...]
     attempt: Callable[[str], Tried]
     tried: dict[int, Tried] = field(default_factory=dict)
 
     def bad(self, index: int) -> bool:
-        """Whether a version is certainly bad."""
+        """Return True if the version reproduces the trace."""
         if index not in self.tried:
             self.tried[index] = self.attempt(self.versions[index])
         return self.tried[index].bad is True
@@ -62,7 +62,7 @@ class Search:
         return next((index for index in _halving(low, high) if self.bad(index)), None)
 
     def border(self, low: int, high: int) -> int:
-        """The first version after `low` which is as `high` is, and `low` is not."""
+        """Find the first version after `low` that behaves like `high`; `low` itself does not."""
         wanted = self.bad(high)
         while high - low > 1:
             middle = (low + high) // 2
@@ -70,11 +70,11 @@ class Search:
         return high
 
     def first_bad(self, low: int, bad: int) -> int:
-        """The version that a run of bad ones begins with."""
+        """Find the start of the range of bad versions that contains `bad`."""
         return low if self.bad(low) else self.border(low, bad)
 
     def first_good(self, bad: int, high: int) -> int | None:
-        """The version that ends it, None where none does."""
+        """Find the first good version after `bad`, if any."""
         if self.bad(high):
             return None
         for index in range(self.border(bad, high), high + 1):
@@ -84,14 +84,14 @@ class Search:
 
     @property
     def monotonic(self) -> bool:
-        """Whether the bad versions among those that were tried follow one another."""
+        """True if the bad versions tried so far form one contiguous range."""
         told = [self.tried[index].bad for index in sorted(self.tried)]
         known = [one for one in told if one is not None]
         return sum(b and not a for a, b in itertools.pairwise([False, *known])) <= 1
 
 
 def _halving(low: int, high: int) -> Iterator[int]:
-    """All numbers from `low` to `high`: the last, and then the middle of what is left, again."""
+    """Yield `high`, then the rest of the range in bisection order."""
     yield high
     waiting = [(low, high)]
     while waiting:
@@ -194,7 +194,7 @@ def _document(
     first_good: str | None = None,
     reason: str | None = None,
 ) -> dict[str, Any]:
-    """The JSON object: `reason` is why a search did not come to its end."""
+    """Build the JSON object. `reason` explains an unfinished search."""
     tried = {search.versions[i]: search.tried[i].outcome.value for i in sorted(search.tried)}
     return {
         "trace": str(path),
@@ -210,7 +210,7 @@ def _document(
 
 
 def _before(search: Search, first_bad: str | None) -> str:
-    """What is to be said of the version before the first bad one."""
+    """A caveat if the version before the first bad one gave no result."""
     before = -1 if first_bad is None else search.versions.index(first_bad) - 1
     earlier = search.tried.get(before)
     if earlier is None or earlier.bad is not None:
@@ -224,7 +224,7 @@ def _none_bad(search: Search) -> Status:
 
 
 def _range(search: Search, package: str, good: str | None, bad: str | None) -> tuple[int, int]:
-    """The versions to search, as positions; those that are said to be good or bad are tried."""
+    """Return the index range to search, after verifying `--good` and `--bad`."""
     given = []
     for version, wanted in ((good, False), (bad, True)):
         if version is None:
@@ -247,14 +247,14 @@ def _implementation(loaded: Loaded, package: str) -> str:
 
 
 def _attempt(loaded: Loaded, against: str) -> Tried:
-    """Replay on a version; one that cannot be installed or driven tells nothing."""
+    """Replay on one version. The result is unknown if it cannot be installed or driven."""
     try:
         result = run(loaded, against)
     except UsageError as error:
         return Tried(None, Outcome.ADAPTER_ERROR, f": {str(error).splitlines()[0]}")
     if result.on == SPEC:
         raise UsageError(f"{loaded.path}: not a run of its spec: {result.reason}")
-    if result.outcome in _UNTOLD:
+    if result.outcome in _UNDECIDED:
         return Tried(None, result.outcome, f": {result.reason}")
     place = f" at step {result.step}" + (f", {step_text(result.label)}" if result.label else "")
     return Tried(result.outcome is Outcome.REPRODUCED, result.outcome, place)

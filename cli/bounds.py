@@ -1,4 +1,4 @@
-"""The bounds in which flaws show, where nobody gave any."""
+"""Chooses bounds in which a flaw shows, for `--flaw` without `--instance`."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .registry import Model, extended
 
 @dataclass(frozen=True)
 class Bounds:
-    """An instance that lends its parameters; `model` is the one that it is of, if not this one."""
+    """The instance that supplies the parameters. `model` is set if it belongs to another model."""
 
     entry: InstanceEntry
     model: str = ""
@@ -21,12 +21,11 @@ class Bounds:
 
 
 def bounds_of(model: Model, flaws: tuple[str, ...], properties: tuple[str, ...]) -> Bounds | None:
-    """The instance that shows exactly these flaws. Of several, one that breaks one of `properties`
-    goes first, and then a fast one.
+    """Find the instance that shows exactly these flaws, in this model or one that it extends.
 
-    A variant has the flaws of the specs that it extends, and may leave it to them to show these.
-    Where no instance shows just these flaws, it is one that holds in spite of them, one that shows
-    them together with others, or some of them alone. None where there is none of that either.
+    Instances that violate one of `properties` are preferred, then fast ones. The fallbacks are, in
+    order: an instance that holds despite the flaws, one that shows a superset, one that shows a
+    subset.
     """
     wanted = set(flaws)
     own = [Bounds(entry) for entry in model.instances]

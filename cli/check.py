@@ -133,9 +133,9 @@ def run(
     quiet: bool,
     instance: Instance | None = None,
 ) -> CheckReport:
-    """Check and save the counterexamples, as `finished` does. Raises UsageError, SpecErrors.
+    """Build the instance, run the engine and finish the result. Raises UsageError, SpecErrors.
 
-    `instance` is that of the settings, where somebody has built it already.
+    Pass `instance` if it has already been built from these settings.
     """
     instance = instance or build(model, settings.parameters, settings.flaws)
     result = answer(engine, model, instance, settings, limits, quiet=quiet)
@@ -154,7 +154,7 @@ def run(
 
 
 def _require_start(model: Model, result: CheckResult) -> None:
-    """Raise UsageError where a whole search met no initial state: anything holds of none."""
+    """Raise UsageError if the spec has no initial state: every property would hold vacuously."""
     # Solvers count no states, and search at least one level where there is a start.
     solved = result.distinct_states is None and result.events is None
     none = solved and not result.depth and result.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
@@ -170,9 +170,9 @@ def interrupted(
     json: str | None,
     engine: str = EXPLORE,
 ) -> None:
-    """Write the JSON object of a check that was interrupted before it searched, or afterwards.
+    """Write the JSON object of a check that was interrupted outside its search.
 
-    `model` and `flaws` are as they were given: what they stand for may not be known yet.
+    `model` and `flaws` are as typed, because they may not have been resolved yet.
     """
     about = {"model": model, "instance": instance, "flaws": list(flaws), "workers": workers}
     JsonOutput(json).write(unanswered(about, INTERRUPTED, engine))

@@ -1,4 +1,4 @@
-"""`quorate ci`: the instances of many manifests against what is expected of them."""
+"""`quorate ci`: checks instances and implementations against their manifests."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ _COLOURS = {
 
 @dataclass(frozen=True)
 class Outputs:
-    """Where the results go, besides the terminal: files, `-` for stdout, None for nowhere."""
+    """Output targets besides the terminal: a file, `-` for stdout, or None."""
 
     json: str | None = None
     junit: str | None = None
@@ -69,9 +69,9 @@ class Outputs:
 
 
 class _Writers:
-    """The outputs that were asked for, tried before the work starts.
+    """The requested outputs, validated before the work starts.
 
-    A wrong place for one costs nothing else, as somebody's pipeline needs the others.
+    An unusable target only gets a warning, because a pipeline may depend on the others.
     """
 
     def __init__(self, asked: Outputs) -> None:
@@ -93,7 +93,7 @@ class _Writers:
                 raise UsageError(f"two of the results cannot go to {file}: name a file for each")
 
     def write(self, judged: Sequence[Judged], status: Status) -> None:
-        """Write them all. A fault of ours in one is raised when the others are written."""
+        """Write every output. An internal error in one is raised after the others are written."""
         faults = []
         for output, text in self._texts:
             if output.wanted:
@@ -108,14 +108,14 @@ class _Writers:
 
 @dataclass(frozen=True)
 class Part:
-    """One of several parts of all instances, each for a machine: the `number`-th of `of`."""
+    """A shard of the instances: the `number`-th of `of`."""
 
     number: int = 1
     of: int = 1
 
     @classmethod
     def named(cls, text: str) -> Part:
-        """What `K/N` means. Raises UsageError."""
+        """Parse `K/N`. Raises UsageError."""
         found = re.fullmatch(r"([0-9]{1,6})/([0-9]{1,6})", text)
         if found is None or not 1 <= int(found[1]) <= int(found[2]):
             raise UsageError(f"--part {brief(text)}: write K/N, the K-th of N parts (1/4 to 4/4)")
@@ -187,9 +187,9 @@ def judge_cases(
     cache: bool = True,
     quiet: bool = False,
 ) -> list[Judged]:
-    """All cases, in their order. After an interrupt, the others are inconclusive.
+    """Judge the cases and return them in order. An interrupt leaves the rest inconclusive.
 
-    Raises UsageError for a folder for traces that was chosen and cannot be one.
+    Raises UsageError if the configured trace folder cannot be a folder.
     """
     traces = Path(configuration.trace_dir)
     if traces != DEFAULT_TRACE_DIR:
@@ -213,11 +213,10 @@ def judge_implementations(
     part: Part = Part(),
     began: float | None = None,
 ) -> list[Judged]:
-    """The implementations that manifests name, driven by their specs, and tried on the
-    counterexamples of the instances that were judged.
+    """Test each implementation for conformance and replay the counterexamples in `judged` on it.
 
-    `began` is when the whole run did, whose time counts. Why an implementation cannot be judged, or
-    that it differs from its spec, is said once, and not for each counterexample.
+    `began` is the start of the whole run, for `total_time`. A failure or divergence is reported
+    once per implementation, not once per counterexample.
     """
     cases = code_cases(manifests, judged, slow=configuration.slow)
     driven = [case for case in cases if case.trace is None]
@@ -246,7 +245,7 @@ def _verdict(judged: Judged) -> object:
 
 _INTERRUPTED = "interrupted"
 _MOST = 100_000
-"""States of a graph that an implementation is driven through: for more, nobody has the time."""
+"""Default state limit for a conformance graph; larger ones take too long to drive."""
 
 
 def _judged(
@@ -282,7 +281,7 @@ def _key(case: AnyCase) -> tuple[str, ...]:
 
 
 def _print(judged: Sequence[Judged], seconds: float) -> None:
-    """What a person sees: a line for each model, what is wrong, the first counterexample."""
+    """Print a line per model, the findings and the first counterexample."""
     console = console_for(sys.stdout)
     models = list(dict.fromkeys(one.model for one in judged))
     width = max(map(len, models), default=0)
@@ -319,7 +318,7 @@ def _told(finding: ReportedFinding) -> Iterator[str]:
 
 
 def _tell_github(judged: Sequence[Judged], stream: IO[str]) -> None:
-    """In GitHub Actions, findings stand beside the lines, and a summary beside the job."""
+    """Write annotations and the job summary when running in GitHub Actions."""
     if in_github():
         with unread():
             stream.write(workflow_commands(judged))

@@ -1,4 +1,4 @@
-"""An implementation, judged in this process: driven by its spec, and tried on the spec's flaws."""
+"""Judges one implementation: conformance with its spec, and replay of counterexamples."""
 
 from __future__ import annotations
 
@@ -40,9 +40,7 @@ REPLAY = "replay"
 
 @dataclass(frozen=True)
 class CodeCase:
-    """An implementation that is to be judged on an instance: driven through its state graph, or,
-    with a counterexample in `trace`, tried on that.
-    """
+    """An implementation to drive through an instance's state graph, or to replay `trace` on."""
 
     manifest: Manifest
     entry: InstanceEntry
@@ -51,29 +49,27 @@ class CodeCase:
 
     @property
     def engine(self) -> str:
-        """What judges it."""
+        """The kind of test: `conform` or `replay`."""
         return conform.ENGINE if self.trace is None else REPLAY
 
     @property
     def name(self) -> str:
-        """For a person: model, instance, implementation."""
+        """Display name: model, instance and implementation."""
         return f"{self.manifest.name}/{self.entry.name}: {self.code.name}"
 
     def failed(self, problem: str, place: SourceLine | None = None) -> Judged:
-        """The case, which cannot be judged."""
+        """The result for a case that could not be run."""
         return _judged(self, problem=problem, place=place)
 
     def unanswered(self, reason: str) -> Judged:
-        """The case, which a limit kept from an answer."""
+        """The result for a case that hit a limit."""
         return _judged(self, document={"verdict": "inconclusive", "reason": reason})
 
 
 def code_cases(
     manifests: Iterable[Manifest], judged: Sequence[Judged], *, slow: bool = False
 ) -> list[CodeCase]:
-    """What there is to judge of implementations once the instances were: the counterexamples that
-    were found are tried on them.
-    """
+    """List each implementation's conformance case, and a replay case per counterexample."""
     found = []
     for manifest in manifests:
         own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
@@ -87,7 +83,7 @@ def code_cases(
 def _tried(
     manifest: Manifest, code: ImplementationEntry, judged: Iterable[Judged]
 ) -> Iterator[CodeCase]:
-    """The counterexamples of flaws, and of limits that the manifest says something about."""
+    """Yield replay cases for instances that have flaws or an expectation for this code."""
     for one in judged:
         entry = manifest.instance(one.instance)
         trace = one.counterexamples.get(entry.violates or "")
@@ -102,9 +98,9 @@ def _said(entry: InstanceEntry, code: ImplementationEntry) -> str | None:
 
 
 def judge_code(case: CodeCase, limits: Limits, trace_dir: Path, *, cache: bool = False) -> Judged:
-    """Judge an implementation. What keeps it from that is in `problem`.
+    """Judge an implementation; errors are returned in `problem`.
 
-    With `cache`, the answer is kept for later runs: `recalled_code`.
+    With `cache`, the result is stored for `recalled_code`.
     """
     try:
         model = from_manifest(case.manifest)
@@ -124,15 +120,13 @@ def judge_code(case: CodeCase, limits: Limits, trace_dir: Path, *, cache: bool =
 
 
 def recalled_code(cases: Sequence[CodeCase], limits: Limits) -> list[Judged | None]:
-    """What earlier runs said of implementations of one manifest, if nothing has changed that they
-    consist of.
-    """
+    """Return the cached results that are still valid for one manifest's implementations."""
     try:
         model = from_manifest(cases[0].manifest)
         names = {case.code.name for case in cases}
         sources = {name: code_key(model, name) for name in names}
     except (UsageError, SpecErrors, SpecProblem):
-        return [None] * len(cases)  # said when they are judged
+        return [None] * len(cases)  # reported when the cases are judged
     return [_recalled(case, model, limits, sources[case.code.name]) for case in cases]
 
 
@@ -145,8 +139,9 @@ def _recalled(case: CodeCase, model: Model, limits: Limits, source: str | None) 
 
 
 def _keep(key: str, judged: Judged) -> None:
-    """Keep what was as expected, of code that runs in this process: for other programs, the files
-    that are imported here do not say what they do.
+    """Cache an expected result of in-process code.
+
+    External programs are not cached: the imported files do not determine their behaviour.
     """
     document = judged.document
     control = document.get("control") or document.get("with_flaws", {}).get("control")
@@ -160,9 +155,7 @@ _HERE = Control.IN_PROCESS.value
 
 
 def _key(case: CodeCase, model: Model, limits: Limits, source: str) -> str:
-    """What an answer depends on: the code, the instance or the counterexample, what is expected,
-    and how far it is driven.
-    """
+    """The cache key: code, instance or counterexample, expectations and limits."""
     entry, code = case.entry, case.code
     trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
     known = code.expected, code.mistakes.get(entry.name), _said(entry, code)
@@ -214,7 +207,7 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
 
 
 def differs(report: conform.ConformanceReport) -> Iterator[str]:
-    """How code differs from its spec: the way that is shortest to see, then the others."""
+    """Describe the divergences from the spec, shortest first."""
     result = report.result
     steps = "1 step" if len(result.divergences) == 1 else f"{len(result.divergences):,} steps"
     yield f"{report.asked.against} differs from the spec on {steps}"
@@ -250,7 +243,7 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
         return case.failed(f"the adapter failed: {broken[0]}")
     surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
     undecided = [one.text for one in readings if one.mark is Mark.OPEN]
-    wrong = any(one.mark is Mark.BAD for one in readings)  # be it known to the manifest or not
+    wrong = any(one.mark is Mark.BAD for one in readings)  # expected or not
     document["verdict"] = "differs" if correct.allowed else "mistaken" if wrong else "correct"
     if undecided and not surprises and _said(case.entry, case.code) != "inconclusive":
         document |= {"verdict": "inconclusive", "reason": undecided[0]}
@@ -270,7 +263,7 @@ def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
 def _surprises(
     case: CodeCase, readings: Sequence[Reading], flawed: ReplayResult, correct: ReplayResult
 ) -> Iterator[str]:
-    """What is wrong with the code, but for what its manifest knows."""
+    """Yield the replay outcomes that the manifest does not expect."""
     said, known = _said(case.entry, case.code), case.code.mistakes.get(case.entry.name)
     follows = correct.outcome is Outcome.REPRODUCED
     if known is not None and not follows and readings[0].mark is Mark.GOOD:
@@ -289,9 +282,7 @@ def _surprises(
 def _with_lines(
     judged: Judged, model: Model, case: CodeCase, instance: Instance, trace: Trace
 ) -> Judged:
-    """With the lines that a run takes through the spec, and through the code: it is shown at the
-    function that takes the last step.
-    """
+    """Attach the run's source lines, and locate the result at the function of its last step."""
     code = code_lines(model, case.code.name, instance, trace, flaws=())
     last = next(iter(code[-1]), None) if code else None
     return replace(judged, actions=actions(model), code={case.code.name: code}, place=last)

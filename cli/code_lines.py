@@ -1,4 +1,4 @@
-"""Which functions of an implementation a counterexample runs through, step by step."""
+"""Finds the functions of an implementation that each step of a counterexample calls."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from .places import place_of
 from .registry import Model
 
 _MOST = 12
-"""Functions of a step: a reader wants to see where it goes, not everything."""
+"""Maximum functions per step, to keep reports readable."""
 
 
 def code_lines(
@@ -32,9 +32,9 @@ def code_lines(
     *,
     flaws: tuple[str, ...] | None = None,
 ) -> tuple[tuple[SourceLine, ...], ...]:
-    """For each step that the implementation takes, the functions that run, in their order.
+    """List the functions called in each step, in order.
 
-    It has the flaws of the trace, or `flaws`. One that cannot be had, or be watched, has no lines.
+    `flaws` defaults to those of the trace. Empty if the code cannot be loaded or profiled.
     """
     try:
         module = model.adapter_module(implementation)
@@ -48,7 +48,7 @@ def code_lines(
 
 
 class _Watched:
-    """An adapter whose sessions note what runs in some files while they take a step."""
+    """An adapter whose sessions record the calls into `files` during each step."""
 
     def __init__(self, adapter: Adapter, files: set[str | None]) -> None:
         self.steps: list[dict[SourceLine, None]] = []
@@ -72,7 +72,7 @@ class _Watched:
             finally:
                 sys.setprofile(None)
 
-        with suppress(AttributeError):  # a session with slots takes its steps unseen
+        with suppress(AttributeError):  # a session with slots cannot be patched
             session.apply = watched  # type: ignore[method-assign]
         return session
 

@@ -1,7 +1,6 @@
-"""What an implementation has to pass when there are mistakes in it.
+"""Collects the checks that a mutant of an implementation must pass.
 
-A core may have several specs, each with an adapter and an options of its own. All that any of them
-asks of it counts.
+A core may have several specs, each with its own adapter and options. The checks of all apply.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from .settings import settle
 
 
 def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> Code:
-    """The modules of an implementation with all that its specs ask of it, quick parts first.
+    """Collect an implementation's modules and the checks from its specs, cheapest first.
 
     `tests` are paths. Raises UsageError for one that does not exist.
     """
@@ -40,7 +39,7 @@ def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> Code:
 
 
 def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:
-    """An implementation, and those of other models with the same core for the most part."""
+    """Yield an implementation and those of other models that share most of its modules."""
     yield model, name
     own = set(implementation_modules(model.adapter_module(name)))
     for manifest in manifests().values():
@@ -54,7 +53,7 @@ def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:
 
 
 def _parts(model: Model, name: str) -> Iterator[Part]:
-    """The fast instances that are clean, and the counterexamples that are kept."""
+    """Yield the clean instances and the recorded counterexamples."""
     adapter = partial(model.adapter, name)
     for entry in model.instances:
         told = f"{model.name} {entry.name}"
@@ -68,5 +67,5 @@ def _parts(model: Model, name: str) -> Iterator[Part]:
 
 
 def clean(entry: InstanceEntry) -> bool:
-    """Whether an instance is fast, and nothing is wrong in it."""
+    """Return True for a fast instance that has no flaws and holds."""
     return entry.fast and entry.expected == "holds" and not entry.flaws

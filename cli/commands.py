@@ -85,13 +85,13 @@ _MISUSE: Any = typer.BadParameter.__base__
 
 
 def run() -> None:
-    """Run the command that the process was given, and end the process with its status."""
+    """Run the command in `sys.argv` and exit with its status."""
     prepare_process()
 
     def command() -> Status:
         try:
             status = app(prog_name="quorate", standalone_mode=False)
-        except _MISUSE as error:  # shown by us, since it has words of the command in it
+        except _MISUSE as error:  # it quotes user input, which `say` escapes
             told = io.StringIO()
             error.show(told)
             say(told.getvalue())

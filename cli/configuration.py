@@ -1,4 +1,4 @@
-"""`[tool.quorate]`: which manifests `quorate ci` judges, and within what."""
+"""`[tool.quorate]`: the manifests and limits of `quorate ci`."""
 
 from __future__ import annotations
 
@@ -25,14 +25,12 @@ _EXAMPLE = '[tool.quorate]\nmanifests = ["specs/**/manifest.toml"]'
 
 @dataclass(frozen=True)
 class Configuration:
-    """What `quorate ci` is to do.
+    """Settings of `quorate ci`.
 
-    `manifests` are files, folders and patterns such as `specs/**/manifest.toml`, from the folder of
-    the configuration. With `slow`, instances that their manifest does not call `fast` are judged
-    too. `workers` is how many are judged at once, by default as many as there are processors.
-    `time_limit` is for the search of each instance, `code_time` for driving each implementation and
-    `total_time` for the whole run, in seconds; 0 is no limit. `max_states` is for each instance.
-    `trace_dir` is where counterexamples go.
+    `manifests` are files, folders or glob patterns, relative to the configuration file. `slow`
+    includes instances with `fast = false`. `workers` defaults to the number of processors.
+    `time_limit` applies to each search, `code_time` to each implementation and `total_time` to the
+    whole run; they are in seconds, and 0 means no limit. `max_states` applies to each instance.
     """
 
     manifests: tuple[str, ...]
@@ -45,7 +43,7 @@ class Configuration:
     code_time: int = 60
 
     def validate(self) -> None:
-        """Raise ManifestError for what cannot be meant."""
+        """Raise ManifestError for an invalid value."""
         if not self.manifests:
             raise ManifestError("`manifests` names none")
         if self.workers is not None and not 1 <= self.workers <= 64:
@@ -55,10 +53,10 @@ class Configuration:
 
 
 def read_configuration(file: Path | None) -> tuple[Configuration, Path]:
-    """The configuration, and the folder that its paths are from.
+    """Return the configuration and the folder its paths are relative to. Raises ManifestError.
 
-    Without a file, it is that of the nearest `pyproject.toml`. A file of another name may have the
-    keys by themselves, without `[tool.quorate]`. Raises ManifestError.
+    `file` defaults to the nearest `pyproject.toml`. Other files may omit the `[tool.quorate]`
+    header.
     """
     file = _nearest() if file is None else file
     found = configured(file)
@@ -68,7 +66,7 @@ def read_configuration(file: Path | None) -> tuple[Configuration, Path]:
 
 
 def configured(file: Path) -> Configuration | None:
-    """What a file says of Quorate; None where it says nothing. Raises ManifestError."""
+    """Read Quorate's settings from a file, if it has any. Raises ManifestError."""
     table = read_table(file)
     tool = table.get("tool", {})
     own = tool.get("quorate") if isinstance(tool, dict) else None
@@ -92,9 +90,9 @@ def _nearest() -> Path:
 def manifests_of(
     configuration: Configuration, folder: Path
 ) -> Iterator[tuple[Path, Manifest | ManifestError]]:
-    """The manifests that are meant, each once; for one that cannot be used, what is wrong.
+    """Yield each configured manifest once, or the error that makes it unusable.
 
-    Raises ManifestError for a name or a pattern that leads to none.
+    Raises ManifestError for a name or pattern that matches nothing.
     """
     found: dict[Path, None] = {}
     for name in configuration.manifests:
@@ -115,7 +113,7 @@ def manifests_of(
 
 
 def _files(folder: Path, name: str) -> list[Path]:
-    """What a name stands for; manifests of other tools only where it is theirs alone."""
+    """Expand a file, folder or pattern. Folders and patterns skip other tools' manifests."""
     place = folder / name
     if place.is_file():
         return [place]
@@ -127,7 +125,7 @@ def _files(folder: Path, name: str) -> list[Path]:
 
 
 def _ours(path: Path) -> bool:
-    """Whether a file is about a model, as far as it can be read: other tools have manifests too."""
+    """Return True unless the file is recognisably another tool's manifest."""
     try:
         return describes_a_model(path)
     except ManifestError:
@@ -135,6 +133,6 @@ def _ours(path: Path) -> bool:
 
 
 def changed(configuration: Configuration, **options: object) -> Configuration:
-    """The configuration with the options that were given, None for those that were not."""
+    """Override the configuration with the options that are not None."""
     given = {name: value for name, value in options.items() if value is not None}
     return dataclasses.replace(configuration, **given)  # type: ignore[arg-type]

@@ -1,4 +1,4 @@
-"""`quorate conform`: an implementation driven through the state graph of a model."""
+"""`quorate conform`: drives an implementation through the state graph of a model."""
 
 from __future__ import annotations
 
@@ -57,17 +57,17 @@ if TYPE_CHECKING:
 
 ENGINE = "conform"
 EDGES = "edges"
-"""What is covered by default."""
+"""The default of `--cover`."""
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
 SECONDS, STATES = 45.0, 100_000
-"""Limits where no instance and no limit is given: an answer comes within a minute."""
+"""Default limits if no instance is named, so that the command ends within a minute."""
 STEP_LIMIT = 10.0
-"""Seconds for each call of an adapter, and until a session has to be quiet."""
+"""Timeout in seconds for an adapter call, and for a session to become quiet."""
 
 
 @dataclass(frozen=True)
 class Asked:
-    """What was asked for, as it was given."""
+    """The options of a conformance run."""
 
     against: str
     cover: str = EDGES
@@ -76,20 +76,18 @@ class Asked:
     max_states: int | None = None
     time_limit: float | None = None
     by_itself: bool = False
-    """Whether nobody gave an instance: it is a small one, and without limits there are ours."""
+    """True if the instance was chosen automatically; default limits then apply."""
 
     @property
     def limits(self) -> tuple[int | None, float | None]:
-        """In states and in seconds."""
+        """The effective limits in states and seconds."""
         given = self.max_states, self.time_limit
         return (STATES, SECONDS) if self.by_itself and given == (None, None) else given
 
 
 @dataclass(frozen=True)
 class ConformanceReport:
-    """What came of it, with what is needed to print it and to do it again. `saved` has the place of
-    each group's trace, None where there is none.
-    """
+    """A finished conformance run. `saved` has the path of each group's trace, or None."""
 
     model: Model
     settings: Settings
@@ -154,7 +152,7 @@ def conform(
 def run(
     model: Model, settings: Settings, asked: Asked, trace_dir: Path | None, *, quiet: bool
 ) -> tuple[ConformanceReport, str]:
-    """Drive an implementation: the report, and why traces of it are not saved."""
+    """Drive an implementation. Return the report, and the reason if traces were not saved."""
     from ..checkers.conformance import Cover
     from ..checkers.conformance import conform as driven
 
@@ -196,10 +194,7 @@ def run(
 
 
 def small_instance(model: Model, against: str) -> str | None:
-    """The instance to drive an implementation through where none is named: one that is small.
-
-    None where the model has none.
-    """
+    """Choose a small default instance; None if the model has no instances."""
     if model.manifest is None or not model.instances:
         return None
     name = against.removesuffix(CORRECT).partition("@")[0]
@@ -210,7 +205,7 @@ def small_instance(model: Model, against: str) -> str | None:
 
 
 def _roomy(model: Model, settings: Settings, instance: Instance) -> Instance | None:
-    """The instance with its bounds as high as they go together.
+    """Build the instance with the largest bounds that are valid together.
 
     A bound is a parameter that a `within` reads, or that is called `max_...`. Other numbers, such
     as the size of a quorum, belong to the protocol.
@@ -228,7 +223,7 @@ def _roomy(model: Model, settings: Settings, instance: Instance) -> Instance | N
 
 
 def _named(group: Group) -> str:
-    """What tells a group from others, as a part of a file's name."""
+    """The part of a file name that identifies a group of divergences."""
     first = group.first
     what = "beyond" if first.beyond else first.outcome.value
     action = first.label.action if first.label else "start"
@@ -238,7 +233,7 @@ def _named(group: Group) -> str:
 def _command(
     model: Model, settings: Settings, asked: Asked, parameters: Mapping[str, Setting]
 ) -> str:
-    """The command that does this again."""
+    """The command that repeats this run."""
     words = ["quorate", "conform", model.name, *instance_options(settings, parameters)]
     words += ["--against", asked.against]
     words += ["--cover", asked.cover] if asked.cover != EDGES else []
@@ -326,10 +321,7 @@ def _described(report: ConformanceReport, number: int) -> dict[str, Any]:
 
 
 def interrupted(model: str, asked: Asked, json: str | None) -> None:
-    """Write the JSON object of a run that was interrupted before it drove anything.
-
-    What was asked for is as it was given: what it stands for may not be known yet.
-    """
+    """Write the JSON object of a run that was interrupted before it drove anything."""
     about: dict[str, Any] = {"model": model, "instance": None, "parameters": {}, "flaws": []}
     about |= {"against": asked.against, "control": None, "cover": asked.cover}
     about |= {"verdict": "inconclusive", "reasons": ["interrupted"], "actions": {}, "groups": []}
@@ -377,7 +369,7 @@ def _present(report: ConformanceReport) -> None:
 
 
 def _left_out(report: ConformanceReport) -> str:
-    """What nobody asked for, and was not driven."""
+    """Name the options that would extend a default run."""
     entry = report.settings.entry
     others = [one.name for one in report.model.instances if not one.flaws and one is not entry]
     told = f"{', '.join(others[:4])}{', ...' if others[4:] else ''}" if others else ""
@@ -387,7 +379,7 @@ def _left_out(report: ConformanceReport) -> str:
 
 
 def _summary(report: ConformanceReport) -> str:
-    """What the answer means."""
+    """Explain the verdict in one line."""
     result, name = report.result, report.asked.against
     steps = "1 step" if len(result.divergences) == 1 else f"{len(result.divergences):,} steps"
     match result.agreement.value:
@@ -401,7 +393,7 @@ def _summary(report: ConformanceReport) -> str:
 
 
 def _unseen(report: ConformanceReport) -> Iterator[str]:
-    """What an agreement says nothing of."""
+    """List the gaps in the comparison."""
     result = report.result
     yield from unshown_lines(result.never_shown)
     if result.overlooked:
@@ -460,12 +452,14 @@ def _actions(result: Conformance) -> Iterator[str]:
 
 
 def _times(number: int) -> str:
-    """How often."""
+    """Format a count as `once` or `N times`."""
     return "once" if number == 1 else f"{number:,} times"
 
 
 def _show(report: ConformanceReport, number: int, console: Console) -> None:
-    """A group: the first, whose run is the shortest, with its run; of others, the steps."""
+    """Print a group of divergences: the first with its full trace, the others as a list of
+    steps.
+    """
     from rich.text import Text
 
     from ..traces.render import render

@@ -1,9 +1,7 @@
-"""The corpus: every counterexample that the manifests expect, kept as a file and replayed for ever.
+"""Records the corpus: the expected counterexamples, which the tests replay.
 
-`python -m quorate.cli.corpus [MODEL...]` records it anew under `traces/corpus/`, all of it or some
-models: a trace for each instance that is expected to be violated, named `MODEL/INSTANCE.itf.json`.
-Traces of instances that are no longer there are removed. Instances that are not fast are recorded
-too.
+`python -m quorate.cli.corpus [MODEL...]` writes `traces/corpus/MODEL/INSTANCE.itf.json` for every
+instance that is expected to be violated, slow ones included, and removes obsolete traces.
 """
 
 from __future__ import annotations
@@ -38,9 +36,7 @@ def expected_traces() -> Iterator[tuple[Model, InstanceEntry, Path]]:
 
 
 def record(folder: Path, models: Sequence[str] = ()) -> Status:
-    """Record the counterexamples of some models, or of all; VIOLATED where one is not as its
-    manifest says.
-    """
+    """Record the counterexamples of some or all models. Return VIOLATED if one is unexpected."""
     status = Status.HOLDS
     wanted = set()
     chosen = set(models or manifests())
@@ -73,7 +69,7 @@ def record(folder: Path, models: Sequence[str] = ()) -> Status:
 
 
 def _kept(trace: Trace, entry: InstanceEntry, explored: int | None) -> Trace:
-    """The trace with what it took, and what a replay on the implementation must come to."""
+    """Add the number of explored states and the expected replay outcome to a trace."""
     outcome = trace.meta.outcome if entry.replay is None else Outcome(entry.replay)
     meta = dataclasses.replace(trace.meta, outcome=outcome, explored=explored)
     return dataclasses.replace(trace, meta=meta)

@@ -1,4 +1,4 @@
-"""What `make demo` shows: protocols that hold, a flaw that is found, and its replay on the code.
+"""`make demo`: checks several protocols, finds a flaw and replays it on the code.
 
 `python -m quorate.cli.demo [DIR]` writes the trace to DIR, out/demo if none is named.
 """
@@ -30,14 +30,14 @@ HOLD = (
     "raft",
     "raft-membership",
 )
-"""Models to check as they are, that is their first instances."""
+"""Models whose first instance is checked."""
 FLAWED = ("raft", "R04-vote-not-recorded")
 """A model and its instance with a flaw: a short counterexample that an implementation has too."""
 
 
 def demo(folder: Path) -> Status:
     """Run the demonstration; VIOLATED if anything is not as its manifest says."""
-    load_kernels(False)  # compiled on first use, which is nobody's fault below
+    load_kernels(False)  # keeps the compilation out of the times below
     tell(f"{len(HOLD)} protocols, every reachable state of an instance of each:\n")
     started = time.perf_counter()
     unexpected = sum(not _holds(find(name), folder) for name in HOLD)
@@ -46,7 +46,7 @@ def demo(folder: Path) -> Status:
 
 
 def _holds(model: Model, folder: Path) -> bool:
-    """Check a model as it is and say so in a line; whether it is as expected."""
+    """Check a model and print one line. Return True if the result is as expected."""
     report = _checked(model, None, folder)
     result, instance = report.result, report.settings.entry
     unexpected = surprises(instance, result) if instance else []

@@ -1,7 +1,7 @@
-"""Says on stderr what is being done, where nothing else has been shown for a second.
+"""Prints the current stage on stderr after a second without other output.
 
-A thread looks at the clock, since a compiler or a solver answers to nobody meanwhile. It writes
-past Python's streams: a process that is copied must not inherit one that is locked.
+A thread watches the clock, because compilers and solvers block the main thread. It bypasses
+Python's streams, so that a forked process cannot inherit a locked one.
 """
 
 from __future__ import annotations
@@ -17,35 +17,35 @@ from dataclasses import dataclass
 
 from ..language.plain import plain
 
-_SILENCE = 1.0  # seconds until something new is said,
-_AGAIN = 10.0  # and until the same is said again
+_SILENCE = 1.0  # seconds before a new stage is reported
+_AGAIN = 10.0  # seconds before it is repeated
 _LOOK = 0.1
 
 
 @dataclass
 class _Stage:
-    """Something that is being done, since when, and whether somebody has read it."""
+    """A stage of the work. `read` is True once it has been displayed."""
 
     text: str
     since: float
     read: bool = False
 
 
-_stages: list[_Stage] = []  # each within the one before
+_stages: list[_Stage] = []  # nested, outermost first
 _shown = _began = 0.0
 _speaks = False
 
 
 def begin(stage: str, since: float | None = None) -> None:
-    """From here on silence is broken, until `end`. The process has to be the command.
+    """Start reporting stages until `end`. Only for the command's own process.
 
-    Nothing was shown `since` then, else since now.
+    `since` is the time of the last output; the default is now.
     """
     global _speaks, _shown, _began
     _shown = _began = time.perf_counter() if since is None else since
     _stages[:] = [_Stage(stage, _began)]
     _speaks = True
-    # Signals are for the thread that works: one that is blocked there must not be heard here.
+    # The watcher must not receive a signal that the main thread has blocked.
     before = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
     try:
         _thread.start_new_thread(_watch, ())
@@ -54,19 +54,19 @@ def begin(stage: str, since: float | None = None) -> None:
 
 
 def speaks() -> bool:
-    """Whether silence is broken here."""
+    """Return True if this process reports stages."""
     return _speaks
 
 
 def end() -> None:
-    """Nothing is said any more: the answer is there."""
+    """Stop reporting stages."""
     global _speaks
     _speaks = False
 
 
 @contextlib.contextmanager
 def doing(stage: str) -> Iterator[None]:
-    """What is being done within."""
+    """Name the stage that runs inside the block."""
     _stages.append(_Stage(stage, time.perf_counter()))
     try:
         yield
@@ -75,7 +75,7 @@ def doing(stage: str) -> Iterator[None]:
 
 
 def shown(text: str, *, read: bool) -> None:
-    """Note how far the work is, and whether somebody can `read` it already."""
+    """Update the text of the current stage. `read` means it is already on screen."""
     if _stages:
         _stages[-1].text = text
         _stages[-1].read |= read
@@ -101,7 +101,7 @@ def _watch() -> None:
 
 
 def _current(now: float) -> _Stage | None:
-    """The innermost stage that is worth a line: once one was said, those that last as long."""
+    """The innermost stage to report. After the first line, short stages are skipped."""
     first = _shown == _began
     stages = [stage for stage in _stages if first or now - stage.since > _SILENCE]
     return stages[-1] if stages else None

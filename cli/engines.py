@@ -1,4 +1,4 @@
-"""The engines of `quorate check`: which there are, what each can be told, and how it is asked."""
+"""Starts the engines of `quorate check`, and validates the options of each."""
 
 from __future__ import annotations
 
@@ -24,11 +24,10 @@ EXPLORE, PROVE = "explore", "prove"
 
 @dataclass(frozen=True)
 class Limits:
-    """The budget of a check; None is no limit.
+    """The budget of a check; None means no limit.
 
-    `k` is that of k-induction, `runs` and `seed` are of random runs, and `against` names an
-    implementation that takes them too, or is simulated. `memory_bytes` is for the explorer's data;
-    by default it takes its share of the machine.
+    `k` is for k-induction. `runs`, `seed` and `against` (an implementation) are for random runs.
+    `memory_bytes` limits the explorer's data and defaults to a share of the machine's memory.
     """
 
     workers: int = 1
@@ -43,7 +42,7 @@ class Limits:
 
 
 def require_options(engine: str, settings: Settings, limits: Limits) -> None:
-    """Raise UsageError unless the engine is there, and has the options that were given."""
+    """Raise UsageError for an unknown engine, or an option that the engine does not accept."""
     if engine not in ENGINES:
         raise unknown("engine", engine, ENGINES)
     accepted = _ENGINES[engine].options.split()
@@ -77,7 +76,7 @@ def answer(
     *,
     quiet: bool,
 ) -> CheckResult:
-    """Ask an engine. Raises UsageError, SpecErrors."""
+    """Run an engine. Raises UsageError, SpecErrors."""
     with Progress(quiet=quiet) as progress:
         return _ENGINES[engine].start(_Job(model, instance, settings, limits, progress))
 

@@ -1,4 +1,4 @@
-"""An instance against what its manifest says of it."""
+"""Compares a result with the expectations in the manifest."""
 
 from __future__ import annotations
 
@@ -12,10 +12,9 @@ if TYPE_CHECKING:
 
 
 def surprises(entry: InstanceEntry, result: CheckResult) -> list[str]:
-    """How a result differs from what the manifest expects: one line each, none as expected.
+    """List the differences between a result and its manifest entry.
 
-    An engine that counts no states may not check all properties either: what it did not look at
-    is no surprise.
+    Engines that do not count states may skip properties; a skipped property is not a difference.
     """
     if result.distinct_states is None:
         return _of_verdict(entry, result) if _looked_at(entry, result) else []
@@ -37,7 +36,7 @@ def surprises(entry: InstanceEntry, result: CheckResult) -> list[str]:
 
 
 def _looked_at(entry: InstanceEntry, result: CheckResult) -> bool:
-    """Whether what the instance is expected to violate is among what was checked."""
+    """Return True if the property expected to fail was checked."""
     return entry.violates in {None, "bounds", *result.properties}
 
 
@@ -63,5 +62,5 @@ def _of_verdict(entry: InstanceEntry, result: CheckResult) -> list[str]:
 
 
 def _is_random(result: CheckResult) -> bool:
-    """Whether an engine takes runs at random."""
+    """Return True if the result comes from random runs."""
     return result.reach is not None or result.events is not None

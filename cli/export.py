@@ -78,8 +78,9 @@ def command(
 
 
 def require_form(to: str, *, chosen: bool, typed: bool) -> None:
-    """Raise UsageError for a form that there is not, or that has no instance to be `chosen`, or no
-    trace to be `typed` by a model.
+    """Raise UsageError for an unknown format, or options that do not apply to it.
+
+    `chosen` means that instance options were given, `typed` that `--model` was.
     """
     if to not in (TLA, *OF_TRACES):
         allowed = ", ".join(OF_TRACES)
@@ -137,7 +138,7 @@ def module_of(model: Model, settings: Settings) -> Module:
 
 
 def _notes(model: Model) -> Mapping[str, str]:
-    """What actions and properties say of themselves."""
+    """The docstring summary of each action and property."""
     found = {name: info.text for name, info in model.properties.items()}
     for name in dir(model.spec):
         member = getattr(model.spec, name)
@@ -147,10 +148,9 @@ def _notes(model: Model) -> Mapping[str, str]:
 
 
 def export_trace(path: Path, to: str, out: Path | None, model: str | None = None) -> Status:
-    """Write a trace in another form to a file, or to stdout.
+    """Write a trace in another format to a file or stdout. Raises UsageError, SpecErrors.
 
-    Only code of Quorate runs, and that of a `model` which the command names. Without it, a trace is
-    shown as far as its file tells. Raises UsageError, SpecErrors.
+    User code runs only if `model` names it. Otherwise the trace is decoded without its spec.
     """
     output = Output("-" if out is None else str(out), "--out")
     if not path.exists():
@@ -175,7 +175,7 @@ def export_trace(path: Path, to: str, out: Path | None, model: str | None = None
 
 
 def _shown(document: Document, path: Path, *, typed: bool) -> Trace:
-    """A trace as far as it can be read: one of an earlier version of a spec is still shown."""
+    """Read a trace, without types if it no longer matches its spec."""
     if typed:
         with contextlib.suppress(UsageError, SpecErrors):
             return load(path).trace

@@ -1,11 +1,7 @@
-"""The table of flaws: each that is expected to be found, and what its counterexample comes to.
+"""`python -m quorate.cli.flaw_table` generates `docs/flaws.md`.
 
-Beside them it lists the instances that are clean though a flaw is on, and the known flaws that no
-instance shows (`[[out_of_reach]]` in a manifest).
-
-`python -m quorate.cli.flaw_table` writes it anew as `docs/flaws.md`. It replays the counterexamples
-of the corpus on the implementations and searches for none: the states a search took are told by the
-traces, where `python -m quorate.cli.corpus` has noted them.
+It replays the corpus on the implementations but runs no search: state counts come from the traces
+that `python -m quorate.cli.corpus` recorded.
 """
 
 from __future__ import annotations
@@ -31,7 +27,7 @@ from .status import Status, outcome, quit_with
 TABLE = Path(__file__).resolve().parent.parent / "docs" / "flaws.md"
 
 _IDENTIFIER = re.compile(r"([A-Z]\d+|[\w/-]+#\d+): (.*)", re.DOTALL)
-"""What the text of a flaw may begin with: its name in the catalogue, or a report of it."""
+"""Optional prefix of a flaw's description: an identifier or a bug report."""
 
 _COLUMNS = (
     "flaw",
@@ -47,7 +43,7 @@ _COLUMNS = (
 )
 
 _FEW = 3
-"""So many properties are named; of more, the number is."""
+"""Longer lists of properties are shown as a count."""
 
 _CLEAN_COLUMNS = (
     "clean with it",
@@ -93,7 +89,9 @@ that finds something there is wrong). **not found here**: known flaws that no in
 
 @dataclass(frozen=True)
 class Replayed:
-    """How a counterexample ended on code: with the flaw, and without it at which step."""
+    """Replay outcomes with and without the flaw, and the step at which the correct code
+    diverges.
+    """
 
     flawed: str
     correct: Outcome
@@ -102,7 +100,7 @@ class Replayed:
 
 
 Replay = Callable[[InstanceEntry, Path], Replayed]
-"""From an instance that names an implementation, and its file in the corpus."""
+"""Replays an instance's corpus file on its implementation."""
 
 
 def flawed_instances(models: Iterable[Model]) -> Iterator[tuple[Model, InstanceEntry]]:
@@ -122,10 +120,7 @@ def clean_instances(models: Iterable[Model]) -> Iterator[tuple[Model, InstanceEn
 
 
 def source_of(model: Model, flaw: str, models: Iterable[Model]) -> str:
-    """Where a flaw is from: the manifest of its spec says it, or of a spec that this extends.
-
-    Empty where none does. `models` are those whose manifests are asked.
-    """
+    """Look up a flaw's source in the manifests of the spec and its bases among `models`, or ''."""
     sources: dict[type[Spec], Mapping[str, str]] = {
         one.spec: one.manifest.flaws for one in models if one.manifest is not None
     }
@@ -150,7 +145,7 @@ def replayed(entry: InstanceEntry, name: Path) -> Replayed:
 
 
 def render(described: Iterable[Manifest], replay: Replay) -> str:
-    """The document."""
+    """Render the page."""
     models = [from_manifest(manifest) for manifest in described]
     flawed = [(m, _cells(m, entry, models, replay)) for m, entry in flawed_instances(models)]
     clean = [(m, _clean_cells(m, entry, models)) for m, entry in clean_instances(models)]
@@ -212,7 +207,7 @@ def _count(properties: int) -> str:
 
 
 def _about(model: Model, entry: InstanceEntry, models: Iterable[Model]) -> Iterator[str]:
-    """The first three cells: which flaws an instance has, what they are, where they are from."""
+    """The first three cells: names, descriptions and sources of an instance's flaws."""
     known = [named(model.flaws[flaw]) for flaw in entry.flaws]
     switches = zip(known, entry.flaws, strict=True)
     sources = dict.fromkeys(source_of(model, flaw, models) or "-" for flaw in entry.flaws)
@@ -226,13 +221,13 @@ def _command(model: Model, entry: InstanceEntry) -> str:
 
 
 def named(told: str) -> tuple[str, str]:
-    """The identifier that the text of a flaw begins with, or none, and the rest."""
+    """Split a flaw's description into its optional identifier and the rest."""
     found = _IDENTIFIER.fullmatch(told)
     return (found[1], found[2]) if found else ("", told)
 
 
 def _parting(result: Replayed, *, stuck: bool) -> str:
-    """Where the correct code leaves the trace; it has taken all steps where no step is to blame."""
+    """Describe the outcome on the correct code, with the step at which it diverges."""
     word = result.correct.value.replace("_", " ")
     if result.correct is Outcome.NOT_REPRODUCED:
         return f"{word}: it goes on" if stuck else f"{word}: the property holds"

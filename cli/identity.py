@@ -1,11 +1,10 @@
-"""Whether a model, or code, is what it was, without translating or running it: a digest of all
-that it is made from.
+"""Digests a model or implementation, to detect changes without translating or running it.
 
-To translate a large spec takes longer than to search many a small instance. What the translation
-reads is the source of functions, and the values of names in modules, closures and classes: the
-digest is of these. It also runs functions of the project, as `limit()` in an annotation: where one
-can read what stands in no source (`outside.py`), there is no digest. Nor is there one where a value
-cannot be told for certain.
+Translating a large spec can take longer than searching a small instance. The digest covers
+everything translation reads: the source of functions and the values in modules, closures and
+classes. Translation also calls project functions, such as `limit()` in an annotation. There is no
+digest if one of them can read external state (`outside.py`), or if a value has no reliable
+representation.
 """
 
 from __future__ import annotations
@@ -42,9 +41,7 @@ from .outside import (
 )
 
 _ENGINE = ("quorate.language", "quorate.traces")
-"""Their sources are part of the engine, and change its version. What they have loaded differs from
-process to process.
-"""
+"""Packages covered by the engine version. Their loaded state varies between processes."""
 _PLAIN = (bool, int, float, complex, str, bytes, type(None), type(Ellipsis))
 _DICTS = (dict, collections.OrderedDict, collections.defaultdict, collections.Counter)
 _GROUPS = (tuple, list, collections.deque, set, frozenset)
@@ -59,47 +56,46 @@ _OF_CLASSES = (
     *("_member_map_", "_member_names_", "_member_type_", "_value2member_map_", "_new_member_"),
     *("_generate_next_value_", "_unhashable_values_", "_use_args_", "_value_repr_"),
 )
-"""Names that Python gives, and that say nothing which the others do not."""
+"""Attributes that Python generates and that add no information."""
 _PARTS = (
     *("__origin__", "__args__", "__metadata__", "__bound__", "__constraints__"),  # of types
     *("__supertype__", "__covariant__", "__contravariant__"),
     *("__func__", "__self__", "__wrapped__", "fget", "fset", "func", "args", "keywords"),
     *("pattern", "flags"),
 )
-"""What objects of the standard library consist of that stand in modules and classes."""
+"""Attributes that identify standard-library objects found in modules and classes."""
 _FIELD = (
     *("name", "default", "default_factory", "init", "repr", "hash", "compare", "metadata"),
     "kw_only",
 )
-"""What the field of a dataclass consists of, beside its type."""
+"""Attributes that identify a dataclass field, besides its type."""
 _WRAPPED = ("__wrapped__", "registry")
-"""What functions consist of that decorators of Python's own return."""
+"""Attributes that identify a function returned by a standard-library decorator."""
 _CACHED = functools.cached_property
 _DECLARED = (typing.TypeVar, typing.NewType)
 _SHOWN = (
     *("__future__", "builtins", "typing", "types", "datetime", "decimal", "fractions", "pathlib"),
 )
-"""Modules of Python whose other objects are told by their text."""
+"""Standard modules whose remaining objects are identified by their repr."""
 
 
 class _Unsure(Exception):
-    """A value that cannot be told apart from others."""
+    """Raised for a value without a reliable representation."""
 
 
 @dataclasses.dataclass(frozen=True)
 class _Types:
-    """Types that something is declared with: to name a class is not to use it."""
+    """Types in a declaration. Naming a class there does not call it."""
 
     inside: Any
 
 
 def identity(parts: tuple[object, ...], *, installed: bool = False) -> str | None:
-    """A digest that changes with all that some parts can depend on; None: unsure.
+    """Digest everything that `parts` can depend on; None if that cannot be determined.
 
-    Of a model, the parts are the spec class, and the properties from outside the class with their
-    names. The module of an adapter is one as well, and stands for the code that it drives. With
-    `installed`, packages that are installed stand for themselves, by their versions; without, they
-    leave no digest.
+    The parts of a model are its spec class and its external properties. An adapter's module covers
+    the code it drives. Installed packages are identified by version if `installed` is set, and
+    otherwise prevent a digest.
     """
     walk = _Walk(installed)
     try:
@@ -120,10 +116,10 @@ class _Walk:
         self._installed = installed
         self._modules: set[str] = set()
         self._defined: dict[str, object] = {}
-        self._trusted = False  # whether ways outside that are found are not used
+        self._trusted = False  # assume that no external state is read
 
     def module(self, module: ModuleType) -> None:
-        """The source of a module, and what its names stand for now."""
+        """Record a module's source and the current values of its names."""
         source = hashlib.sha256(Path(module.__file__ or "").read_bytes()).hexdigest()
         names = {n: v for n, v in vars(module).items() if n not in _OF_MODULES}
         self._trusted = is_ours(module)
@@ -131,10 +127,10 @@ class _Walk:
         self.found.append(" ".join((module.__name__, source, *values)))
 
     def value(self, value: Any) -> str:
-        """A text for a value that is in another, or in a class or function.
+        """Represent a value held by a container, class or function.
 
-        Whoever holds a way to the environment there can read it without naming it, and a module may
-        have one.
+        Modules and readers of external state are rejected: the holder could use them without naming
+        them.
         """
         if type(value) in _PLAIN:
             return repr(value)
@@ -147,7 +143,7 @@ class _Walk:
         return self.told(value)
 
     def within(self, value: Any, *, trusted: bool) -> str:
-        """The text of a value in which ways outside are not used, or may be."""
+        """Represent a value; `trusted` assumes that it reads no external state."""
         outer, self._trusted = self._trusted, trusted
         try:
             return self.value(value)
@@ -155,7 +151,7 @@ class _Walk:
             self._trusted = outer
 
     def told(self, value: Any) -> str:
-        """A text that is equal for equal values. Raises _Unsure."""
+        """Represent a value so that equal values give equal text. Raises _Unsure."""
         if isinstance(value, enum.Enum):
             return f"{self.value(type(value))}.{value.name}"
         if type(value) in _PLAIN:
@@ -181,7 +177,7 @@ class _Walk:
         return self.described(value)
 
     def definition(self, item: Any) -> str:
-        """A class or function: its module says what it is, but for what was put into it."""
+        """Represent a class or function by its module and the values stored in it."""
         home, line = item.__module__, ""
         if isinstance(item, FunctionType):  # `functools.wraps` gives it the module of another
             home, line = item.__globals__.get("__name__"), f":{item.__code__.co_firstlineno}"
@@ -194,7 +190,7 @@ class _Walk:
         if self._defined.get(name) is item:
             return name
         trusted = is_ours(sys.modules[home])
-        if "<" in name and line:  # without a name of its own, or made by a call: there may be more
+        if "<" in name and line:  # lambdas and closures have no unique name
             return f"{name}{self.within([*_function(item)], trusted=trusted)}"
         if "<" in name or name in self._defined:
             raise _Unsure
@@ -204,7 +200,7 @@ class _Walk:
         return name
 
     def needs(self, name: str, module: ModuleType | None = None) -> bool:
-        """Note a module, unless the version of Python or of the engine stands for it."""
+        """Queue a module, unless the version of Python or of the engine covers it."""
         if ".".join(name.split(".")[:2]) in _ENGINE:
             return False
         known = sys.modules.get(name)
@@ -223,7 +219,7 @@ class _Walk:
         return True
 
     def described(self, value: Any) -> str:
-        """What is told by its class and its parts: marks of the language, types, descriptors."""
+        """Represent any other object by its class and its parts."""
         parts = _parts(value)
         text = "" if parts else repr(value)
         if " at 0x" in text:
@@ -234,7 +230,7 @@ class _Walk:
 
 
 def _parts(value: Any) -> list[Any]:
-    """What an object consists of; nothing where its text says it all."""
+    """The components of an object; empty if its repr is sufficient."""
     if dataclasses.is_dataclass(value):
         fields = [getattr(value, field.name) for field in dataclasses.fields(value)]
         return [*fields, _attributes(value)]
@@ -252,24 +248,26 @@ def _parts(value: Any) -> list[Any]:
         return [*value, _attributes(value)]
     if not hasattr(value, "__dict__") or hasattr(type(value), "__slots__"):
         raise _Unsure
-    if isinstance(value, (*_PLAIN[:6], *_GROUPS, *_DICTS)):  # with more inside than its names say
+    if isinstance(value, (*_PLAIN[:6], *_GROUPS, *_DICTS)):  # has state outside __dict__
         raise _Unsure
     return [_attributes(value)]
 
 
 def _attributes(value: Any) -> dict[str, Any]:
-    """The attributes of an object, but for what a property has cached there since."""
+    """The attributes of an object, without cached properties."""
     found = getattr(value, "__dict__", {})
     kind = type(value)
     return {n: v for n, v in found.items() if not isinstance(getattr(kind, n, None), _CACHED)}
 
 
 def _function(function: FunctionType) -> Iterator[Any]:
-    """What is in a function beside its source, if that is in its module and says what it does."""
+    """Yield a function's bytecode and stored values. Raises _Unsure if they may not determine
+    it.
+    """
     home = sys.modules[function.__globals__["__name__"]]
     if function.__code__.co_filename != home.__file__ or reads_outside(function):
         raise _Unsure
-    yield from code_of(function)  # what was compiled from an older source may run
+    yield from code_of(function)  # the loaded code may be older than the source
     yield _annotations(function.__annotations__, home)
     yield function.__defaults__
     yield function.__kwdefaults__

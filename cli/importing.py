@@ -1,4 +1,4 @@
-"""`quorate import`: a trace of Apalache, Quint or TLC as one of ours, which everything accepts."""
+"""`quorate import`: converts a trace from Apalache, Quint or TLC."""
 
 from __future__ import annotations
 
@@ -49,9 +49,9 @@ def command(
 
 
 def import_trace(path: Path, model: Model, settings: Settings, out: Path | None) -> Status:
-    """Find the run of an instance that a file shows, and write it as a trace of ours.
+    """Match a foreign trace to a run of the instance and save it as a Quorate trace.
 
-    Raises UsageError for what is none, with the state or the step where it ends to be one.
+    Raises UsageError naming the first state or step that does not match.
     """
     output = Output(None if out is None else str(out), "--out")
     target = out or DEFAULT_TRACE_DIR / (re.sub(r"(\.itf)?\.json$", "", path.name) + SUFFIX)

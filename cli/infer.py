@@ -1,4 +1,4 @@
-"""`quorate infer`: the invariants that a property lacks to be proved, as Python to keep."""
+"""`quorate infer`: finds auxiliary invariants and prints them as Python."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 
 ENGINE = "infer"
 FOUND_BY = "Found by: quorate infer "
-"""What a file says that may be written anew."""
+"""Marks a generated file, which may be overwritten."""
 
 
 @guarded(doing="looking for invariants")
@@ -170,7 +170,7 @@ def _asked(
 
 
 def _invariants(instance: Instance, settings: Settings) -> Sequence[str]:
-    """The invariants among what is checked."""
+    """The default goal: the only checked invariant. Raises UsageError for none or several."""
     found = [
         item.name
         for item in instance.ir.properties
@@ -188,7 +188,7 @@ def _invariants(instance: Instance, settings: Settings) -> Sequence[str]:
 
 
 def _command(model: Model, settings: Settings, template: Template) -> str:
-    """The command that does this again."""
+    """The command that repeats this run."""
     words = ["quorate", "infer", model.name]
     if settings.entry is not None:
         words += ["--instance", settings.entry.name]

@@ -23,9 +23,9 @@ def build(
     *,
     followed: bool = False,
 ) -> Instance:
-    """The instance of a model with its parameters fixed. Raises UsageError, SpecErrors.
+    """Translate a model with fixed parameters. Raises UsageError, SpecErrors.
 
-    `followed`: its steps will be told, not searched for.
+    Set `followed` if the steps will come from a log instead of being enumerated.
     """
     with doing("translating the spec"):
         given = values(model, parameters)
@@ -41,6 +41,6 @@ def build(
 def implementation(
     model: Model, against: str, flaws: tuple[str, ...]
 ) -> tuple[Adapter, tuple[str, ...]]:
-    """The adapter of an implementation, and its flaws: those given, or none. Raises UsageError."""
+    """Return the adapter for `--against` and the flaws to switch on in it. Raises UsageError."""
     name = against.removesuffix(CORRECT)
     return model.adapter(name), flaws if name == against else ()

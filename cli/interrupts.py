@@ -1,8 +1,8 @@
-"""When an interrupt (SIGINT, SIGTERM) is heard: not while modules load, and not after the answer.
+"""Defers SIGINT and SIGTERM while modules load, and ignores them once the result is final.
 
-An import that is cut short leaves half a module, and its traceback is no answer. So an interrupt
-that comes then is noted, and raised as KeyboardInterrupt once the command runs, which knows what to
-say. This module imports next to nothing: it is there before anything else.
+An interrupted import leaves a half-initialised module and a traceback. Early interrupts are
+therefore recorded, and raised as KeyboardInterrupt when the command starts. This module loads
+first, so it imports almost nothing.
 """
 
 from __future__ import annotations
@@ -16,29 +16,29 @@ from collections.abc import Iterator
 _AGAIN = 0.02  # seconds after which an interrupt that was lost comes again
 
 _noted: list[int] = []
-_ours = False  # whether this process is the command: nobody else's signals are touched
+_ours = False  # a host program's signal handlers are left alone
 _began = 0.0
 
 
 def hold() -> None:
-    """From here on an interrupt is noted."""
+    """Start recording interrupts instead of raising them."""
     global _ours, _began
     _ours, _began = True, time.perf_counter()
     _handle(lambda number, _: _noted.append(number))
 
 
 def ours() -> bool:
-    """Whether this process is the command, and not one that calls it."""
+    """Return True if this process is the `quorate` command, not a program that calls it."""
     return _ours
 
 
 def began() -> float:
-    """When the command began to load: `time.perf_counter()`."""
+    """The `time.perf_counter()` at which the command started loading."""
     return _began
 
 
 def release() -> None:
-    """From here on an interrupt raises KeyboardInterrupt; one that was noted does so now."""
+    """Let interrupts raise KeyboardInterrupt, including one recorded earlier."""
     _handle(signal.default_int_handler)
     if _ours:
         sys.unraisablehook = _lost
@@ -49,10 +49,7 @@ def release() -> None:
 
 @contextlib.contextmanager
 def unheard() -> Iterator[None]:
-    """Processes that are started within never hear Ctrl-C: whoever started them ends them.
-
-    Here an interrupt is heard right afterwards.
-    """
+    """Block Ctrl-C inside the block. Child processes inherit that, and their parent ends them."""
     before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:
         yield
@@ -61,12 +58,12 @@ def unheard() -> Iterator[None]:
 
 
 def answered() -> None:
-    """The answer stands: an interrupt that comes from here on comes too late to change it."""
+    """Ignore further interrupts: the result is final."""
     _handle(signal.SIG_IGN)  # a handler of ours would go when Python shuts down
 
 
 def _lost(what: sys.UnraisableHookArgs) -> None:
-    """Python drops what is raised while an object goes, and formulas are many objects that go."""
+    """Resend an interrupt that Python dropped in a finaliser, as happens often with Z3 terms."""
     if not issubclass(what.exc_type, KeyboardInterrupt):
         sys.__unraisablehook__(what)
         return

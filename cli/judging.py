@@ -1,4 +1,4 @@
-"""One instance of a manifest, judged in this process: what reports and pipelines are made of."""
+"""Judges one instance of a manifest, for reports and pipelines."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from .verdicts import Known, Question, keep, keep_meaning, meaning_of_source, re
 
 @dataclass(frozen=True)
 class Case:
-    """An instance that is to be judged, and by which engine."""
+    """An instance and the engine to check it with."""
 
     manifest: Manifest
     entry: InstanceEntry
@@ -40,15 +40,15 @@ class Case:
 
     @property
     def name(self) -> str:
-        """For a person: model and instance."""
+        """Display name: model and instance."""
         return f"{self.manifest.name}/{self.entry.name}"
 
     def failed(self, problem: str, place: SourceLine | None = None) -> Judged:
-        """The case, which cannot be judged."""
+        """The result for a case that could not be run."""
         return _judged(self, problem=problem, place=place)
 
     def unanswered(self, reason: str) -> Judged:
-        """The case, which a limit kept from an answer."""
+        """The result for a case that hit a limit."""
         about = {
             "model": self.manifest.name,
             "instance": self.entry.name,
@@ -64,7 +64,7 @@ def cases_of(manifests: Iterable[Manifest], *, slow: bool = False) -> list[Case]
 
 
 def unreadable(path: Path, problem: str) -> Judged:
-    """A manifest that cannot be used, among the instances that were judged."""
+    """The result that represents an unusable manifest."""
     return Judged(
         model=str(path),
         title="",
@@ -80,9 +80,9 @@ def unreadable(path: Path, problem: str) -> Judged:
 
 
 def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) -> Judged:
-    """Check an instance as its manifest has it. What keeps it from that is in `problem`.
+    """Check an instance as its manifest defines it; errors are returned in `problem`.
 
-    With `cache`, what an earlier run had to say of the same meaning is not found out again.
+    With `cache`, an earlier verdict for an equivalent spec is reused.
     """
     try:
         question = _question(case, limits)
@@ -121,7 +121,7 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
 
 
 def _not_saved(report: CheckReport) -> dict[str, Document]:
-    """The counterexamples without a file, by property: code must be tried on them all the same."""
+    """The unsaved counterexamples by property, so that they can still be replayed."""
     found = {}
     for one in (*report.result.unproved, *report.result.violations):
         if one.trace is not None and one.property not in report.saved:
@@ -145,12 +145,12 @@ def _code(
 
 
 def recalled(cases: Sequence[Case], limits: Limits, trace_dir: Path) -> list[Judged | None]:
-    """What earlier runs said of instances of one manifest, if its sources are what they were."""
+    """Return cached results for one manifest's instances if its sources are unchanged."""
     try:
         questions = [_question(case, limits) for case in cases]
         source = source_of(questions[0].model)
     except (UsageError, SpecErrors, SpecProblem):
-        return [None] * len(cases)  # said when they are judged
+        return [None] * len(cases)  # reported when the cases are judged
     found: list[Judged | None] = []
     for case, question in zip(cases, questions, strict=True):
         means = meaning_of_source(question, source) if case.engine == EXPLORE else None
@@ -204,7 +204,7 @@ def claims(model: Model, settings: Settings) -> tuple[Claim, ...]:
 
 
 def actions(model: Model) -> Mapping[str, SourceLine]:
-    """Where the actions of a spec are defined: the lines that a counterexample runs through."""
+    """The source line of each action."""
     found = {}
     for owner in reversed((*model.spec.__mro__, *model.flawed.__mro__)):
         for name, function in vars(owner).items():

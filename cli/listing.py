@@ -33,9 +33,9 @@ def command(
 
 
 def list_models(*, json: str | None = None) -> Status:
-    """Print a line for each model that has a name here: those of the project, then the suite's.
+    """Print a line per model: the project's, then the built-in ones.
 
-    What is wrong with one is reported and does not hide others. Only data needs specs to be loaded.
+    A broken model is reported without hiding the others. Specs are loaded only for JSON output.
     """
     output = JsonOutput(json)
     known, problems = registered()
@@ -55,7 +55,7 @@ def list_models(*, json: str | None = None) -> Status:
 
 
 def list_model(name: str, *, json: str | None = None) -> Status:
-    """Print what there is of one model. Raises UsageError, SpecErrors."""
+    """Describe one model. Raises UsageError, SpecErrors."""
     output = JsonOutput(json)
     document = describe(find(name))
     if not output.on_stdout:
@@ -101,7 +101,7 @@ def print_models(documents: list[dict[str, Any]]) -> None:
 
 
 def print_model(model: dict[str, Any]) -> None:
-    """One model for a person: parameters with what they may be, too."""
+    """Print a model's description, including the allowed values of its parameters."""
     _head(model)
     _section("source", [(model["source"], "")] if model["source"] else [])
     _section("spec", [(model["spec"], "")])
@@ -137,7 +137,7 @@ def _parameter(document: dict[str, Any]) -> str:
 
 
 def _range(document: dict[str, Any]) -> str:
-    """What a parameter may be, as `--set` takes it."""
+    """Describe the values that `--set` accepts for a parameter."""
     match document["kind"]:
         case "enum":
             return " or ".join(document["allowed"])
@@ -166,7 +166,7 @@ def _instance(document: dict[str, Any]) -> str:
 
 
 def expectation(entry: InstanceEntry) -> str:
-    """What a manifest expects of an instance, in a few words."""
+    """Summarise the expected verdict of an instance."""
     if entry.violates is None:
         return "holds"
     length = f" in {counted(entry.length, 'state')}" if entry.length is not None else ""

@@ -1,4 +1,4 @@
-"""`quorate mutate`: mistakes made on purpose, and who notices them."""
+"""`quorate mutate`: mutation testing of specs and implementations."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class OfCode:
-    """Mistakes in an implementation: at most so many, its own tests, how many are tried at once."""
+    """Options for mutating an implementation."""
 
     against: str
     most: int | None
@@ -78,10 +78,9 @@ def command(
 def mutate(
     model: Model, *, instances: Sequence[str], of_code: OfCode | None, json: str | None
 ) -> Status:
-    """Make mistakes, judge, print. Status VIOLATED where one survives that nobody has explained.
+    """Test the mutants and print the score. Return VIOLATED if one survives unexplained.
 
-    They are made in the spec, or in an implementation. After an interrupt, those that were judged
-    by then are printed, and the status is INCONCLUSIVE.
+    After an interrupt, the partial score is printed and the status is INCONCLUSIVE.
     """
     output = JsonOutput(json)
     against = None if of_code is None else of_code.against
@@ -147,10 +146,7 @@ def _in_spec(
 
 
 def _elsewhere(model: Model) -> frozenset[str]:
-    """The files of specs that this one extends, and that have a manifest: judged with theirs.
-
-    So are those of what these extend in their turn, as the environment.
-    """
+    """Files to skip: base specs that have their own manifest, and everything those extend."""
     own = inspect.getsourcefile(model.spec)
     found = set()
     for base in model.spec.__mro__[1:-1]:
@@ -190,7 +186,7 @@ def _entries(model: Model, names: Sequence[str]) -> list[InstanceEntry]:
 
 
 def _expected(model: Model, entry: InstanceEntry) -> Expected:
-    """What the correct spec does in an instance. Raises UsageError where it is not clean."""
+    """Explore the unmutated spec as a baseline. Raises UsageError unless it holds."""
     from ..checkers.explorer import explore
     from ..checkers.mutation.judging import Expected
     from ..checkers.result import Verdict

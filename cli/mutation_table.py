@@ -1,8 +1,7 @@
-"""The table of mutation scores in `docs/mutation.md`.
+"""Updates the table of mutation scores in `docs/mutation.md`.
 
-`python -m quorate.cli.mutation_table FILE...` takes what `quorate mutate --json FILE` wrote, and
-puts it in place of the rows of the same specs and implementations; the others stay. What counts as
-explained is what the manifests say now.
+`python -m quorate.cli.mutation_table FILE...` reads the output of `quorate mutate --json FILE` and
+replaces the matching rows. Survivors are matched against the current reasons.
 """
 
 from __future__ import annotations
@@ -40,12 +39,12 @@ _COUNTS = ("count of distinct states", "count of generated states", "depth")
 
 
 def rows(text: str) -> dict[str, str]:
-    """The rows of the table in a document, by what was judged."""
+    """Parse the rows of the table, keyed by their first cell."""
     return {match[1]: match[0] for match in _ROW.finditer(text)}
 
 
 def row(result: Mapping[str, Any]) -> tuple[str, str]:
-    """What was judged, and its row. Raises UsageError for a part of a result."""
+    """Return the key and the row for a result. Raises UsageError if it was interrupted."""
     if result.get("interrupted"):
         raise UsageError(f"the run for {result['model']} was interrupted: it is no row")
     model, against = find(result["model"]), result["against"]

@@ -1,4 +1,4 @@
-"""Code that a trace names: where it is, and whether a command runs it."""
+"""Locates the code that a trace names, and decides if a command may run it."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ from .registry import Model, find, from_manifest, manifest_of, spec_place
 
 @dataclass(frozen=True)
 class Named:
-    """The model that a trace names, found without running it: that is what `load` does.
+    """A trace's model, located but not imported until `load` is called.
 
-    `model` is what a command calls it from here. `places` are its files and packages, as far as
-    neither Quorate nor the configuration of this project names it.
+    `model` is its name on the command line. `places` are its files and packages, unless it is built
+    in or configured in this project.
     """
 
     model: str
@@ -31,17 +31,17 @@ class Named:
 
     @property
     def is_own(self) -> bool:
-        """Whether all of it belongs to the project that we are in, or to Quorate."""
+        """True if all of its code belongs to the current project or to Quorate."""
         homes = (project_root(Path.cwd()), SUITE)
         full = [place.resolve() for place in self.places]
         return all(any(place.is_relative_to(home) for home in homes) for place in full)
 
 
 def named(model: str, trace: Path) -> Named:
-    """What a trace means by the name of its model. A file is looked for from here, and from where
-    the trace is; a name is that of a model of Quorate, of this project, or of the trace's.
+    """Resolve the model name in a trace. Raises TraceError for a missing file.
 
-    Raises TraceError for a file that is nowhere.
+    Files are looked up from the current folder, then near the trace. Names are looked up in
+    Quorate, the current project and the trace's project.
     """
     place, colon, spec = model.rpartition(":")
     file = place if colon else model
@@ -81,7 +81,7 @@ def _file_of(file: str, trace: Path) -> Path | None:
 
 
 def _modules(name: str) -> tuple[Path, ...]:
-    """Where a module and the packages that it is in may be; nowhere for one built into Python."""
+    """Candidate paths of a module and its parent packages; none for a built-in module."""
     top, *below = name.split(".")
     found = None
     searched = [str(Path.cwd()), *source_folders(Path.cwd())]

@@ -1,7 +1,6 @@
-"""Where results go: tried before the work starts, written whole or not at all.
+"""Output targets: validated before the work starts, and written atomically.
 
-One that cannot be written afterwards costs nothing else: that is said, and the others and the exit
-status are what they would be.
+A failed write is reported, but affects neither the other outputs nor the exit status.
 """
 
 from __future__ import annotations
@@ -26,10 +25,7 @@ DEFAULT_TRACE_DIR = Path("quorate-traces")
 
 @contextlib.contextmanager
 def stdout_is_ours() -> Iterator[None]:
-    """While code of the user's runs, what it prints goes to stderr: stdout is for results.
-
-    That holds for programs that it starts, too.
-    """
+    """Redirect the stdout of user code and its subprocesses to stderr; stdout is for results."""
     handle = None
     with contextlib.suppress(OSError, ValueError):  # a stream without a descriptor: in tests
         if sys.stdout.fileno() == 1:
@@ -46,7 +42,7 @@ def stdout_is_ours() -> Iterator[None]:
 
 
 class Unwritable(UsageError):
-    """A place that takes no files now: as misuse ends a command only where that is all it gives."""
+    """A location that cannot be written. Fatal only if it is the command's sole output."""
 
 
 class Output:
@@ -71,7 +67,7 @@ class Output:
                 _require_file(self._path, f"{option} {target}")
 
     def write_text(self, text: str) -> bool:
-        """Write the whole of it. Says so where that fails, and answers False."""
+        """Write the text. On failure, report the error and return False."""
         answered()
         if self.on_stdout:
             with unread():
@@ -101,7 +97,7 @@ class JsonOutput(Output):
 
 @contextlib.contextmanager
 def warned(of: type[UsageError] | tuple[()] = Unwritable) -> Iterator[None]:
-    """Say before the work what will cost nothing else after it."""
+    """Turn errors of the given type into warnings."""
     try:
         yield
     except of as error:
@@ -125,9 +121,9 @@ def require_trace_dir(folder: Path | None) -> None:
 
 
 def require_writable(folder: Path, what: str, *, create: bool = False) -> None:
-    """Raise UsageError unless files can be made in a folder, which may have to be created.
+    """Raise UsageError for a path that is not a folder, Unwritable for one that takes no files.
 
-    That is Unwritable where the folder is one.
+    With `create`, the nearest existing parent is tested.
     """
     there = folder.absolute()
     while create and not there.exists():

@@ -1,6 +1,4 @@
-"""Modules of Python's own and of installed packages, by their place; and functions that can read
-what stands in no source: files, the environment, the clock.
-"""
+"""Classifies modules by location, and detects reads of files, the environment and the clock."""
 
 from __future__ import annotations
 
@@ -32,20 +30,20 @@ _PURE = (
     *("itertools", "json", "keyword", "math", "numbers", "operator", "re", "statistics", "string"),
     *("struct", "textwrap", "types", "typing", "unicodedata", "warnings", "weakref"),
 )
-"""Modules of Python whose functions depend on nothing but what they are given."""
+"""Standard modules whose functions depend only on their arguments."""
 _READERS = (compile, eval, exec, globals, input, __import__)
 _TELLING = frozenset(
     ("environ", "environb", "getenv", "getenvb", "argv", "read_text", "read_bytes", "__builtins__")
 )
-"""Attributes that lead outside, whatever they are of."""
+"""Attribute names that indicate external state on any object."""
 _LENGTHS = (datetime.timedelta, datetime.timezone)
-"""Of a module that has the clock, too."""
+"""Pure types in a module that also reads the clock."""
 _METHODS = (MethodType, BuiltinMethodType, MethodWrapperType)
 _IMPORT = dis.opmap["IMPORT_NAME"]
 
 
 def is_pythons(module: ModuleType) -> bool:
-    """Whether a module is of the standard library: by its place, as anybody may take a name."""
+    """Return True for a standard-library module, judged by path since names can be shadowed."""
     file = getattr(module, "__file__", None)
     if not file:
         origin = getattr(getattr(module, "__spec__", None), "origin", None)
@@ -54,7 +52,7 @@ def is_pythons(module: ModuleType) -> bool:
 
 
 def is_installed(module: ModuleType) -> bool:
-    """Whether a module is of a package that was installed, other than this one."""
+    """Return True for a module of an installed package other than Quorate."""
     return _is_installed(module.__file__ or "")
 
 
@@ -69,7 +67,7 @@ def _below(file: str, folder: str) -> bool:
 
 @functools.cache
 def _library() -> tuple[str, ...]:
-    """The folders of the standard library, as they are called and where they are."""
+    """The folders of the standard library, with and without symlinks resolved."""
     places = {sysconfig.get_path("stdlib"), str(Path(os.__file__).parent)}
     return tuple(places | {str(Path(place).resolve()) for place in places})
 
@@ -83,9 +81,9 @@ def installed_packages() -> str:
 
 
 def reads_outside(function: FunctionType) -> bool:
-    """Whether a function can depend on more than the sources and values of its module.
+    """Return True if a function may depend on more than its module's source and values.
 
-    In doubt it does. This suite's own functions do not: they read what they have written.
+    Quorate's own functions are exempt: they only read what they wrote.
     """
     if _is_ours(function.__code__.co_filename):
         return False
@@ -93,20 +91,18 @@ def reads_outside(function: FunctionType) -> bool:
 
 
 def annotation_reads_outside(text: str, module: ModuleType) -> bool:
-    """Whether an annotation that is kept as a text, and evaluated when a spec is translated, calls
-    what reads outside.
-    """
+    """Return True if evaluating a string annotation may read external state."""
     if "(" not in text or is_ours(module):
         return False
     try:
         code = compile(text, "<annotation>", "eval")
     except (SyntaxError, ValueError):
-        return False  # said when it is translated
+        return False  # reported during translation
     return any(_reads(one, vars(module)) for one in _codes(code))
 
 
 def is_ours(module: ModuleType) -> bool:
-    """Whether a module is this suite's own."""
+    """Return True for one of Quorate's own modules."""
     return _is_ours(module.__file__ or "")
 
 
@@ -115,9 +111,7 @@ def _is_ours(file: str) -> bool:
 
 
 def _reads(code: CodeType, scope: Mapping[str, Any]) -> bool:
-    """Whether code mentions what leads outside, by itself or as `module.name`, or hands on a module
-    as a whole.
-    """
+    """Return True if the code names a reader of external state, or passes a whole module on."""
     if _IMPORT in code.co_code[::2] or not _TELLING.isdisjoint(code.co_names):
         return True
     known = [scope.get(name, getattr(builtins, name, None)) for name in code.co_names]
@@ -141,7 +135,7 @@ def _reads(code: CodeType, scope: Mapping[str, Any]) -> bool:
 
 
 def code_of(function: FunctionType) -> Iterator[Any]:
-    """What a function does: two without names may stand in one line."""
+    """Yield a function's bytecode, names and constants; two lambdas can share a source line."""
     for code in _codes(function.__code__):
         yield code.co_code
         yield code.co_names
@@ -157,9 +151,7 @@ def _codes(code: CodeType) -> Iterator[CodeType]:
 
 
 def leads_outside(value: Any) -> bool:
-    """Whether something is of a module of Python that depends on more than what it is given, or of
-    an installed package, which may read any file.
-    """
+    """Return True for a value from an impure standard module or an installed package."""
     if isinstance(value, _METHODS) and not isinstance(value.__self__, ModuleType | None):
         return leads_outside(value.__self__)  # as `random.random` is one
     if value in _LENGTHS if isinstance(value, type) else isinstance(value, _LENGTHS):
@@ -174,5 +166,5 @@ def leads_outside(value: Any) -> bool:
     if module is None:
         return False
     if not is_pythons(module):
-        return is_installed(module)  # what is the project's own is looked at itself
+        return is_installed(module)  # project code is analysed separately
     return module.__name__.partition(".")[0].lstrip("_") not in _PURE

@@ -18,10 +18,9 @@ _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+!-]*")
 
 
 def installed(package: str, version: str) -> Path:
-    """The folder with a version of a package and what it needs; installed there on first use.
+    """Return the folder of a package version and its dependencies, installing it on first use.
 
-    The folder goes to the front of a search path. It appears whole or not at all, and several
-    processes may ask for it at once. Raises UsageError where pip cannot install it.
+    The folder appears atomically, so concurrent calls are safe. Raises UsageError if pip fails.
     """
     from ..checkers.explorer.cache import cache_directory  # its package is slow to import
 
@@ -40,7 +39,7 @@ def installed(package: str, version: str) -> Path:
         _pip("install", "--quiet", "--target", str(making), f"{package}=={version}")
         os.replace(making, place)
     except OSError:
-        if not place.is_dir():  # else somebody was faster
+        if not place.is_dir():  # otherwise another process installed it
             raise
     finally:
         shutil.rmtree(making, ignore_errors=True)
@@ -50,7 +49,7 @@ def installed(package: str, version: str) -> Path:
 def versions(package: str) -> tuple[str, ...]:
     """The releases of a package that this Python can install, oldest first.
 
-    Raises UsageError where the index does not tell them.
+    Raises UsageError if the index lists none.
     """
     told = _pip("index", "versions", package)
     found = re.search(r"^Available versions: (.+)$", told, re.MULTILINE)
@@ -60,7 +59,7 @@ def versions(package: str) -> tuple[str, ...]:
 
 
 def _pip(*arguments: str) -> str:
-    """What pip prints. Raises UsageError with its reason."""
+    """Run pip and return its output. Raises UsageError with pip's message."""
     done = subprocess.run(
         lifeline.command(*_PIP, *arguments),
         pass_fds=lifeline.passed(),

@@ -1,4 +1,4 @@
-"""Where something is defined, as reports show it."""
+"""Source locations for reports."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ def place_of(code: CodeType) -> SourceLine:
 
 
 def relative(file: str) -> str:
-    """A file of the project from the folder that we are in; others as they are."""
+    """Make a project file's path relative to the current folder; leave other paths unchanged."""
     return from_here(file)
 
 
 def entry_in(manifest: Path, family: str, name: str) -> SourceLine:
-    """The line of a manifest that names an entry; the first one where it cannot be told."""
+    """The line of a manifest that names an entry, or line 1 if it is not found."""
     table, file = "", relative(str(manifest.absolute()))
     for number, line in enumerate(linecache.getlines(str(manifest)), start=1):
         if line.lstrip().startswith("["):

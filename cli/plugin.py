@@ -1,7 +1,7 @@
-"""The pytest plugin: specs, instances and traces as tests of a project's own suite.
+"""The pytest plugin: runs specs, instances and traces as tests.
 
-pytest loads it by itself wherever Quorate is installed, so it imports nothing before a test asks.
-Paths are from pytest's root folder. Counterexamples go to the test's `tmp_path`.
+pytest loads it wherever Quorate is installed, so all imports are deferred until a test needs them.
+Paths are relative to pytest's root folder. Counterexamples go to the test's `tmp_path`.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Make a test for each instance that a marker means."""
+    """Generate a test for each instance selected by a marker."""
     if _CASE not in metafunc.fixturenames:
         return
     from ..language.failures import UsageError
@@ -50,14 +50,14 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
             raise UsageError(f"{_CASE} needs @pytest.mark.{_MARKER}(MANIFEST) at the test")
         for mark in marks:
             cases += _cases(metafunc.config, *mark.args, **mark.kwargs)
-    except (UsageError, TypeError) as error:  # TypeError: an option that there is not
+    except (UsageError, TypeError) as error:  # TypeError: an unknown option
         place = metafunc.definition.nodeid
         raise pytest.Collector.CollectError(f"{place}: {error}") from None
     metafunc.parametrize(_CASE, cases, indirect=True, ids=[case.name for case in cases])
 
 
 def _cases(config: pytest.Config, *places: str | Path, slow: bool = False) -> list[Case]:
-    """The instances that a marker with these arguments means. Raises UsageError."""
+    """The instances that a marker's arguments select. Raises UsageError."""
     from .judging import cases_of
     from .manifest import load
 
@@ -66,9 +66,9 @@ def _cases(config: pytest.Config, *places: str | Path, slow: bool = False) -> li
 
 @pytest.fixture
 def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., Judged]:
-    """`check_instance()`: the instance of this test is as its manifest expects, or the test fails.
+    """`check_instance()` fails unless this test's instance behaves as its manifest expects.
 
-    Verdicts of earlier runs count where nothing has changed that they depend on.
+    Cached verdicts are reused if their inputs are unchanged.
     """
     from .engines import Limits
     from .testing import judged_as_expected
@@ -81,7 +81,7 @@ def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[.
 
 @pytest.fixture
 def check_spec(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., CheckResult]:
-    """`check_spec(SPEC, ...)`: every reachable state, or the test fails with a counterexample.
+    """`check_spec(SPEC, ...)` explores every reachable state and fails with a counterexample.
 
     `SPEC` is a class or what the command line takes for a MODEL. See `cli/testing.py`.
     """
@@ -113,8 +113,8 @@ def check_spec(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
 
 @pytest.fixture
 def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., Conformance]:
-    """`check_code(SPEC, against=NAME, ...)`: the code does what the spec does, on every step of an
-    instance, or the test fails with the steps to a difference, and the difference.
+    """`check_code(SPEC, against=NAME, ...)` fails if the code diverges from the spec on any
+    step.
     """
     from .testing import conformed
 
@@ -142,10 +142,10 @@ def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
 
 @pytest.fixture
 def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
-    """`replay_corpus(PATH, ..., against=NAME)`: each trace still shows what it says it shows.
+    """`replay_corpus(PATH, ..., against=NAME)` fails unless each trace has its recorded outcome.
 
-    On an implementation, if one is named; with `fixed=True`, it has none of the mistakes that they
-    show. Answers how many traces there are.
+    With `fixed=True`, the implementation must reproduce none of the bugs. Returns the number of
+    traces.
     """
     from .testing import replayed
 
@@ -158,18 +158,18 @@ def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
 
 
 def _found(config: pytest.Config, name: str) -> str:
-    """A name; the file in `path/to/file.py:Name` is from pytest's root folder."""
+    """Resolve `path/to/file.py:Name` against pytest's root folder; leave other names unchanged."""
     place, _, member = name.rpartition(":")
     return f"{_from_root(config, place)}:{member}" if place.endswith(".py") else name
 
 
 def _from_root(config: pytest.Config, place: str | Path) -> Path:
-    """A path of a test, from the folder that pytest was started in: commands are given there."""
+    """Make a root-relative path relative to the current folder, for printed commands."""
     return Path(os.path.relpath(config.rootpath / place))
 
 
 def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
-    """A check whose failures are told in its own words, without a traceback through Quorate."""
+    """Wrap a check so that it fails with its message and no traceback."""
     from ..checkers.errors import SpecProblem
     from ..language.diagnostics import SpecErrors
     from ..language.failures import UsageError

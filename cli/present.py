@@ -1,4 +1,4 @@
-"""A finished check for a person: verdict, figures, properties, coverage, counterexample."""
+"""Prints a finished check: verdict, figures, properties, coverage and counterexamples."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def present(report: CheckReport, file: IO[str]) -> None:
 
 
 def title(model: Model, settings: Settings, parameters: Mapping[str, Setting]) -> Text:
-    """What a command is about: the model, and how this instance of it differs from the usual."""
+    """The heading of a result: model, non-default parameters, flaws and instance."""
     text = Text(model.name, style="bold")
     for name, value in chosen(model, parameters).items():
         text.append(f" {name}={str(value).lower()}", style="not bold")
@@ -91,7 +91,7 @@ def _verdict(report: CheckReport) -> Text:
 
 
 def _expected(report: CheckReport) -> bool:
-    """Whether the manifest says that this instance is violated, and in this way."""
+    """Return True if the manifest expects this violation."""
     entry = report.settings.entry
     if entry is None or not report.settings.unchanged or _surprises(report):
         return False
@@ -99,11 +99,11 @@ def _expected(report: CheckReport) -> bool:
 
 
 def _surprises(report: CheckReport) -> list[str]:
-    """How an instance differs from what its manifest says of it, where it was checked as it is."""
+    """List differences from the manifest, if the instance was checked unmodified."""
     settings, entry = report.settings, report.settings.entry
     if entry is None or not settings.unchanged or settings.symmetry is not entry.symmetry:
         return []
-    if report.result.verdict is Verdict.INCONCLUSIVE:  # a limit, which is said
+    if report.result.verdict is Verdict.INCONCLUSIVE:  # the limit is reported instead
         return []
     return surprises(entry, report.result)
 
@@ -171,7 +171,7 @@ def _properties(report: CheckReport) -> Iterator[Text]:
 
 
 def _obligations(result: CheckResult) -> Iterator[Text]:
-    """What a proof consists of, by conjunct: which actions do not keep it."""
+    """List the conjuncts of a proof, with the actions that fail to preserve each."""
     if not result.obligations:
         return
     yield Text("\nconjuncts", style="bold")
@@ -220,7 +220,7 @@ def _counterexample(report: CheckReport, violation: Violation, console: Console)
 
 
 def _next(report: CheckReport, violation: Violation) -> Iterable[str]:
-    """What to do with the counterexample."""
+    """Yield the path of a counterexample and the commands that reproduce it."""
     path = report.saved.get(violation.property)
     yield f"\ncheck again: {report.command}"
     if path is None:

@@ -1,4 +1,4 @@
-"""How far a search is: one line, overwritten on a terminal; a line now and then in a log."""
+"""Progress display: one updating line on a terminal, periodic lines in a log."""
 
 from __future__ import annotations
 
@@ -45,17 +45,17 @@ class Progress:
         """Report the figures of a running search."""
         if self._silent:
             return
-        with contextlib.suppress(OSError):  # nobody listens: the search goes on
+        with contextlib.suppress(OSError):  # a closed stderr must not stop the search
             self._show(figures)
 
     def say(self, text: str) -> None:
-        """Report how far an engine is, in its own words."""
+        """Show an engine's progress message."""
         if not self._silent:
             with contextlib.suppress(OSError):
                 self._write(plain(text))
 
     def tell(self, text: str) -> None:
-        """Say something that stays to be read."""
+        """Print a line that is not overwritten."""
         if not self._silent:
             with contextlib.suppress(OSError):
                 self._clear()
@@ -70,7 +70,7 @@ class Progress:
 
     def _show(self, figures: Figures) -> None:
         if figures.unreduced and not self._noted:
-            self._noted = True  # early, as whoever waits may rather change the spec
+            self._noted = True  # shown early: the user may prefer to fix the spec
             for note in figures.unreduced:
                 self.tell(not_reduced(note))
         self._write(line(figures))
@@ -101,13 +101,13 @@ def line(figures: Figures) -> str:
 
 
 def not_reduced(note: str) -> str:
-    """Why nodes are told apart, which begins with a place in the spec."""
+    """Format a note (`file:line: reason`) on why symmetry reduction is off."""
     place, colon, why = note.partition(": ")
     return f"symmetry not used: {from_here(place)}{colon}{why}"
 
 
 def size(count: int) -> str:
-    """A number of bytes for a person."""
+    """Format a byte count."""
     amount = float(count)
     for unit in ("bytes", "KiB", "MiB"):
         if amount < 1024:

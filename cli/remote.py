@@ -1,7 +1,6 @@
-"""An adapter in a process of its own, with a search path of its own.
+"""Runs an adapter in a subprocess with its own import path.
 
-So several versions of a library are there in one run. The other end is `serving`; calls and answers
-are pickled, one at a time.
+One run can thus use several versions of a library. Calls to `serving` are pickled, one at a time.
 """
 
 from __future__ import annotations
@@ -28,14 +27,14 @@ GRACE = 2.0
 
 
 class RemoteError(Exception):
-    """What an adapter raised in its own process, or that the process has ended."""
+    """The remote adapter raised an exception, or its process ended."""
 
 
 class Remote:
-    """The process, and its adapter as one of this process."""
+    """A proxy for an adapter in a subprocess."""
 
     def __init__(self, model: str, name: str, folder: Path) -> None:
-        """Start it; the modules in the folder go before those that are installed."""
+        """Start the process. Modules in `folder` take precedence over installed ones."""
         path = os.pathsep.join(filter(None, (str(folder), os.environ.get("PYTHONPATH"))))
         with unheard():
             self._process = subprocess.Popen(
@@ -54,7 +53,7 @@ class Remote:
         return RemoteSession(self, *self.ask("start", dict(parameters), flaws))
 
     def ask(self, what: str, *arguments: Any) -> Any:
-        """The answer to a call; what it raised there is raised here."""
+        """Make a remote call; return its result or raise its exception."""
         calls, answers = self._process.stdin, self._process.stdout
         assert calls is not None
         assert answers is not None
@@ -71,7 +70,7 @@ class Remote:
 
 
 def _end(process: subprocess.Popen[bytes]) -> None:
-    """There are no more calls; one that never returns does not keep the process from ending."""
+    """Close the connection, and kill the process if it does not exit in time."""
     assert process.stdin is not None
     with contextlib.suppress(OSError):
         process.stdin.close()
@@ -88,7 +87,7 @@ class RemoteSession:
     """A session of the other process."""
 
     def __init__(self, remote: Remote, number: int, offered: tuple[str, ...]) -> None:
-        """The session of that number there, which has these methods beyond the usual ones."""
+        """`offered` lists the optional methods that the remote session has."""
         self._remote, self._number, self._offered = remote, number, offered
         for name in offered:
             setattr(self, name, functools.partial(remote.ask, name, number))

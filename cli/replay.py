@@ -1,4 +1,4 @@
-"""`quorate replay`: traces run again on their spec, and then on an implementation."""
+"""`quorate replay`: runs traces on their spec, then on an implementation."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ from .settings import assignments, chosen
 from .status import Status, gravest, guarded, say, tell, unread
 
 _STUCK = ("always_possible", "deadlock")
-"""Kinds of property that a design breaks by not going on."""
+"""Kinds of property that are violated by getting stuck."""
 
 
 @dataclass(frozen=True)
@@ -70,10 +70,7 @@ def command(
 def replay_all(
     traces: Iterable[Path], *, against: str | None, json: str | None, model: str | None = None
 ) -> Status:
-    """Replay each trace; one that cannot be used does not keep the others from being replayed.
-
-    The exit status is that of the gravest. Raises UsageError.
-    """
+    """Replay every trace, even if some are unusable. Return the worst status. Raises UsageError."""
     output = JsonOutput(json)
     paths = list(files_of(traces))
     documents: list[dict[str, Any]] = []
@@ -128,10 +125,10 @@ def _document(
 
 
 def load(path: Path | Document, model: str | None = None, *, anywhere: bool = False) -> Loaded:
-    """Read a trace and build its instance, of the model that it names unless another is given.
+    """Read a trace and build its instance; `model` overrides the model that it names.
 
-    Code that only the trace names runs if it belongs to this project or to Quorate, or `anywhere`.
-    Raises UsageError (TraceError), SpecErrors.
+    Code named only by the trace must belong to this project or to Quorate, unless `anywhere` is
+    set. Raises UsageError (TraceError), SpecErrors.
     """
     document = path if isinstance(path, Document) else read_document(path)
     path = Path(document.path)
@@ -190,10 +187,9 @@ def run(loaded: Loaded, against: str | None) -> ReplayResult:
 
 
 def read(loaded: Loaded, result: ReplayResult, against: str | None) -> Reading | None:
-    """What a replay says of the code; None where it did not get there.
+    """Interpret a replay as a verdict on the code; None if the code was not reached.
 
-    A flaw that is reproduced may be one that is switched on, or one that the code has: so it is
-    replayed without the flaws, too.
+    A second replay without flaws distinguishes a switched-on flaw from a real bug.
     """
     about = loaded.trace.meta
     if against is None or result.on != IMPLEMENTATION:
@@ -204,7 +200,7 @@ def read(loaded: Loaded, result: ReplayResult, against: str | None) -> Reading |
 
 
 def accepted(loaded: Loaded) -> bool:
-    """Whether the manifest expects the design to break what the trace breaks, without flaws."""
+    """Return True if the manifest expects this violation in the design without flaws."""
     about, manifest = loaded.trace.meta, loaded.model.manifest
     entries = manifest.instances if manifest else ()
     known = [one.violates for one in entries if one.name == about.instance and not one.flaws]
@@ -212,7 +208,7 @@ def accepted(loaded: Loaded) -> bool:
 
 
 def _allowed(loaded: Loaded, step: int) -> bool:
-    """Whether the spec without flaws goes the way to the end of a step, too."""
+    """Return True if the spec without flaws also allows the trace up to and including `step`."""
     trace = loaded.trace
     if step >= len(trace):  # the one that has no next state
         return False
@@ -225,7 +221,7 @@ def _allowed(loaded: Loaded, step: int) -> bool:
 
 
 def _gone_on(loaded: Loaded, adapter: Adapter, result: ReplayResult) -> ReplayResult:
-    """Where the flaw only gets the design stuck: does the correct code go on?"""
+    """For a flaw that gets the design stuck, test that the correct code can continue."""
     trace = loaded.trace
     correct = build(loaded.model, trace.meta.parameters, ())
     longer = goes_on(trace, correct.evaluator(), correct.ir)
@@ -281,7 +277,7 @@ def describe(loaded: Loaded, result: ReplayResult, against: str | None) -> dict[
 
 
 def files_of(given: Iterable[Path]) -> Iterator[Path]:
-    """The traces that are meant by files and folders. Raises UsageError for a folder without."""
+    """Expand folders to the traces in them. Raises UsageError for a folder without traces."""
     for path in given:
         if not path.is_dir():
             yield path
@@ -308,7 +304,7 @@ def _print(loaded: Loaded, result: ReplayResult, against: str | None, told: Read
     word = result.outcome.value.replace("_", " ")
     tell(f"{loaded.path}\n  {about}{claim}, {counted(len(loaded.trace), 'state')}")
     tell(f"  {word}", fg=colour if told is None else None, bold=True, nl=False)
-    # What a trace expects is said of an implementation with the trace's flaws.
+    # The recorded outcome applies only to code with the trace's flaws switched on.
     correct = against is not None and against.endswith(CORRECT)
     expected = "" if result.as_expected or correct else f" (expected: {result.expected.value})"
     side = against if against is not None and result.on == "implementation" else result.on

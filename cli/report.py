@@ -74,10 +74,10 @@ def report(
     *,
     cache: bool = True,
 ) -> Status:
-    """Judge, gather what there is to see, write the page.
+    """Judge `models`, or else the configured manifests, and write the page.
 
-    It is about `models`, else about the manifests of the configuration, whose paths are from
-    `folder`. Raises UsageError, SpecErrors before anything is judged.
+    Configured paths are relative to `folder`. Raises UsageError, SpecErrors before anything is
+    judged.
     """
     output = Output(str(out), "--out")
     manifests = _named(models) if models else _configured(configuration, folder)
@@ -160,7 +160,7 @@ def _shown(given: tuple[Manifest, Sequence[Judged]], effort: Effort) -> Protocol
 
 
 def _surprises(protocols: Sequence[Protocol]) -> Iterator[str]:
-    """What is not as expected, a line each."""
+    """Yield a line for each unexpected result."""
     for protocol in protocols:
         for case in protocol.cases:
             one = case.judged

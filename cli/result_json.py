@@ -28,7 +28,7 @@ def about(
     limits: Limits,
     command: str,
 ) -> dict[str, Any]:
-    """What the JSON object of a check says of the question, not of the answer."""
+    """The keys that describe the inputs of a check."""
     return {
         "model": model.name,
         "instance": settings.entry.name if settings.entry else None,
@@ -42,7 +42,7 @@ def about(
 def remembered(
     model: Model, settings: Settings, limits: Limits, result: CheckResult
 ) -> dict[str, Any]:
-    """The JSON object of a result that an earlier run had, without counterexamples."""
+    """The JSON object of a cached result without counterexamples."""
     parameters = full(model, settings.parameters)
     command = command_line(model, settings, parameters, limits, result.engine)
     known = about(model, settings, parameters, limits, command)
@@ -50,9 +50,9 @@ def remembered(
 
 
 def unanswered(about: Mapping[str, Any], reason: str, engine: str = EXPLORE) -> dict[str, Any]:
-    """The JSON object of a check that came to no answer.
+    """The JSON object of a check that ended without a verdict.
 
-    `about` has what is known of `model`, `instance`, `parameters`, `flaws`, `workers`, `command`.
+    `about` has `model` and, if known, `instance`, `parameters`, `flaws`, `workers` and `command`.
     """
     unknown: dict[str, Any] = {
         "instance": None,

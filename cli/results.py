@@ -34,11 +34,11 @@ class CheckReport:
     result: CheckResult
     engine: str
     saved: Mapping[str, Path]
-    """Property -> where its counterexample was saved."""
+    """Path of each property's counterexample."""
     command: str
     not_checked: tuple[str, ...]
     unsaved: str = ""
-    """Why counterexamples are not saved, where some are not."""
+    """The reason if some counterexamples could not be saved."""
 
 
 def finished(
@@ -52,7 +52,7 @@ def finished(
     command: str,
     trace_dir: Path | None,
 ) -> CheckReport:
-    """The report of a result, whose traces are saved and say where they come from."""
+    """Sign and save the traces of a result, and return its report."""
     parameters = stored(instance.parameters)
 
     def signed(violation: Violation) -> Violation:
@@ -60,7 +60,7 @@ def finished(
             return violation
         own = violation.trace.meta.parameters
         trace = sign(violation.trace, model, settings, own, command)
-        if own != parameters:  # a proof for any number may show what goes wrong in other sizes
+        if own != parameters:  # the prover may find a counterexample in another size
             meta = dataclasses.replace(trace.meta, instance="")
             trace = dataclasses.replace(trace, meta=meta)
         return dataclasses.replace(violation, trace=trace)
@@ -105,7 +105,7 @@ def sign(
     parameters: Mapping[str, Setting],
     command: str,
 ) -> Trace:
-    """The trace, saying where it comes from, as only the command line knows."""
+    """Record a trace's origin in its metadata: model, instance, command and versions."""
     versions = {
         **trace.meta.versions,
         "quorate": VERSION,
@@ -143,7 +143,7 @@ def command_line(
     limits: Limits,
     engine: str = EXPLORE,
 ) -> str:
-    """The command that does this check again."""
+    """The command that repeats this check."""
     entry, given = settings.entry, settings.given
     words = ["quorate", "check", model.name, *instance_options(settings, parameters)]
     for name in given.properties or settings.lent_properties:
@@ -162,13 +162,13 @@ def command_line(
 def not_checked_by(
     model: Model, settings: Settings, parameters: Mapping[str, Setting], result: CheckResult
 ) -> tuple[str, ...]:
-    """What the run says nothing about: the engine's list, and what the settings left out."""
+    """List everything the check does not cover, according to the engine and the settings."""
     notes = list(result.not_checked)
     bound = {n: value for n, value in parameters.items() if n not in result.any_value}
     if bound:
         given = ", ".join(assignments(bound))
         notes.append(f"other parameters than {given}")
-    drawn = result.events is not None or result.reach is not None  # such engines say it themselves
+    drawn = result.events is not None or result.reach is not None  # these add their own note
     if result.verdict is Verdict.INCONCLUSIVE and not (result.obligations or drawn):
         notes.append(f"states not reached yet: {result.reason}")
     elif not result.any_value and any(violation.trace for violation in result.violations):

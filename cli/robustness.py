@@ -1,8 +1,8 @@
-"""The tables of `docs/robustness.md`: what libraries of others get wrong, in which versions.
+"""Generates the tables of third-party defects in `docs/robustness.md`.
 
-`python -m quorate.cli.robustness` records the runs that manifests write down (`[[runs]]`) and
-writes the tables anew, from what manifests say of defects (`[[defects]]`). Nothing is installed:
-`quorate bisect` finds the versions, and `pytest -m slow` tries them again.
+`python -m quorate.cli.robustness` records the manifests' `[[runs]]` and tabulates their
+`[[defects]]`. It installs nothing: `quorate bisect` finds the versions, and `pytest -m slow`
+verifies them.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def trace_file(manifest: Manifest, defect: DefectEntry) -> Path:
 
 
 def follow(model: Model, entry: RunEntry) -> tuple[Trace, Instance]:
-    """The trace of a run that is written down, and its instance.
+    """Execute a scripted run; return its trace and instance.
 
     Raises TraceError where a step is not possible, InternalDisagreement where nothing is violated.
     """

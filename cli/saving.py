@@ -1,4 +1,4 @@
-"""Counterexamples as files: what they are called, and what happens where they cannot be written."""
+"""Names and writes counterexample files."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 SUFFIX = ".itf.json"
 MOST_BYTES = 200
-"""Of a file's name. File systems take 255, of which the file that is being written needs some."""
+"""Maximum length of a file name. The usual limit is 255, and temporary names are longer."""
 
 
 def save(
@@ -33,11 +33,9 @@ def save(
     instance_of: Callable[[Trace], Instance],
     folder: Path,
 ) -> tuple[dict[str, Path], str]:
-    """Write the counterexamples, by property, to files of these names.
+    """Write the traces. Return their paths by property, and the reason if some were not saved.
 
-    Answers where they are, by property, and why some are not.
-
-    One that cannot be written does not keep the others from it, and leaves no empty folder.
+    A failure does not stop the other writes and leaves no empty folder.
     """
     from ..traces import itf
 
@@ -74,7 +72,7 @@ def in_memory(trace: Trace, instance: Instance) -> Document:
 
 
 def say_unsaved(problem: str, chosen: Path | None, what: str = "counterexamples") -> None:
-    """Say why some are not saved, if that is so; `chosen` is the folder that somebody named."""
+    """Report unsaved traces: an error if the user chose the folder, otherwise a warning."""
     if problem and chosen is not None:
         say(f"error: {what} are not saved: {problem}")
     elif problem:
@@ -88,12 +86,11 @@ def file_name(
     property_name: str,
     engine: str = EXPLORE,
 ) -> str:
-    """The same check writes the same files: model, instance, what differs from it, property.
+    """Build a stable file name from model, instance, differences from the instance, and property.
 
-    The instance is the one whose parameters and flaws those are, whichever way they were given;
-    else the one that they were given on top of. Without instances, the defaults are what others
-    differ from. Symmetry is in the name where it is not what the instance says, and so is an engine
-    that is not the explorer. A name that would be too long is cut, and ends in a digest of it.
+    The instance is one with these parameters and flaws, however they were given, or else the one
+    they modify. Without instances, differences are relative to the defaults. Symmetry and engine
+    appear only if they are not the default.
     """
     file, _, name = model.name.rpartition(":")
     parts = [Path(file).stem, name] if file else [model.name]
@@ -129,7 +126,7 @@ def _same(
 
 
 def _short(name: str) -> str:
-    """The name of a file, of `MOST_BYTES` at most; names that differ still do when they are cut."""
+    """Truncate a name to `MOST_BYTES`, with a digest that keeps it unique."""
     text = name.encode()
     if len(text) + len(SUFFIX) > MOST_BYTES:
         digest = "." + hashlib.sha256(text).hexdigest()[:10]

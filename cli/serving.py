@@ -16,7 +16,7 @@ from .registry import find
 from .remote import RemoteError
 
 _OFFERED = ("begin", "effects", "violates", "hidden", "quiet", "tears")
-"""What a session may have beyond what every one has."""
+"""Optional methods of a session."""
 
 
 class _Served:
@@ -70,8 +70,8 @@ def serve(model: str, name: str, calls: BinaryIO, answers: BinaryIO) -> None:
 
 
 def _main(model: str, name: str) -> None:
-    """Serve, with the streams for ourselves: what the library prints goes to stderr."""
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # who asked ends us, by asking no more
+    """Serve on stdin and stdout; the library's own output goes to stderr."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the client ends us by closing the pipe
     with os.fdopen(os.dup(0), "rb") as calls, os.fdopen(os.dup(1), "wb") as answers:
         os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
         os.dup2(2, 1)

@@ -1,4 +1,4 @@
-"""From `--instance`, `--set`, `--flaw` and `--property` to what is to be checked."""
+"""Resolves `--instance`, `--set`, `--flaw` and `--property` against a model's manifest."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from .registry import Model, Parameter, owners
 from .suggest import brief, has_it, unknown
 
 MOST = 15
-"""Of a parameter that has no limit, where one is chosen that is far away."""
+"""The upper limit assumed for a parameter that declares none."""
 
 
 @dataclass(frozen=True)
 class Given:
-    """What was asked for by itself: by `--set`, `--flaw`, `--property` and `--symmetry`."""
+    """The explicit values of `--set`, `--flaw`, `--property` and `--symmetry`."""
 
     parameters: Mapping[str, Setting]
     flaws: tuple[str, ...]
@@ -30,17 +30,16 @@ class Given:
 
     @property
     def changes(self) -> bool:
-        """Whether another system is meant than that of an instance."""
+        """True if the options change the system, not just the properties."""
         return bool(self.parameters or self.flaws)
 
 
 @dataclass(frozen=True)
 class Settings:
-    """What a check is about. `properties` is None for all that the model has.
+    """The resolved inputs of a check. `properties` is None for all of the model's.
 
-    `parameters` holds only what was given, by `--set` or by an instance: node sets by size,
-    enumerations by the name of the member. `entry` is the instance that was named, or that stands
-    for none being named, and `given` is what was added to it.
+    `parameters` has only the values from `--set` or an instance: node sets by size, enumerations by
+    member name. `entry` is the named or default instance, and `given` the options on top of it.
     """
 
     parameters: Mapping[str, Setting]
@@ -51,11 +50,11 @@ class Settings:
     entry: InstanceEntry | None
     given: Given
     bounds: Bounds | None = None
-    """The instance that lends its parameters to flaws that were given without one."""
+    """The instance that supplied the bounds, if none was named."""
 
     @property
     def lent_properties(self) -> tuple[str, ...]:
-        """Those that are checked because the instance does that lends its parameters."""
+        """The properties taken from the instance in `bounds`."""
         lender = None if self.bounds is None or self.given.parameters else self.bounds.entry
         if lender is None or lender.properties is None or self.given.properties:
             return ()
@@ -63,7 +62,7 @@ class Settings:
 
     @property
     def unchanged(self) -> bool:
-        """Whether an instance is checked as its manifest has it, but perhaps for the symmetry."""
+        """True if a manifest instance is checked unmodified, symmetry aside."""
         return self.entry is not None and not (self.given.changes or self.given.properties)
 
 
@@ -77,17 +76,17 @@ def settle(
     symmetry: bool | None = None,
     shown: bool = False,
 ) -> Settings:
-    """Bring the options together: an instance first, then what was given by itself.
+    """Combine an instance with explicit options.
 
-    1. No instance, `--set` nor `--flaw` is the first instance of the manifest.
+    1. Without `instance`, `--set` and `--flaw`, the manifest's first instance is used.
     2. `--set` or `--flaw` without an instance: the parameters that are not given are those of the
-       first instance, and nothing else of it counts. What is checked is `Model.usual`.
-    3. Instances have their parameters, flaws, properties and symmetry; what is given goes before.
+       first instance, which supplies nothing else. The properties are `Model.usual`.
+    3. Explicit options override an instance's parameters, properties and symmetry, and add flaws.
     4. A witness is a claim about an instance, which other parameters or flaws may well make false.
        So with `--set` or `--flaw`, those of the manifest are left out unless `--property` names
-       them, or the instance is there to miss them, or there is nothing else to check.
+       them, the instance expects to miss them, or there is nothing else to check.
     5. With `shown`, `--flaw` without an instance takes the parameters and the symmetry of one that
-       shows these flaws, and its properties. With `--set` all are checked, and what it breaks.
+       shows these flaws, and its properties. With `--set`: the usual ones and the violated one.
 
     Without a manifest all properties are checked. Raises UsageError.
     """
@@ -118,10 +117,10 @@ def settle(
 
 
 def _lent(model: Model, entry: InstanceEntry | None, bounds: Bounds | None) -> dict[str, Setting]:
-    """The parameters that are not given: those of an instance, or of the bounds of a flaw.
+    """The parameters supplied by an instance, or by the bounds of a flaw.
 
-    In bounds of a model that this one extends, its own options are as the spec has them: off. Those
-    for which it has no value are as in the instance.
+    If the bounds belong to a base model, this model's own options keep their defaults. Parameters
+    without a default come from `entry`.
     """
     its = entry.parameters if entry else {}
     if bounds is not None:
@@ -184,16 +183,16 @@ def full(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
 
 
 def chosen(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
-    """The parameters that are not as the spec has them by default."""
+    """The parameters that differ from the spec's defaults."""
     usual = full(model, {})
     return {name: value for name, value in parameters.items() if value != usual[name]}
 
 
 def instance_options(settings: Settings, parameters: Mapping[str, Setting]) -> list[str]:
-    """The options that name the same instance again."""
+    """The options that select the same instance again."""
     entry, given = settings.entry, settings.given
     words = [] if entry is None else ["--instance", entry.name]
-    # Without an instance, what the first one gives is said too: its place may change.
+    # Values from the first instance are spelled out, because the manifest may be reordered.
     said = settings.parameters if entry is None else given.parameters
     for text in assignments({name: value for name, value in parameters.items() if name in said}):
         words += ["--set", text]
@@ -208,7 +207,7 @@ def assignments(parameters: Mapping[str, Setting]) -> list[str]:
 
 
 def numbers(model: Model) -> dict[str, tuple[int, int]]:
-    """The parameters that are numbers, most of them bounds, and from where to where they go."""
+    """The range of each integer parameter. Most of them are bounds."""
     found = (one for one in model.parameters.values() if one.kind == "int")
     return {one.name: (one.at_least or 0, one.at_most or MOST) for one in found}
 
@@ -256,7 +255,7 @@ def _setting(parameter: Parameter, text: str) -> Setting:
 
 
 def _given(model: Model, name: str, value: Setting) -> Setting:
-    """A value from a manifest or a trace: typed already, if the type is the right one."""
+    """Validate and normalise a value from a manifest or a trace."""
     parameter = _parameter(model, name)
     if isinstance(parameter.kind, tuple):
         return _member(parameter, str(value))

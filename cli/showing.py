@@ -1,4 +1,4 @@
-"""What a report shows of a model beside its verdicts: replays, conformance, what ran."""
+"""Gathers a model's report data beyond verdicts: replays, conformance and line coverage."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ _FAULTS = (
 
 @dataclass(frozen=True)
 class Effort:
-    """What the parts may take that are not verdicts: states of a graph, and seconds for each."""
+    """Limits for measuring line coverage."""
 
     max_states: int = 100_000
     seconds: float = 10.0
@@ -81,7 +81,7 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
 
 
 def without_more(manifest: Manifest, judged: Sequence[Judged], problem: str) -> Protocol:
-    """What is left of a model that cannot be loaded, or takes its process along: its verdicts."""
+    """A protocol with verdicts only, for a model that fails to load or kills its process."""
     return Protocol(
         name=manifest.name,
         title=manifest.title,
@@ -121,9 +121,7 @@ def _case(model: Model, judged: Judged, flaws: dict[str, Flaw], code: str | None
 
 
 def _code_of(model: Model, instance: str, judged: Iterable[Judged]) -> str | None:
-    """The implementation that a counterexample is shown on: one that has the mistake, if there is
-    one, else the instance's, or the first.
-    """
+    """Choose the implementation to show: one with the bug, else the instance's, else the first."""
     known = model.manifest.implementations if model.manifest else ()
     tried = [one for one in judged if one.engine == REPLAY and one.instance == instance]
     wrong = [one.implementation for one in tried if one.standing is Standing.SURPRISING]
@@ -136,7 +134,7 @@ def _shown(trace: Path | Document, implementation: str | None) -> Counterexample
     loaded = replay.load(trace, anywhere=True)  # its code was judged just now
     replays, readings = {}, {}
     about = loaded.trace.meta
-    with contextlib.suppress(UsageError):  # said where the implementation is judged
+    with contextlib.suppress(UsageError):  # reported with the implementation's verdict
         if implementation is not None:
             correct = replay.run(loaded, f"{implementation}{WITHOUT_FLAWS}")
             flawed = replay.run(loaded, implementation) if about.flaws else correct
@@ -187,7 +185,7 @@ def _conformed(judged: Judged) -> Conformed:
 
 
 def _listing(model: Model, instance: Instance, entry: str, effort: Effort) -> Listing | None:
-    """None for a spec with a step that has no next state: its graph cannot be walked through."""
+    """Measure line coverage; None if a step of the spec fails to evaluate."""
     from ..checkers.lines import lines_of
 
     path = Path(sys.modules[model.spec.__module__].__file__ or "")

@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     from ..traces.adapter import Adapter
 
 EVENTS, RUNS = 1000, 100
-"""Of a run, and how many runs, where no other limits are given."""
+"""Default events per run, and default number of runs."""
 MOST_RUNS = 2000
 """Runs that end early are made up for by further ones, up to this number."""
 SHOWN = 40
@@ -55,7 +55,7 @@ SHOWN = 40
 
 @dataclass
 class Done:
-    """What came of the seeds so far; `last` is that of the last one."""
+    """Totals over the seeds so far; `last` is the latest seed."""
 
     last: int
     events: int = 0
@@ -66,7 +66,7 @@ class Done:
     began: float = field(default_factory=time.perf_counter)
 
     def add(self, one: Tried) -> None:
-        """Another seed is done."""
+        """Add the result of a seed."""
         self.last, self.violated = one.seed, one.violated
         self.events += one.events
         self.never = one.never if self.never is None else self.never & one.never
@@ -92,7 +92,7 @@ class Simulating:
         workers: int,
         progress: Callable[[str], None],
     ) -> CheckResult:
-        """Run after run, until one fails or the time is over. Raises UsageError."""
+        """Simulate until a run fails or the time is up. Raises UsageError."""
         cluster = Cluster.of(self.model, self.settings, self.instance, self.against)
         length = events or EVENTS
         seeds = itertools.islice(itertools.count(seed), None if time_limit else MOST_RUNS)
@@ -150,10 +150,10 @@ class Simulating:
         chosen = stored({**self.settings.parameters, **parameters})
         return build(self.model, chosen, self.settings.flaws)
 
-    # What was found
+    # Violations
 
     def _violation(self, run: Run, adapter: Adapter) -> Violation:
-        """A failing run, as short as it can be; as it is where that is interrupted."""
+        """Shrink a failing run; report it unshrunk after an interrupt."""
         assert run.violated is not None
         try:
             return self._shrunk(run, adapter)
@@ -170,7 +170,7 @@ class Simulating:
         return next(p.kind for p in self.instance.ir.properties if p.name == name).value
 
     def _shrunk(self, run: Run, adapter: Adapter) -> Violation:
-        """A failing run, as short as it can be, and as a trace of the spec where it is one."""
+        """Shrink a failing run and convert it to a trace of the spec if possible."""
         assert run.violated is not None
         shrinking = Shrinking(
             adapter,
@@ -195,10 +195,10 @@ class Simulating:
     def _traced(
         self, shrinking: Shrinking, failure: Failure, adapter: Adapter
     ) -> tuple[Followed, Trace | None]:
-        """The run of the spec that a failure is, and the trace that it gives.
+        """Map a failure to a run of the spec and its trace.
 
-        The bounds of the spec do not bind an implementation: so they are far away first, and then
-        as near as the trace allows. Steps that a parameter switches off are switched on if needed.
+        An implementation ignores the spec's bounds, so they are first raised, then tightened as far
+        as the trace allows. Boolean parameters are switched on if the run needs their steps.
         """
         bounds = numbers(self.model)
         failure = self._roomy(
@@ -224,7 +224,7 @@ class Simulating:
         )
 
     def _roomy(self, shrinking: Shrinking, failure: Failure, far: Mapping[str, int]) -> Failure:
-        """The same failure where bounds are far away; those stay near without which it is none."""
+        """Raise every bound that can be raised without losing the failure."""
         names = list(far)
         for some in (names, *([name] for name in names)):
             parameters = {**failure.instance.parameters, **{name: far[name] for name in some}}
@@ -243,7 +243,7 @@ class Simulating:
         reason: str,
         violations: tuple[Violation, ...],
     ) -> CheckResult:
-        """The answer; `reason` is why there is none, if nothing was found."""
+        """Build the result. `reason` explains an inconclusive one."""
         judge = cluster.judge
         answers = dict.fromkeys(judged(self.settings, self.instance), PropertyVerdict.INCONCLUSIVE)
         events = f"{counted(done.events, 'event')} of {self.against}, up to seed {done.last}"
@@ -275,7 +275,7 @@ class Simulating:
         )
 
     def _unjudged(self, answers: Mapping[str, PropertyVerdict], judge: Judge) -> str:
-        """What was asked for by name, or all there is, and is not judged; empty: nothing."""
+        """Name the requested properties that simulation cannot check; empty if there are none."""
         seen = [name for name in answers if name not in judge.not_judged]
         wanted = self.settings.given.properties or (() if seen else tuple(answers))
         left = [name for name in wanted if name not in seen]
@@ -309,12 +309,12 @@ def _unsettled(cluster: Cluster, run: Run) -> Violation:
 
 
 def _reach(followed: Followed) -> float:
-    """How many events the spec has taken."""
+    """The number of events that the spec followed."""
     return math.inf if followed.parted is None else followed.parted
 
 
 def _told(failure: Failure, story: str, followed: Followed | None = None) -> str:
-    """A failure that is no trace: its steps, and where they part from the spec."""
+    """Describe a failure without a trace: its steps, and where they diverge from the spec."""
     lines = [story]
     for number, step in enumerate(failure.steps):
         lines.append(f"  {number + 1:>3}  {step}")

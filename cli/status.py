@@ -1,4 +1,4 @@
-"""Exit statuses, and how failures reach them: a part of the contract with scripts."""
+"""Exit statuses and error reporting. Scripts depend on both."""
 
 from __future__ import annotations
 
@@ -23,17 +23,17 @@ P = ParamSpec("P")
 
 
 class Status(IntEnum):
-    """What a script learns without reading a word."""
+    """The exit status of a command."""
 
     HOLDS = 0  # as expected
     VIOLATED = 1  # or, of a replay, diverged
     USAGE = 2  # a wrong command, a bad spec, a value outside its declared bounds
-    INCONCLUSIVE = 3  # a limit was reached, or somebody interrupted
+    INCONCLUSIVE = 3  # a limit was reached, or the run was interrupted
     INTERNAL = 4  # our bug
 
 
 def gravest(statuses: Collection[Status]) -> Status:
-    """The status of several things that one command did; HOLDS of none."""
+    """The worst of several statuses; HOLDS if there are none."""
     order = (Status.INTERNAL, Status.USAGE, Status.VIOLATED, Status.INCONCLUSIVE)
     return next((status for status in order if status in statuses), Status.HOLDS)
 
@@ -42,15 +42,15 @@ _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO, errno.EROFS)
 
 
 def say(text: str) -> None:
-    """A message to the person at the terminal, never to the program behind the pipe."""
-    with contextlib.suppress(OSError):  # where stderr is full, the exit status still tells
+    """Print a message on stderr."""
+    with contextlib.suppress(OSError):  # the exit status still reports the outcome
         sys.stderr.write(plain(text.rstrip("\n")) + "\n")
 
 
 def tell(
     text: str = "", *, fg: str | None = None, bold: bool | None = None, nl: bool = True
 ) -> None:
-    """A piece of the answer, for a person: on stdout, in colour on a terminal."""
+    """Print part of the result on stdout, in colour on a terminal."""
     import typer
 
     typer.secho(plain(text), fg=fg, bold=bold, nl=nl)
@@ -59,10 +59,7 @@ def tell(
 
 
 def prepare_process() -> None:
-    """Make an unusual start usual: standard streams may be closed.
-
-    A file that is opened later must not become stdout.
-    """
+    """Reopen closed standard streams, so that a file opened later cannot become stdout."""
     for number, name, mode in ((0, "stdin", "r"), (1, "stdout", "w"), (2, "stderr", "w")):
         if getattr(sys, name) is None:
             handle = os.open(os.devnull, os.O_RDWR)
@@ -73,7 +70,7 @@ def prepare_process() -> None:
 
 
 _lost: list[OSError] = []
-"""Why stdout does not have all that was written to it."""
+"""Errors that lost output on stdout."""
 _files: list[str] = []
 """Files that have the result of the command."""
 
@@ -85,10 +82,7 @@ def result_is_in(file: str) -> None:
 
 @contextlib.contextmanager
 def unread() -> Iterator[None]:
-    """Output that nobody reads any more (`| head`) is dropped; the answer is what it was.
-
-    What does not fit on the disk is dropped, too, but is said.
-    """
+    """Drop output to a closed pipe (`| head`) silently, and to a full disk with a message."""
     try:
         yield
     except BrokenPipeError:
@@ -109,7 +103,7 @@ def _drop_stdout() -> None:
 
 
 def quit_with(status: Status) -> NoReturn:
-    """End the process. Success whose only output was lost is none; other answers stand."""
+    """Exit. Success becomes a usage error if the command's only output was lost."""
     end()
     answered()
     with unread():
@@ -126,11 +120,10 @@ def guarded(
     *,
     doing: str = "",
 ) -> Callable[[Callable[P, Status]], Callable[P, None]]:
-    """A command that ends the process with its status, whatever happens in it.
+    """Decorate a command so that it always exits with a `Status`.
 
-    `interrupted` is called with the command's arguments where an interrupt leaves no result.
-    `doing` is what it does, where that may take a while; in a log, it is not said beside a result
-    on stdout.
+    `interrupted` receives the command's arguments if an interrupt leaves no result. `doing` is the
+    progress text; it is suppressed if a result goes to stdout and stderr is not a terminal.
     """
 
     def guard(command: Callable[P, Status]) -> Callable[P, None]:

@@ -1,4 +1,4 @@
-"""Messages about names that are not known: what was given, and what is allowed."""
+"""Error messages for unknown names, with suggestions."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from collections.abc import Iterable, Sequence
 
 from ..language.failures import UsageError
 
-_NAMED = 4  # of many who have it, those that come first
+_NAMED = 4  # models named in a hint
 
 
 def brief(text: str) -> str:
-    """A name as messages repeat it: one that is very long is cut."""
+    """Shorten a very long name for a message."""
     return text if len(text) <= 100 else f"{text[:80]}...{text[-10:]}"
 
 
@@ -30,7 +30,7 @@ def unknown(what: str, given: str, allowed: Iterable[str], hint: str = "") -> Us
 
 
 def has_it(owners: Sequence[str]) -> str:
-    """A hint at who else has what was asked for; none where nobody has."""
+    """A hint that names the models which have the requested name; empty if none does."""
     if not owners:
         return ""
     named, more = list(owners[:_NAMED]), len(owners) - _NAMED

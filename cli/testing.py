@@ -1,4 +1,4 @@
-"""What the fixtures of the pytest plugin do: check, judge, replay, and say what is wrong."""
+"""The checks behind the pytest fixtures, and their failure messages."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from .status import Status
 
 
 class NotAsExpected(AssertionError):
-    """A check or a replay came to something else; the message is for the author of the test."""
+    """A check or replay had an unexpected result."""
 
 
 def checked(
@@ -88,7 +88,7 @@ def conformed(
     time_limit: float | None,
     trace_dir: Path,
 ) -> Conformance:
-    """Drive an implementation through a state graph: it does the same after every step.
+    """Drive an implementation through a state graph and require agreement after every step.
 
     The other arguments are the options of `quorate conform`. Raises NotAsExpected where it differs,
     or not all was driven; UsageError, SpecErrors.
@@ -151,7 +151,7 @@ def judged_as_expected(case: Case, limits: Limits, trace_dir: Path) -> Judged:
 
 
 def replayed(paths: Sequence[Path], *, against: str | None, fixed: bool = False) -> int:
-    """Replay traces; how many there are. Raises NotAsExpected where one shows something else.
+    """Replay traces and return their number. Raises NotAsExpected for an unexpected outcome.
 
     With `fixed`, the implementation must have none of the mistakes that they show.
     """

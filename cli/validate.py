@@ -1,4 +1,4 @@
-"""`quorate validate`: is the log of a running implementation the log of a run of the spec?"""
+"""`quorate validate`: checks that a log corresponds to a run of the spec."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ from .status import Status, guarded, tell, unread
 from .suggest import unknown
 
 STATES = 3
-"""Possible states that are printed, at most."""
+"""Maximum number of possible states to print."""
 
 _ORDER_HELP = (
     "Order of events across nodes: log, node (per-node order only), clock or time. "
@@ -61,7 +61,7 @@ _COLOURS = {Verdict.VALID: "green", Verdict.INVALID: "red", Verdict.INCONCLUSIVE
 
 @dataclass(frozen=True)
 class Options:
-    """What the command was asked for besides the log and the model."""
+    """The options besides the log and the model."""
 
     log_map: str | None = None
     unlogged: tuple[str, ...] = ()
@@ -245,7 +245,7 @@ def _print(report: ValidationReport) -> None:
 
 
 def _print_states(states: Sequence[Mapping[str, str]], count: int) -> None:
-    """The states that are possible: first what they have in common."""
+    """Print the possible states, shared variables first."""
     if not states:
         tell("\nthe spec has no initial state")
         return

@@ -1,13 +1,11 @@
-"""Verdicts of earlier runs, by what was asked and what the spec means.
+"""The verdict cache, keyed by the inputs of a check and the structure of the spec.
 
-An entry answers for a spec of the same structure (`checkers/explorer/meaning.py`), whatever has
-been renamed or moved in it. What shows names or lines stands only while these are the same: a
-counterexample, a value outside its bound, why nodes are not interchangeable. Only what was as
-expected is kept: a surprise is looked at anew each time, and so is everything that a limit ended.
+An entry survives renaming and moving code (`checkers/explorer/meaning.py`), unless it displays
+names or lines, as counterexamples, bound errors and symmetry notes do. Unexpected and inconclusive
+results are never cached.
 
-A second kind of entry says what the sources of a model mean (`identity.py`), so that a spec that
-did not change need not even be translated. An entry that is damaged, or of another version of the
-engine, is none.
+A second kind of entry maps a source digest (`identity.py`) to the structure, so an unchanged spec
+is not even translated. Damaged entries and those of another engine version are ignored.
 """
 
 from __future__ import annotations
@@ -44,9 +42,9 @@ _SOURCES = (
 
 @functools.cache
 def engine_version() -> str:
-    """A digest of the code that a verdict comes from, and of the compiler below it.
+    """Digest the engine's sources and the compiler versions.
 
-    To be asked for before the work starts: the files may change while it goes on.
+    Call this before the work starts, since the files may change meanwhile.
     """
     files = [file for pattern in _SOURCES for file in sorted(SUITE.glob(pattern))]
     digest = hashlib.sha256(f"{sys.version} {platform.machine()}".encode())
@@ -67,7 +65,7 @@ class Question:
     limits: Limits
 
     def key(self, meaning: Meaning) -> str:
-        """What the answer depends on."""
+        """The cache key of the verdict."""
         entry, settings, limits = self.entry, self.settings, self.limits
         expected = (entry.expected, entry.violates, entry.length, entry.witnesses)
         counts = (entry.distinct, entry.generated, entry.depth)
@@ -75,13 +73,13 @@ class Question:
         return _key("verdict", meaning.structure, asked, expected, counts)
 
     def source_key(self, source: str) -> str:
-        """What the meaning depends on."""
+        """The cache key of the spec's meaning."""
         settings = self.settings
         parameters = sorted(full(self.model, settings.parameters).items())
         return _key("meaning", source, parameters, settings.flaws, settings.properties)
 
     def surroundings(self) -> dict[str, Any]:
-        """What a counterexample and the notes beside it say of the model."""
+        """The facts about the model that appear in a counterexample and its notes."""
         parameters = full(self.model, self.settings.parameters)
         command = command_line(self.model, self.settings, parameters, self.limits)
         known = about(self.model, self.settings, parameters, self.limits, command)
@@ -90,9 +88,7 @@ class Question:
 
 @dataclass(frozen=True)
 class Known:
-    """An answer: the object of a check, its counterexamples as files, and whether it is of an
-    `earlier` run.
-    """
+    """A check's JSON object and counterexample files; `earlier` is True if it was cached."""
 
     document: Mapping[str, Any]
     traces: Mapping[str, Path]
@@ -100,16 +96,15 @@ class Known:
 
 
 def source_of(model: Model) -> str | None:
-    """A digest of what a model is made from, as its files are now; None: unsure."""
+    """Digest a model's current sources; None if that is not possible."""
     return identity((*model.flawed.__mro__, *sorted(model.outside.items())))
 
 
 def code_key(model: Model, implementation: str, *asked: object) -> str | None:
-    """The key of a verdict on code: the spec, the adapter with all that it imports, and what was
-    `asked`, as plain values (parameters, flaws, limits); None: unsure, so judge it anew.
+    """The cache key for a verdict on code; None if it cannot be cached.
 
-    `kept` and `keep_answer` read and write what goes with it. To be asked for before the work and
-    after it: only while it is the same was this the code that was judged.
+    It covers the spec, the adapter with its imports, and the plain values in `asked`. Compute it
+    before and after the work, and store the verdict only if both agree.
     """
     module = model.adapter_module(implementation)
     spec = (*model.flawed.__mro__, *sorted(model.outside.items()))
@@ -118,13 +113,13 @@ def code_key(model: Model, implementation: str, *asked: object) -> str | None:
 
 
 def meaning_of_source(question: Question, source: str | None) -> Meaning | None:
-    """What a model of these sources means, if it was translated before."""
+    """The cached meaning of these sources, if they were translated before."""
     entry = None if source is None else kept(question.source_key(source))
     return None if entry is None else Meaning(**entry)
 
 
 def recall(question: Question, meaning: Meaning, trace_dir: Path) -> Known | None:
-    """The answer of an earlier run, if it stands; its counterexamples are written again."""
+    """Return a cached verdict that is still valid, and restore its counterexample files."""
     entry = kept(question.key(meaning))
     if entry is None:
         return None
@@ -154,7 +149,7 @@ def recall(question: Question, meaning: Meaning, trace_dir: Path) -> Known | Non
 
 
 def keep(question: Question, meaning: Meaning, report: CheckReport) -> None:
-    """Keep an answer that was as expected."""
+    """Cache an expected result."""
     traces = {n: (p.name, p.read_text(encoding="utf-8")) for n, p in report.saved.items()}
     entry = {
         "document": document(report),
@@ -168,16 +163,16 @@ def keep(question: Question, meaning: Meaning, report: CheckReport) -> None:
 
 
 def keep_meaning(question: Question, meaning: Meaning, source: str | None) -> None:
-    """Keep what the sources of a model mean, unless somebody has edited them meanwhile.
+    """Cache the meaning of a model's sources, unless they changed during translation.
 
-    Without its places: the same sources may stand in another folder tomorrow.
+    Locations are left out, since the sources may move to another folder.
     """
     if source is not None and source == source_of(question.model):
         keep_answer(question.source_key(source), asdict(replace(meaning, places="")))
 
 
 def _result(question: Question, found: Mapping[str, Any], notes: list[str]) -> CheckResult:
-    """The result of a search that found nothing, with notes about the properties of today."""
+    """Rebuild a cached `holds` result, with notes that reflect the current properties."""
     asked = question.settings.properties
     left = [n for n in question.model.properties if asked is not None and n not in asked]
     now = [f"{NOT_ASKED_FOR}{', '.join(left)}"] if left else []

@@ -1,3 +1,3 @@
-"""What was judged, for people and for pipelines: HTML, Markdown, JUnit XML, SARIF."""
+"""Renders results as HTML, Markdown, JUnit XML and SARIF."""
 
 from .. import moved  # noqa: F401 - keeps old import paths working

@@ -1,4 +1,4 @@
-"""Findings beside the lines that they are about, as GitHub shows them in a pull request."""
+"""Findings as GitHub Actions annotations."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from .repository import from_root, shown
 
 
 def in_github() -> bool:
-    """Whether this is a step of a job of GitHub Actions."""
+    """Return True when running in GitHub Actions."""
     return os.environ.get("GITHUB_ACTIONS") == "true"
 
 
 @contextlib.contextmanager
 def without_commands(stream: IO[str]) -> Iterator[None]:
-    """What is printed within is text, though a line of it look like a command to the job."""
+    """Stop GitHub Actions from interpreting output inside the block as workflow commands."""
     if not in_github():
         yield
         return
@@ -48,5 +48,5 @@ def _command(finding: ReportedFinding) -> str:
 
 
 def _escaped(text: str, more: str = "") -> str:
-    """Text in which nothing ends a command, or a value of it."""
+    """Escape the characters that would end a workflow command or one of its values."""
     return "".join(f"%{ord(c):02X}" if c in f"%\n{more}" else c for c in plain(text))

@@ -1,4 +1,4 @@
-"""Charts of state spaces as SVG: drawn here, so that they need no script, and are on paper too."""
+"""State-space charts as static SVG, which needs no script and can be printed."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ _NAMES = 170
 
 @dataclass(frozen=True)
 class Chart:
-    """A drawing, and the same in words."""
+    """A chart and its text alternative."""
 
     svg: Markup
     text: str
 
 
 def by_depth(levels: Sequence[int], instance: str) -> Chart:
-    """States by depth: how the search grew, and whether it came to an end by itself."""
+    """A bar chart of states per depth."""
     most = max(levels)
     step = WIDTH / len(levels)
     bars = []
@@ -49,7 +49,7 @@ def by_depth(levels: Sequence[int], instance: str) -> Chart:
 
 
 def by_size(sizes: Sequence[tuple[str, int]]) -> Chart:
-    """States of instances, the smallest first. A bar ten times as many is a fixed length longer."""
+    """A logarithmic bar chart of states per instance, smallest first."""
     ordered = sorted(sizes, key=lambda one: one[1])
     longest = math.log10(max(10, ordered[-1][1]))
     room = WIDTH - _NAMES - 70
@@ -80,7 +80,7 @@ def _chart(parts: Sequence[str], height: int, text: str) -> Chart:
 
 
 def _bars(outlines: Sequence[str]) -> str:
-    """One shape for all bars: a chart for each protocol adds up."""
+    """Draw all bars as one path, to keep the page small."""
     return f'<path class="bar" d="{"".join(outlines)}"/>'
 
 

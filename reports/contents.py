@@ -1,4 +1,4 @@
-"""What a report shows: protocols, with the instances that were judged and what is known of them."""
+"""The data model of the HTML report."""
 
 from __future__ import annotations
 
@@ -12,14 +12,12 @@ from .listing import Listing
 
 GOOD = ("holds", "reached")
 _SAID_OF_ALL = ("other parameters than ", "the flaws: ")
-"""How notes begin that a search has about itself, and that are not so of all searches together."""
+"""Prefixes of notes that apply to a single search, but not to the report as a whole."""
 
 
 @dataclass(frozen=True)
 class Flaw:
-    """A mistake that an instance has on purpose: its name in a catalogue, if it has one, the
-    switch, what it is, and what it goes against.
-    """
+    """A known flaw: optional identifier, switch name, description and source."""
 
     identifier: str
     switch: str
@@ -40,23 +38,23 @@ class Case:
 
     @property
     def holds(self) -> bool:
-        """Whether everything that was asked of it holds."""
+        """True if properties were checked and all of them hold."""
         return self.judged.document.get("verdict") == "holds" and not self.judged.claims_nothing
 
     @property
     def is_broken(self) -> bool:
-        """Whether something is expected to break there, or did."""
+        """True if a violation was expected or found."""
         return self.judged.expected != "holds" or self.shown is not None
 
     @property
     def is_proof(self) -> bool:
-        """Whether it was proved, and not explored: that is about more than this instance."""
+        """True if the result is a proof, which covers more than this instance."""
         return bool(self.judged.document.get("obligations"))
 
 
 @dataclass(frozen=True)
 class Fault:
-    """What the environment does to a protocol: a kind of step, and the actions that are of it."""
+    """A kind of environment step, with its actions."""
 
     kind: str
     actions: tuple[str, ...]
@@ -64,9 +62,10 @@ class Fault:
 
 @dataclass(frozen=True)
 class Conformed:
-    """An implementation that was driven through the state graph of an instance: `driven` of its
-    `edges` agreed. `answer` is as in `quorate conform`, `notes` say what differs or was left out,
-    and `shown` is the shortest run to a difference.
+    """A conformance result: `driven` of the instance's `edges` agreed.
+
+    `answer` is the verdict, `notes` list differences and omissions, and `shown` is the shortest run
+    to a divergence.
     """
 
     implementation: str
@@ -91,9 +90,7 @@ class OutOfReach:
 
 @dataclass(frozen=True)
 class Protocol:
-    """A model. `about` is what its author says of it and of what it leaves out; `assumptions` are
-    the conditions on its parameters.
-    """
+    """A model. `about` is its spec's docstring; `assumptions` constrain its parameters."""
 
     name: str
     title: str
@@ -114,23 +111,23 @@ class Protocol:
 
     @property
     def clean(self) -> tuple[Case, ...]:
-        """The other ones."""
+        """The instances with no expected or actual violation."""
         return tuple(one for one in self.cases if not one.is_broken)
 
     def count(self, standing: Standing) -> int:
-        """How many instances and implementations stand so to what was expected."""
+        """The number of instances and implementations with this standing."""
         stand = [one.judged.standing for one in self.cases] + [one.standing for one in self.code]
         return stand.count(standing)
 
     @property
     def standing(self) -> Standing:
-        """The gravest of its instances' and implementations'."""
+        """The worst standing among its instances and implementations."""
         order = (Standing.FAILED, Standing.SURPRISING, Standing.INCONCLUSIVE)
         return next((one for one in order if self.count(one)), Standing.EXPECTED)
 
     @property
     def not_checked(self) -> dict[str, tuple[str, ...]]:
-        """What the searches of its instances say nothing about, and of which: none for all."""
+        """Map each gap in coverage to the instances it applies to; empty means all."""
         notes: dict[str, list[str]] = {}
         for case in self.clean:
             for note in case.judged.document.get("not_checked", ()):
@@ -141,13 +138,13 @@ class Protocol:
 
     @property
     def claims(self) -> tuple[Answer, ...]:
-        """What was claimed, with the answers."""
+        """The properties with their results."""
         named = {claim.name: claim for one in self.cases for claim in one.judged.claims}
         return tuple(Answer(claim, *self._answers(name)) for name, claim in named.items())
 
     @property
     def sentences(self) -> dict[str, str]:
-        """What each claim says."""
+        """The description of each property."""
         return {one.claim.name: one.claim.text for one in self.claims if one.claim.text}
 
     def _answers(self, name: str) -> Iterator[tuple[Case, ...]]:
@@ -158,7 +155,7 @@ class Protocol:
 
 @dataclass(frozen=True)
 class Answer:
-    """A claim, the instances in which it is so, and those in which it is not."""
+    """A property, with the instances in which it holds and those in which it fails."""
 
     claim: Claim
     holds: tuple[Case, ...]
@@ -166,23 +163,23 @@ class Answer:
 
     @property
     def unflawed(self) -> tuple[Case, ...]:
-        """The instances without flaws in which it is so."""
+        """The explored instances without flaws in which the property holds."""
         return tuple(one for one in self.holds if not one.flaws and not one.is_proof)
 
     @property
     def proofs(self) -> tuple[str, ...]:
-        """What was proved of it: for which numbers of nodes, say."""
+        """The scope of each proof of the property."""
         return tuple(one.judged.document["covered"] for one in self.holds if one.is_proof)
 
     @property
     def largest(self) -> Case | None:
-        """Of the instances in which it is so, the one with the most states."""
+        """The largest instance without flaws in which the property holds."""
         return max(self.unflawed, key=lambda one: states(one) or 0, default=None)
 
 
 @dataclass(frozen=True)
 class Contents:
-    """A report: when and by what command it was made, and of what."""
+    """A whole report, with the time, version and command that produced it."""
 
     made: str
     version: str

@@ -1,4 +1,4 @@
-"""A counterexample as a page shows it: steps with their changes, truths, and the code's lane."""
+"""Prepares a counterexample for display: changes, property values and replays per step."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ from ..traces.trace import Outcome, Trace
 from ..traces.truths import Truth, truths
 
 TRUE, FALSE, NONE = "+", "-", "."
-"""How the truth of a property is written in a row: a character for each property."""
+"""Characters that encode a property's value in a row."""
 
 
 @dataclass(frozen=True)
 class Lane:
-    """An implementation that the steps were replayed on.
+    """A replay on an implementation, which matched the spec for `agreed` steps.
 
-    It took `agreed` steps as the spec does. Where it then parted from it, `parts` is the number of
-    the step, and `differences` has the fields that differ: the spec's value left, the code's right.
-    `reading` says what that means: parting from a flawed design is as it should be.
+    `parts` is the step at which it diverged. `differences` has the spec's values on the left and
+    the code's on the right. `reading` interprets the outcome: diverging from a flawed design is
+    correct.
     """
 
     title: str
@@ -41,7 +41,7 @@ class Lane:
     reading: Reading | None = None
 
     def mark(self, number: int) -> str:
-        """What became of a step there: `same`, `parts`, or `none` where it was not taken."""
+        """The status of a step in this replay: `same`, `parts`, or `none` if it was not reached."""
         if number == self.parts:
             return "parts"
         return "same" if number <= self.agreed else "none"
@@ -92,9 +92,7 @@ def counterexample(
     replays: Mapping[str, ReplayResult],
     readings: Mapping[str, Reading] | None = None,
 ) -> Counterexample:
-    """What there is to see in a trace. `replays` are of it, by the name of the implementation, and
-    so are `readings`, which say what they mean.
-    """
+    """Prepare a trace for display. `replays` and `readings` are keyed by lane title."""
     labels = list(trace.labels)
     if trace.meta.trap is not None:
         labels.append(trace.meta.trap.label)
@@ -224,7 +222,7 @@ def _changes(before: Named, after: Named) -> Iterator[Difference]:
 
 
 def _sent(before: Named, after: Named) -> Iterator[Value]:
-    """What a step put into sets and bags: the messages that it sent are among that."""
+    """Yield the elements that a step added to sets and bags, which include its messages."""
     old = dict(_cells(before))
     for name, value in _cells(after):
         match value, old.get(name):

@@ -1,4 +1,4 @@
-"""What somebody has to look at: where a judged instance is not as it should be."""
+"""Turns unexpected results into findings for all output formats."""
 
 from __future__ import annotations
 
@@ -13,17 +13,16 @@ from ..traces.trace import Trace, TraceError
 from .judged import Judged, SourceLine, Standing
 
 INSTANCE = "instance"
-"""What a finding is about that is not about one property."""
+"""The subject of a finding that concerns no single property."""
 
 
 @dataclass(frozen=True)
 class ReportedFinding:
-    """One thing that is wrong with a judged instance.
+    """One problem with a judged instance.
 
-    `about` is a property, an implementation or `INSTANCE`, `text` says what is wrong, in lines of
-    which the first can stand alone. `path` is the counterexample, if there is one, or `in_memory`
-    if it could not be saved. An `open` finding is that a limit was reached, and nothing is known to
-    be wrong.
+    `about` is a property, an implementation or `INSTANCE`. The first line of `text` is a summary.
+    The counterexample is at `path`, or `in_memory` if it could not be saved. `open` means that a
+    limit was reached and nothing is known to be wrong.
     """
 
     judged: Judged
@@ -36,19 +35,19 @@ class ReportedFinding:
 
     @property
     def title(self) -> str:
-        """Model, instance, and what of it."""
+        """The model, instance and subject."""
         about = "" if self.about == INSTANCE else f": {self.about}"
         instance = f"/{self.judged.instance}" if self.judged.instance else ""  # else all of it
         return f"{self.judged.model}{instance}{about}"
 
     @property
     def places(self) -> tuple[SourceLine, ...]:
-        """Where it belongs, the best first: the last is where the manifest describes it."""
+        """Candidate locations, best first; the last is the manifest entry."""
         return tuple(one for one in (self.place, self.judged.described) if one is not None)
 
     @property
     def command(self) -> str:
-        """The command that shows it again; empty where there was none."""
+        """The command that reproduces the finding, or an empty string."""
         return str(self.judged.document.get("command") or "")
 
     def trace(self) -> Trace | None:
@@ -91,9 +90,7 @@ def _of_code(judged: Judged) -> Iterator[ReportedFinding]:
 
 
 def _surprising(judged: Judged) -> Iterator[ReportedFinding]:
-    """One for each property that should hold and does not; else one for the property that should
-    not hold and does, or for the whole instance.
-    """
+    """Yield a finding per unexpected violation, or else one for the remaining differences."""
     details = "\n".join(judged.surprises)
     unexpected = [v for v in judged.document["violations"] if v["property"] != judged.violates]
     for violation in unexpected:
@@ -118,6 +115,6 @@ def _shown_by(name: str, finding: ReportedFinding) -> ReportedFinding:
 
 
 def _place(judged: Judged, name: str | None) -> SourceLine | None:
-    """Where a property is defined; of another one, or none, where the first is."""
+    """The source line of a property, falling back to that of the first property."""
     claims = sorted(judged.claims, key=lambda claim: claim.name != name)
     return next((SourceLine(claim.file, claim.line) for claim in claims if claim.file), None)

@@ -80,7 +80,7 @@ def render(contents: Contents) -> str:
 
 
 def _inlined(names: tuple[str, ...]) -> Markup:
-    """Files of ours, as they are: nothing in them ends the element that they are in."""
+    """Concatenate assets unescaped; none of them contains a closing tag."""
     return Markup("\n".join((PAGE / name).read_text(encoding="utf-8") for name in names))
 
 
@@ -97,7 +97,7 @@ def _total(contents: Contents) -> SimpleNamespace:
 
 
 def _file(name: str) -> str:
-    """A file as readers elsewhere know it: one of Quorate's own by its place in the package."""
+    """Shorten the path of one of Quorate's own files to its place in the package."""
     path = Path(name)
     inside = path.is_relative_to(PACKAGE)
     return (Path("quorate") / path.relative_to(PACKAGE)).as_posix() if inside else name
@@ -148,12 +148,12 @@ def _properties(shown: Counterexample) -> str:
 
 
 def _usual_properties(protocol: Protocol) -> str:
-    """Those of its first counterexample: most others have the same."""
+    """The properties of the first counterexample, which most others share."""
     return next((_properties(case.shown) for case in protocol.found if case.shown), "")
 
 
 def _truth(shown: Counterexample, number: int) -> Markup:
-    """The truth of all properties, as an attribute of the row, where it is not that of the last."""
+    """A row attribute with all property values, if they differ from the previous row."""
     truth = shown.steps[number].truth
     if number and truth == shown.steps[number - 1].truth:
         return Markup("")
@@ -161,7 +161,7 @@ def _truth(shown: Counterexample, number: int) -> Markup:
 
 
 def _where(step: Step) -> str:
-    """What kind of step it was, and of whom; the stepper reads its diagram from this."""
+    """Describe a step's kind and processes. The stepper parses this to draw its diagram."""
     event = step.event
     if event is None:
         return ""

@@ -1,4 +1,4 @@
-"""Implementations among what was judged: each stands for all that was tried on it."""
+"""Groups results by implementation."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ..traces.reading import Mark
 from .judged import Judged, Standing
 
 DIFFERENT = ("diverged", "differs")
-"""Verdicts on code that does something else than its spec, when driven and when replayed."""
+"""The conformance and replay verdicts for code that diverges from its spec."""
 
 _GRAVEST = (Standing.FAILED, Standing.SURPRISING, Standing.INCONCLUSIVE, Standing.EXPECTED)
 
@@ -25,12 +25,12 @@ class Implementation:
 
     @property
     def standing(self) -> Standing:
-        """The gravest of all that was tried."""
+        """The worst standing among its results."""
         return next(one for one in _GRAVEST if one in [each.standing for each in self.judged])
 
     @property
     def word(self) -> str:
-        """What there is to say of it, in a few words."""
+        """A short summary of its results."""
         wrong = [one for one in self.judged if one.standing is Standing.SURPRISING]
         match self.standing:
             case Standing.FAILED:
@@ -52,7 +52,7 @@ class Implementation:
 
 
 def implementations(judged: Iterable[Judged]) -> list[Implementation]:
-    """Those that were judged, in their order."""
+    """Group the results for code by implementation, in order."""
     found: dict[tuple[str, str], list[Judged]] = {}
     for one in judged:
         if one.implementation:
@@ -61,5 +61,5 @@ def implementations(judged: Iterable[Judged]) -> list[Implementation]:
 
 
 def instances(judged: Iterable[Judged]) -> list[Judged]:
-    """What was judged of specs, and not of code."""
+    """Select the results for specs."""
     return [one for one in judged if not one.implementation]

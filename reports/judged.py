@@ -1,4 +1,4 @@
-"""What reports are made of: instances that were judged, beside what was expected of them."""
+"""The input of all reports: results together with their expectations."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ..traces.reading import Reading
 
 
 class Standing(Enum):
-    """How a judged instance stands to what its manifest expects.
+    """A result compared with the manifest's expectation.
 
     EXPECTED: as it should be, which may be a flaw that was found. SURPRISING: another verdict,
     another property, other counts. INCONCLUSIVE: a limit was reached. FAILED: it cannot be judged.
@@ -28,7 +28,7 @@ class Standing(Enum):
 
 @dataclass(frozen=True)
 class SourceLine:
-    """Where something is defined; a file of the project is relative to its folder."""
+    """A source location. Project files have relative paths."""
 
     file: str
     line: int
@@ -50,23 +50,21 @@ class Claim:
 
 @dataclass(frozen=True)
 class Judged:
-    """An instance of a manifest after an engine judged it.
+    """The result for one instance of a manifest.
 
-    `model`, `title` and `source` (the paper) are the manifest's, `expected` and `violates` what it
-    says of the instance. `document` is the object that `quorate check --json` writes, empty where
-    the instance could not be judged: `problem` then says why. `surprises` has a line for each
-    difference from the manifest. `traces` are the counterexamples by property, as ITF files.
-    `cached` tells that the verdict is that of an earlier run of the same meaning. `actions` says
-    where the steps of a counterexample are defined, `place` where the problem is, if it has one.
-    `code` has, by property, the lines of an implementation that each step of the counterexample
-    runs through, where it was replayed on one. `unsaved` says why counterexamples have no file,
-    and `in_memory` has those, by property.
+    `model`, `title`, `source`, `expected` and `violates` come from the manifest, and `surprises`
+    lists the differences from it. `document` is the object of `quorate check --json`; if the check
+    could not run, it is empty, and `problem` and `place` give the error. `cached` marks a reused
+    verdict.
 
-    With an `implementation`, that is what was judged, on the instance: driven through its state
-    graph (`conform`), or tried on its counterexample (`replay`), of which `readings` say what it
-    means: on the code as it is, then with the flaw switched on. `document` is then that of
-    `quorate conform --json`, or has what `quorate replay --json` says with and without the flaw;
-    `expected` is `right`, or `wrong` where the manifest knows of a mistake.
+    `traces` has the counterexample files by property. Those that could not be saved are
+    `in_memory`, with the reason in `unsaved`. `actions` locates the spec's actions, and `code` the
+    implementation's functions for each step of each counterexample.
+
+    If `implementation` is set, the result is for that code, and `engine` is `conform` or `replay`.
+    `document` then holds that command's JSON; a replay has it with and without the flaw. `readings`
+    interpret the replays, first without the flaw. `expected` is `right`, or `wrong` for a known
+    bug.
     """
 
     model: str
@@ -98,19 +96,19 @@ class Judged:
 
     @property
     def claims_nothing(self) -> bool:
-        """Whether a search went through, and there was no property to judge."""
+        """True if the search completed without checking any property."""
         found = self.document
         return found.get("verdict") == "holds" and found.get("properties") == {}
 
     @property
     def covered(self) -> str:
-        """The states that a verdict of holds rests on, where these are not all; else empty."""
+        """The scope of a `holds` verdict that does not cover every state; otherwise empty."""
         told = str(self.document.get("covered", ""))
         return told if self.document.get("verdict") == "holds" and told != EVERY_STATE else ""
 
     @property
     def standing(self) -> Standing:
-        """How the verdict stands to what was expected."""
+        """The verdict compared with the expectation."""
         if self.problem or not self.document:
             return Standing.FAILED
         if self.document["verdict"] == "inconclusive":

@@ -15,11 +15,10 @@ _UNPRINTABLE = re.compile("[^\t\n\r -\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
 
 def junit(judged: Sequence[Judged]) -> str:
-    """The document. A suite is a model, a class one of its instances, a case a property of it or an
-    implementation on it.
+    """Render a suite per model, a class per instance and a case per property or implementation.
 
-    What a limit left open is skipped, and so is never a pass. Properties that were not decided
-    because the search ended at the violation that it was to find are left out.
+    Inconclusive results are skipped, never passed. Properties left undecided by an expected
+    violation are omitted.
     """
     root = ElementTree.Element("testsuites", name="quorate")
     for model, instances in groupby(sorted(judged, key=_model), _model):

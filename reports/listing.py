@@ -1,4 +1,4 @@
-"""The source of a spec, with what ran of it: a mark for each line."""
+"""The source of a spec, annotated with line coverage."""
 
 from __future__ import annotations
 
@@ -11,13 +11,16 @@ from ..checkers.lines import Lines
 from ..language.files import lines_of, read_python
 
 RAN, NEVER, EITHER, JUDGED, OFF = "ran", "never", "either", "judged", "off"
-"""A line that some step ran; none did; an arm that is not told apart; only properties read it; it
-is that of an option or a flaw that is switched off."""
+"""Line marks: executed; never executed; a branch that is not counted separately; used only by
+properties; part of a disabled option or flaw.
+"""
 
 
 @dataclass(frozen=True)
 class Line:
-    """A line of source. `mark` is empty where nothing can run; `times` are steps, where it ran."""
+    """A source line. `mark` is empty if it is not executable; `times` counts the steps that ran
+    it.
+    """
 
     text: str
     mark: str
@@ -26,7 +29,7 @@ class Line:
 
 @dataclass(frozen=True)
 class Listing:
-    """A spec's file as it ran in an instance, whose figures `lines` has."""
+    """The line coverage of a spec's file in one instance."""
 
     file: str
     instance: str
@@ -36,7 +39,7 @@ class Listing:
     complete: bool
 
     def count(self, mark: str) -> int:
-        """How many lines have a mark."""
+        """The number of lines with this mark."""
         return sum(line.mark == mark for line in self.lines)
 
     @property
@@ -47,7 +50,7 @@ class Listing:
 
 
 def listing(path: Path, shown: str, instance: str, lines: Lines) -> Listing:
-    """The source in a file, which is called `shown`, as it ran in an instance."""
+    """Annotate a file with coverage. `shown` is its display name."""
     text = read_python(path)
     known = lines.ran.keys() | lines.either | lines.judged
     # Of a statement over several lines, some have nothing that runs by itself.
@@ -74,7 +77,7 @@ def listing(path: Path, shown: str, instance: str, lines: Lines) -> Listing:
 
 
 def _statements(tree: ast.AST) -> Iterator[range]:
-    """The lines of statements in methods: without docstrings, and what only holds others."""
+    """Yield the line ranges of simple statements and of `if` and `for` headers in methods."""
     for function in (node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef)):
         for node in ast.walk(function):
             if isinstance(node, ast.Return | ast.Assign | ast.AugAssign | ast.AnnAssign | ast.Expr):

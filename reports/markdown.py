@@ -14,7 +14,7 @@ from .implementations import implementations, instances
 from .judged import Judged, Standing
 
 _MOST = 50
-"""Findings that a summary takes in: GitHub cuts it at a megabyte, readers much earlier."""
+"""Maximum findings in a summary. GitHub truncates it at one megabyte."""
 
 
 def markdown(judged: Sequence[Judged]) -> str:
@@ -24,7 +24,7 @@ def markdown(judged: Sequence[Judged]) -> str:
 
 
 def headline(judged: Sequence[Judged]) -> str:
-    """How instances and implementations stand, in a line."""
+    """Summarise all results in one line."""
     specs, code = instances(judged), implementations(judged)
     good = sum(one.standing is Standing.EXPECTED for one in specs)
     right = sum(one.standing is Standing.EXPECTED for one in code)
@@ -93,5 +93,5 @@ def _fenced(text: str, language: str = "") -> Iterator[str]:
 
 
 def _plain(text: str) -> str:
-    """Text that Markdown shows as it is."""
+    """Escape Markdown syntax."""
     return re.sub(r"([\\`*_{}\[\]<>#|])", r"\\\1", text)

@@ -1,4 +1,4 @@
-"""Files as the pages of a repository name them: from its root, wherever the command ran."""
+"""Paths relative to the repository's root, as code hosts expect them."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _INSTALLED = tuple(Path(sysconfig.get_path(kind)) for kind in ("purelib", "platl
 
 
 def root() -> Path:
-    """The folder of the repository that we are in; without one, the folder that we are in."""
+    """The root of the enclosing git repository, or the current folder."""
     here = Path.cwd()
     folders = (here, *here.parents)
     return next((folder for folder in folders if (folder / ".git").exists()), here)
@@ -32,5 +32,5 @@ def from_root(place: SourceLine) -> SourceLine | None:
 
 
 def shown(places: Sequence[SourceLine]) -> SourceLine | None:
-    """Of the places that something is about, the first that the repository has; else the first."""
+    """The first location inside the repository, or else the first one."""
     return next((one for one in places if from_root(one)), places[0] if places else None)

@@ -1,10 +1,10 @@
-"""SARIF 2.1.0: findings for code scanning, with counterexamples as flows through the source.
+"""SARIF 2.1.0: findings for code scanning, with counterexamples as code flows.
 
-A rule is a property of a model. A finding is known again by its model, property and sequence of
-actions, wherever the lines have moved to: instances that show the same are one result.
+A rule is a property of a model. A fingerprint covers model, property and action sequence, so it
+survives moved lines and merges instances with the same counterexample.
 
-GitHub refuses a whole file for one location without a file, and takes paths from the repository's
-root: every location has one, and what stands elsewhere is shown where the manifest describes it.
+GitHub rejects the whole file if a location lacks a path, and resolves paths from the repository's
+root. Findings in files outside the repository are therefore shown at their manifest entry.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ Json = dict[str, Any]
 
 
 def sarif(judged: Sequence[Judged]) -> str:
-    """The document. What could not be judged, or not to the end, is a notification of the run."""
+    """Render the document. Failed and inconclusive checks become notifications."""
     found = list(findings(judged))
     wrong = [one for one in found if one.judged.standing is Standing.SURPRISING]
     aside = [one for one in found if one.judged.standing is not Standing.SURPRISING]
