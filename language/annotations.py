@@ -76,6 +76,8 @@ class Resolver:
         self.records: dict[str, type] = {}
         self.record_types: dict[str, RecordType] = {}
         self.scaled: dict[str, str] = {}  # names in bounds of ints with * or //, and such a bound
+        self.annotated: dict[tuple[ast.expr, type | None, bool], Type] = {}  # the front end's cache
+        self._enum_types: dict[type[Enum], EnumType] = {}
         self._open: list[type] = []
 
     def within(self, owner: type | None) -> Resolver:
@@ -157,6 +159,8 @@ class Resolver:
         return kind
 
     def _enum(self, annotation: type[Enum]) -> EnumType:
+        if annotation in self._enum_types:
+            return self._enum_types[annotation]
         if issubclass(annotation, Flag):
             advice = "write a Set of an Enum's members"
             raise AnnotationError(f"{annotation.__name__} is a Flag", advice)
@@ -170,7 +174,8 @@ class Resolver:
         known = self.enums.setdefault(annotation.__name__, annotation)
         if known is not annotation:
             raise AnnotationError(f"two enumerations are named {annotation.__name__}")
-        return EnumType(annotation.__name__, tuple(member.name for member in annotation))
+        kind = EnumType(annotation.__name__, tuple(member.name for member in annotation))
+        return self._enum_types.setdefault(annotation, kind)
 
     def _sort(self, node_class: type[Node]) -> Sort:
         if node_class not in self.sorts:

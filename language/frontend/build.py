@@ -226,7 +226,7 @@ def _settled(unit: Unit, build: Callable[[Unit, Diagnostics], R]) -> tuple[R | N
     """Build until no type of a local grows, or there is an error, or it has been tried enough."""
     for _ in range(ROUNDS):
         result, sink = _round(unit, build)
-        if sink.all() or not unit.grown:
+        if sink.all() or not unit.grown or unit.endless:
             break
     return result, sink
 

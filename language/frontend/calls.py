@@ -40,6 +40,7 @@ from .expressions import (
     require_int,
     require_known,
 )
+from .inlining import Target, inline_value, method_of
 from .narrowing import classes_of
 from .operators import ordered
 from .typing_rules import describe, join
@@ -52,8 +53,6 @@ LONGEST = 1_000_000
 
 def call(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     """Translate a call used as a value."""
-    from .inlining import inline_value, method_of
-
     target = method_of(body, node.func)
     if target is not None:
         return inline_value(body, target, node)
@@ -67,8 +66,6 @@ def call(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 
 
 def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None) -> Expr:
-    from .inlining import Target, inline_value
-
     builtin = _builtin(value)
     if builtin is not None:
         _refuse_keywords(body, value, node)

@@ -55,24 +55,23 @@ class Unit:
     """State shared by a body and all that is inlined into it: locals with their types.
 
     Local names are unique within a unit. A local has one type, which holds all that is stored to
-    it: a unit is built again until that is so (`grown` says that it was not). Where a value grows
+    it: a unit is built again until that is so (and `grown` is empty). Where a value grows
     with each store, that has no end, and the types are found by following the values instead.
     """
 
     def __init__(self, ruled_out: frozenset[ast.stmt]) -> None:
         self._ruled_out = ruled_out
-        self.annotated: dict[tuple[ast.expr, type | None, bool], Type] = {}
         self.types: dict[str, Type] = {}
         self.hints: dict[str, Type] = {}  # what the author says of locals; Python does not check it
         self.followed: dict[str, Type] = {}  # all that was stored, by a round that followed it
         self.flow: dict[str, Type] | None = None  # in that round: what locals hold at this point
-        self.grown = False
         self.place: Span | None = None  # of the function, for errors without a node
         self.begin()
 
     def begin(self) -> None:
         """Start a round."""
-        self.grown = False
+        self.grown: list[str] = []  # a local for each store that widened its type
+        self.endless = False  # a type will grow in every round
         self.flow = None if self.flow is None else {}
         self.names: dict[str, int] = {}
         self.defined: set[str] = set()
@@ -113,7 +112,8 @@ class Unit:
         if found is None:
             return None
         if self.flow is None:
-            self.grown |= known is not None and found != known
+            if known is not None and found is not known and found != known:
+                self.grown.append(local)
             self.types[local] = found
             return found
         widest = join(self.followed.get(local, found), found)
@@ -190,9 +190,9 @@ class Body:
     def annotation(self, node: ast.expr, *, unbounded: bool = True) -> Type:
         """The type an annotation in the source means."""
         key = node, self.owner, unbounded
-        if key not in self.unit.annotated:
-            self.unit.annotated[key] = self._resolved(node, unbounded)
-        return self.unit.annotated[key]
+        if key not in self.shape.resolver.annotated:
+            self.shape.resolver.annotated[key] = self._resolved(node, unbounded)
+        return self.shape.resolver.annotated[key]
 
     def _resolved(self, node: ast.expr, unbounded: bool) -> Type:
         if node not in self.file.annotations:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import ast
+from collections.abc import Callable
 from dataclasses import replace
 from enum import Enum
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import Any, NoReturn
 
 from ..collections import Nodes
@@ -52,7 +53,7 @@ def condition(body: Body, node: ast.expr) -> Expr:
 
 def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = "") -> Expr:
     """The expression as a value of `target`; ints that may not fit are checked at run time."""
-    if expr.type == target:
+    if expr.type is target or expr.type == target:
         return expr
     span = body.span(node)
     if isinstance(expr, Const) and isinstance(target, IntType) and isinstance(expr.type, IntType):
@@ -143,15 +144,14 @@ def unify(body: Body, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr, Ex
 
 def meaning(body: Body, node: ast.expr) -> Meaning | None:
     """What a name or dotted name stands for where that is not a value; None for anything else."""
-    match node:
-        case ast.Name(id=name):
-            if name in body.names or name in assigned_names(body.node):
-                return body.names.get(name)  # As in Python, a name stored to is never a global.
-            return body.global_value(name)
-        case ast.Attribute(value=inner, attr=attribute):
-            base = meaning(body, inner)
-            if isinstance(base, Constant) and hasattr(base.value, attribute):
-                return Constant(getattr(base.value, attribute))
+    if isinstance(node, ast.Name):
+        if node.id in body.names or node.id in assigned_names(body.node):
+            return body.names.get(node.id)  # As in Python, a name stored to is never a global.
+        return body.global_value(node.id)
+    if isinstance(node, ast.Attribute):
+        base = meaning(body, node.value)
+        if isinstance(base, Constant) and hasattr(base.value, node.attr):
+            return Constant(getattr(base.value, node.attr))
     return None
 
 
@@ -190,43 +190,35 @@ def narrow_to(body: Body, expr: Expr, target: Type, node: ast.expr) -> Expr:
 
 def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
     """Translate an expression; `expected` is a hint for displays and None, not a demand."""
-    match node:
-        case ast.Constant():
-            return _literal(body, node, expected)
-        case ast.Name():
-            return _name(body, node, expected)
-        case ast.Attribute():
-            return _attribute(body, node)
-        case ast.Subscript():
-            return _subscript(body, node)
-    from . import calls, comprehensions, operators
-
-    match node:
-        case ast.BoolOp():
-            return operators.bool_operator(body, node)
-        case ast.UnaryOp():
-            return operators.unary(body, node)
-        case ast.BinOp():
-            return operators.binary_operator(body, node, expected)
-        case ast.Compare():
-            return operators.comparisons(body, node)
-        case ast.IfExp():
-            return operators.conditional(body, node, expected)
-        case ast.Call():
-            return calls.call(body, node, expected)
-        case ast.Set():
-            return operators.set_display(body, node, expected)
-        case ast.List():
-            return operators.list_display(body, node, expected)
-        case ast.SetComp():
-            return comprehensions.set_comprehension(body, node, expected)
-        case ast.DictComp():
-            return comprehensions.dict_comprehension(body, node, expected)
+    if translator := _translators().get(type(node)):
+        return translator(body, node, expected)
     what = type(node).__name__
     advice = "docs/language.md lists what a spec may contain"
     if isinstance(node, ast.ListComp):
         advice = "count with `sum(test for x in xs)`, or make a set: `{... for x in xs}`"
     body.fail(Code.SUBSET, f"{SUBSET_NAMES.get(what, what)} is outside the language", node, advice)
+
+
+@cache
+def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
+    from . import calls, comprehensions, operators
+
+    return {
+        ast.Constant: _literal,
+        ast.Name: _name,
+        ast.Attribute: _attribute,
+        ast.Subscript: _subscript,
+        ast.BoolOp: lambda body, node, _: operators.bool_operator(body, node),
+        ast.UnaryOp: lambda body, node, _: operators.unary(body, node),
+        ast.Compare: lambda body, node, _: operators.comparisons(body, node),
+        ast.BinOp: operators.binary_operator,
+        ast.IfExp: operators.conditional,
+        ast.Call: calls.call,
+        ast.Set: operators.set_display,
+        ast.List: operators.list_display,
+        ast.SetComp: comprehensions.set_comprehension,
+        ast.DictComp: comprehensions.dict_comprehension,
+    }
 
 
 SUBSET_NAMES = {
@@ -276,6 +268,8 @@ def _literal(body: Body, node: ast.Constant, expected: Type | None) -> Expr:
 def _name(body: Body, node: ast.Name, expected: Type | None) -> Expr:
     found = meaning(body, node)
     match found:
+        case Local():
+            return _local(body, found.name, found, node)
         case None if node.id in assigned_names(body.node):
             advice = "give it a value before the branch or loop"
             body.fail(Code.NAME, f"{node.id!r} may have no value here", node, advice)
@@ -289,8 +283,6 @@ def _name(body: Body, node: ast.Name, expected: Type | None) -> Expr:
             body.fail(Code.SUBSET, f"{node.id!r} as a value is outside the language", node, advice)
         case Constant(value):
             return constant(body, value, node, expected)
-        case Local(type=_, name=name):
-            return _local(body, name, found, node)
     return found
 
 
@@ -324,11 +316,10 @@ def _local(body: Body, name: str, found: Local, node: ast.Name) -> Expr:
     return Local(unit.type_of(name, found.type), name, body.span(node))
 
 
-def _attribute(body: Body, node: ast.Attribute) -> Expr:
-    found = meaning(body, node)
-    if isinstance(found, Constant):
-        return constant(body, found.value, node)
+def _attribute(body: Body, node: ast.Attribute, _: Type | None) -> Expr:
     base = meaning(body, node.value)
+    if isinstance(base, Constant) and hasattr(base.value, node.attr):
+        return constant(body, getattr(base.value, node.attr), node)
     if isinstance(base, SpecObject):
         return _spec_attribute(body, base, node)
     if isinstance(base, Constant) and not isinstance(base.value, Enum):
@@ -403,7 +394,7 @@ def _union_field(body: Body, base: Expr, union: UnionType, node: ast.Attribute) 
     return result
 
 
-def _subscript(body: Body, node: ast.Subscript) -> Expr:
+def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
     base = expression(body, node.value)
     span = body.span(node)
     match base.type:

@@ -35,8 +35,9 @@ class Flow:
         """End an arm; one that returned does not reach the meeting point."""
         unit = self._body.unit
         # The result of a helper is bound in arms that end: what it shares is needed after them.
-        for local, shared in unit.aliases.items():
-            self._all_aliases[local] = shared | self._all_aliases.get(local, frozenset())
+        if unit.aliases != self._aliases:
+            for local, shared in unit.aliases.items() - self._aliases.items():
+                self._all_aliases[local] = shared | self._all_aliases.get(local, frozenset())
         for local, kind in (unit.flow or {}).items():
             self._all_types[local] = join(self._all_types.get(local, kind), kind) or kind
         if not ended:

@@ -35,13 +35,14 @@ Types = dict[str, Type]
 def passes(body: Body, loop: ast.For, most: int, names: Mapping[str, Meaning]) -> Iterator[None]:
     """One for each pass; `most` are the rounds, `names` what was known before the loop.
 
-    There are two at least, because what a round leaves behind (types, changed collections) meets
-    the next one.
+    A second pass is needed unless the first leaves nothing behind that the next round would meet.
     """
     unit = body.unit
     steady: _Steady | None = None
     before: Types | None = None
     done = 0
+    outer = set(unit.names)  # locals of the loop itself are bound anew in each pass
+    entry = _carried(body, names, outer)
     while done < 2 or (done < most and unit.flow != before):
         if unit.passes == MOST_PASSES:
             message = f"a local may grow in each of {most:,} rounds, too many to follow"
@@ -51,10 +52,20 @@ def passes(body: Body, loop: ast.For, most: int, names: Mapping[str, Meaning]) -
             steady = _Steady(unit, before, _summed(loop, names), most - done)
         before = None if unit.flow is None else dict(unit.flow)
         yield
+        if done == 0 and unit.flow is None and _carried(body, names, outer) == entry:
+            return
         done += 1
         unit.passes += unit.flow is not None
         if steady is not None and before is not None and not steady.still(before):
             done = STEADY
+
+
+def _carried(body: Body, names: Mapping[str, Meaning], outer: set[str]) -> object:
+    """A snapshot of the facts that one pass hands to the next: types, names, shared collections."""
+    unit = body.unit
+    aliases = {local: shared for local, shared in unit.aliases.items() if local in outer}
+    stale = {local: span for local, span in unit.stale.items() if local in outer}
+    return len(unit.grown), dict(names), aliases, stale, dict(body.narrowed)
 
 
 class _Steady:

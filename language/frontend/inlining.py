@@ -6,7 +6,7 @@ import ast
 import dataclasses
 import inspect
 import types
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
@@ -81,27 +81,30 @@ def child_body(body: Body, target: Target, node: ast.Call) -> Body:
     return child
 
 
-_signature = lru_cache(maxsize=1024)(inspect.signature)
+@lru_cache(maxsize=4096)
+def _arguments(target: Target, node: ast.Call) -> Mapping[str, Any]:
+    """The argument or default for each parameter. Raises TypeError."""
+    keywords = {k.arg: k.value for k in node.keywords if k.arg}
+    leading = [] if target.spec is None else [target.spec]
+    bound = inspect.signature(target.function).bind(*leading, *node.args, **keywords)
+    bound.apply_defaults()
+    return bound.arguments
 
 
 def bind_arguments(
     body: Body, child: Body, target: Target, node: ast.Call, *, by_value: bool
 ) -> list[Stmt]:
     """Bind the parameters of an inlined function; returns the `Bind`s that come first."""
-    signature = _signature(target.function)
     if any(isinstance(a, ast.Starred) for a in node.args) or any(not k.arg for k in node.keywords):
         body.fail(Code.SUBSET, "a starred argument is outside the language", node)
-    keywords: dict[str, Any] = {k.arg: k.value for k in node.keywords if k.arg}
-    leading: list[Any] = [] if target.spec is None else [target.spec]
     try:
-        bound = signature.bind(*leading, *node.args, **keywords)
+        arguments = _arguments(target, node)
     except TypeError as error:
         body.fail(Code.CALL, f"{target.function.__name__}(): {error}", node)
-    bound.apply_defaults()
     assigned = assigned_names(child.node)
     annotations = {a.arg: a.annotation for a in child.node.args.args if a.annotation}
     binds: list[Stmt] = []
-    for name, argument in bound.arguments.items():
+    for name, argument in arguments.items():
         child.names[name] = _argument(
             body, child, name, argument, annotations.get(name), binds,
             by_value=by_value, rebound=name in assigned, node=node,
@@ -191,8 +194,6 @@ def inline_value(body: Body, target: Target, node: ast.Call) -> Expr:
 
 def value_of(child: Body) -> Expr:
     """The value of a function whose parameters are bound: its return expression, or a Do."""
-    from .statements import returning
-
     statements = without_docstring(child.node)
     expected = _return_type(child)
     match statements:
@@ -200,6 +201,8 @@ def value_of(child: Body) -> Expr:
             if expected is None:
                 return expression(child, value)
             return expression_hinted(child, value, expected)
+    from .statements import returning
+
     return returning(child, statements, expected)
 
 

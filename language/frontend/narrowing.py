@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import ast
 
+from ..annotations import AnnotationError
+from ..diagnostics import Code
 from ..ir.types import OptionType, RecordType, Type, UnionType
 from .context import Body, Constant
+from .expressions import expression, key_of, meaning
 
 CONTRADICTION = RecordType("", ())
 """What is learnt of a value that no test result is left for: the code is never reached."""
@@ -47,8 +50,6 @@ def _learn_each(body: Body, tests: list[ast.expr], outcome: bool) -> dict[str, T
 
 def _compared(body: Body, left: ast.expr, right: ast.expr, equal: bool) -> dict[str, Type]:
     """`x is None` came out False, or `x == value` came out True for a value that is not None."""
-    from .expressions import expression, key_of
-
     key = key_of(left)
     if key is None:
         return {}
@@ -63,8 +64,6 @@ def _compared(body: Body, left: ast.expr, right: ast.expr, equal: bool) -> dict[
 
 
 def _instance(body: Body, subject: ast.expr, classes: ast.expr, outcome: bool) -> dict[str, Type]:
-    from .expressions import expression, key_of
-
     key = key_of(subject)
     if key is None:
         return {}
@@ -85,10 +84,6 @@ def _instance(body: Body, subject: ast.expr, classes: ast.expr, outcome: bool) -
 
 def classes_of(body: Body, node: ast.expr) -> list[RecordType]:
     """The records a class expression names: a class, a tuple of classes, or a union of them."""
-    from ..annotations import AnnotationError
-    from ..diagnostics import Code
-    from .expressions import meaning
-
     if isinstance(node, ast.Tuple):
         return [record for item in node.elts for record in classes_of(body, item)]
     if isinstance(node, ast.BinOp) and isinstance(node.op, ast.BitOr):

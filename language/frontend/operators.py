@@ -45,6 +45,7 @@ from .expressions import (
     translate,
     unify,
 )
+from .inlining import bind_local
 from .narrowing import contradictory, learn
 from .typing_rules import describe, fits, join, within
 
@@ -252,8 +253,6 @@ def contains(
 
 def _found(body: Body, collection: Expr, value: Expr, left: ast.expr, node: ast.expr) -> Expr:
     """`value in collection` where the value may be none that an element can be."""
-    from .inlining import bind_local
-
     binds: list[Stmt] = []
     wanted = bind_local(body, "wanted", value, binds, left)
     name = body.unit.fresh("element")

@@ -30,7 +30,7 @@ from .expressions import (
     meaning,
     require_known,
 )
-from .inlining import forget_variable
+from .inlining import forget_variable, inline_procedure, method_of
 from .narrowing import learn
 from .typing_rules import describe
 
@@ -114,8 +114,6 @@ def changed(body: Body, where: Path, node: ast.AST, *, in_place: bool) -> None:
 
 def change_statement(body: Body, node: ast.Call) -> list[Stmt]:
     """A call as a statement: require, a helper with effects, or a change of a collection."""
-    from .inlining import inline_procedure, method_of
-
     target = method_of(body, node.func)
     if target is not None:
         if not body.effects:

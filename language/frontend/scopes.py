@@ -64,14 +64,16 @@ def _changed_by(statement: ast.stmt) -> frozenset[str] | None:
             case ast.Expr(value=ast.Call(func=ast.Attribute(value=ast.Name() | ast.Call()))):
                 return None
             case ast.Call(func=ast.Attribute(value=place)):
-                found |= _attributes(place)
+                found.update(attributes_in(place))
             case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
-                found |= _attributes(node)
+                found.update(attributes_in(node))
     return frozenset(found)
 
 
-def _attributes(node: ast.AST) -> set[str]:
-    return {inner.attr for inner in ast.walk(node) if isinstance(inner, ast.Attribute)}
+@lru_cache(maxsize=4096)
+def attributes_in(node: ast.AST) -> tuple[str, ...]:
+    """The attribute names in a piece of syntax, with repetitions."""
+    return tuple(inner.attr for inner in ast.walk(node) if isinstance(inner, ast.Attribute))
 
 
 def written_variables(statements: Sequence[Stmt]) -> Iterator[str]:

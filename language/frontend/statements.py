@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import contextlib
 from collections.abc import Sequence
 from functools import lru_cache
 
@@ -48,7 +47,7 @@ from .inlining import bind_local
 from .narrowing import contradictory, learn
 from .operators import binary
 from .places import assign, change_statement, mutate, place
-from .scopes import assigned_in, assigned_names, attributes_changed
+from .scopes import assigned_in, assigned_names, attributes_changed, attributes_in
 from .typing_rules import describe, fits, most_elements
 
 Result = str | None
@@ -62,7 +61,8 @@ def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[S
     structured.
     """
     out: list[Stmt] = []
-    with contextlib.ExitStack() as rest:
+    dead = body.unit.dead
+    try:
         for position, node in enumerate(nodes):
             try:
                 if isinstance(node, ast.Return):
@@ -77,7 +77,9 @@ def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[S
                 continue
             out.extend(done)
             if any(isinstance(s, Require) and construct.is_false(s.condition) for s in done):
-                rest.enter_context(body.unit.unreached(True))
+                body.unit.dead += 1
+    finally:
+        body.unit.dead = dead
     return out, False
 
 
@@ -117,7 +119,14 @@ def returning(body: Body, nodes: Sequence[ast.stmt], expected: Type | None) -> E
     result = body.unit.fresh("result")
     if expected is not None:
         body.unit.hint(result, expected)
+    unit, names, grown = body.unit, dict(body.names), len(body.unit.grown)
+    taken, ruled_out = dict(unit.names), set(unit.ruled_out)
     statements, ended = block(body, nodes, result)
+    if set(unit.grown[grown:]) == {result} and not body.sink.all():
+        # Nothing has read the result yet, so repeating this helper saves a round of the unit.
+        del unit.grown[grown:]
+        body.names, body.narrowed, unit.names, unit.ruled_out = names, {}, taken, ruled_out
+        statements, ended = block(body, nodes, result)
     if not ended:
         name = body.node.name
         body.fail(Code.EFFECT, f"{name}() does not return a value on every way through", body.node)
@@ -202,8 +211,8 @@ def _assign(body: Body, target: ast.expr, value: ast.expr, annotated: Type | Non
 
 def _assign_place(body: Body, target: ast.expr, where: Path, value: Expr, node: ast.expr) -> Stmt:
     made = assign(body, where, value, node)
-    reads = [n for n in ast.walk(target) if isinstance(n, ast.Attribute) and n.attr == where.var]
-    if len(reads) == 1:  # Otherwise a key reads the variable, and may name another entry now.
+    # A key that reads the variable too may name another entry now.
+    if attributes_in(target).count(where.var) == 1:
         _note_stored(body, target, where.type, value)
     return made
 
@@ -266,12 +275,15 @@ def _bind(body: Body, name: str, value: Expr, node: ast.expr) -> Stmt:
 
 def forget(body: Body, name: str) -> None:
     """Drop what tests have shown of paths through a name that is stored to."""
-    kept = {}
-    for key, kind in body.narrowed.items():
-        names = {n.id for n in ast.walk(ast.parse(key)) if isinstance(n, ast.Name)}
-        if name not in names:
-            kept[key] = kind
-    body.narrowed = kept
+    body.narrowed = {key: kind for key, kind in body.narrowed.items() if name not in _words(key)[0]}
+
+
+@lru_cache(maxsize=4096)
+def _words(key: str) -> tuple[frozenset[str], frozenset[str]]:
+    """The names and the attributes in a key of `Body.narrowed`."""
+    tree = ast.parse(key)
+    names = frozenset(node.id for node in ast.walk(tree) if isinstance(node, ast.Name))
+    return names, frozenset(attributes_in(tree))
 
 
 def _choose(body: Body, target: ast.expr, node: ast.Call, annotated: Type | None) -> list[Stmt]:
@@ -338,7 +350,11 @@ def _augmented(body: Body, node: ast.AugAssign) -> list[Stmt]:
             message = "a local collection is not changed in place: other names may share it"
             body.fail(Code.ALIAS, message, node, f"write `{name} = {name} | ...`")
         value = binary(body, node.op, current, expression(body, node.value), node.value)
-        return [_assign_local(body, node.target, value, None)]
+        grown = len(body.unit.grown)
+        bind = _assign_local(body, node.target, value, None)
+        # A sum that widens its own operand does so again in the next round.
+        body.unit.endless |= len(body.unit.grown) > grown and isinstance(node.op, ast.Add | ast.Sub)
+        return [bind]
     where = place(body, node.target)
     current = expression(body, node.target)
     if isinstance(node.op, ast.BitOr) and isinstance(where.type, SetType):
@@ -455,9 +471,7 @@ def _stable(body: Body, loop: ast.For) -> dict[str, Type]:
     written = attributes_changed(loop.body)
     kept = {}
     for key, kind in body.narrowed.items():
-        tree = ast.parse(key)
-        names = {n.id for n in ast.walk(tree) if isinstance(n, ast.Name)}
-        attributes = {n.attr for n in ast.walk(tree) if isinstance(n, ast.Attribute)}
+        names, attributes = _words(key)
         of_spec = bool(names & specs)
         if not names & stored and not (of_spec and (written is None or attributes & written)):
             kept[key] = kind

@@ -22,6 +22,8 @@ from ..ir.types import (
 
 def fits(source: Type, target: Type) -> bool:
     """Whether COERCE converts: the same shape; ints by value, and so checked at run time."""
+    if source is target:
+        return True
     match source, target:
         case IntType(), IntType():
             return True
@@ -64,7 +66,7 @@ def within(source: Type, target: Type) -> bool:
 
 def join(a: Type, b: Type) -> Type | None:
     """The least type that holds the values of both, None where there is none."""
-    if a == b:
+    if a is b or a == b:
         return a
     match a, b:
         case IntType(l1, h1), IntType(l2, h2):

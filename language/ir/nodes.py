@@ -72,6 +72,8 @@ class Op(Enum):
     BAG = "bag"  # elements -> bag
     COUNT = "count"  # bag, element -> int: how many copies
 
+    __hash__ = object.__hash__  # Enum's own is written in Python, and tables of operators are hot
+
 
 class Fold(Enum):
     """What a comprehension makes of its elements."""
