@@ -24,6 +24,7 @@ from .toml import toml_table
 S = TypeVar("S")
 
 MANIFEST = "manifest.toml"
+_COMBINED = "__quorate_with_flaws__"
 
 
 def manifest_beside(file: str | Path) -> Path:
@@ -53,7 +54,7 @@ def _with_flaws(spec: type) -> type:
     bases = tuple(one for one in order if one.__module__ not in ("typing", "builtins"))
     names = {name: getattr(spec, name) for name in ("__module__", "__qualname__", "__doc__")}
     try:
-        return type(spec.__name__, bases, names)
+        return type(spec.__name__, bases, {**names, _COMBINED: True})
     except TypeError as error:
         raise FileError(f"{spec.__name__} cannot be combined with its flaws: {error}") from None
 
@@ -65,7 +66,7 @@ def _origin(owner: type) -> tuple[str | None, str]:
 @functools.lru_cache(maxsize=512)
 def _flawed_class(spec: type) -> type | None:
     file, own = _origin(spec)
-    if file is None:
+    if file is None or _COMBINED in vars(spec):
         return None
     path = manifest_beside(file)
     model = _model_table(path)
