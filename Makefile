@@ -6,7 +6,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 STAMP := $(VENV)/.installed
 
-.PHONY: install demo test lint types kernels bench browser-test site clean
+.PHONY: install demo test test-changed lint types kernels bench browser-test site clean
 
 install: $(STAMP)
 
@@ -23,6 +23,12 @@ demo: install
 
 test: lint types
 	$(BIN)/python -m pytest -n 2 --dist worksteal
+
+# The tests that changes since a commit can affect, nearest first, for about a minute.
+SINCE = HEAD
+SECONDS = 50
+test-changed: lint
+	$(BIN)/python -m pytest -q -rfEs -n 2 --maxschedchunk 4 --changed=$(SINCE) --seconds=$(SECONDS)
 
 lint: install
 	$(BIN)/ruff check .

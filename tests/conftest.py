@@ -41,6 +41,14 @@ def pytest_collection_finish() -> None:
     gc.set_threshold(20_000)
 
 
+def pytest_configure(config):
+    if config.getoption("--changed"):
+        from quorate.tests.affected import Affected
+
+        config.pluginmanager.register(Affected(*map(config.getoption, ("--changed", "--seconds"))))
+
+
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """`--update` records golden files anew."""
+    parser.addoption("--changed", metavar="REF", help="only tests affected by changes since REF")
+    parser.addoption("--seconds", type=float, default=50, help="with --changed: start none later")
     parser.addoption("--update", action="store_true", help="record golden files anew")

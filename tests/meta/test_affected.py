@@ -1,0 +1,21 @@
+"""A change selects the tests and models that depend on it."""
+
+from quorate.tests.affected import ROOT, distances, influences
+
+
+def test_a_change_reaches_its_dependents_only():
+    graph = influences()
+
+    def reached(*files):
+        return distances(graph, [ROOT / file for file in files])
+
+    def models(file):
+        return {one for one in reached(file) if isinstance(one, str)}
+
+    assert models("models/raft/prevote.py") == {"raft-prevote", "raft-full"}
+    assert models("models/locks/service.manifest.toml") == {"lock-service"}
+    assert "paxos-system" in models("implementations/paxos/acceptor.py")
+    assert ROOT / "tests/cli/test_readme.py" in reached("README.md")
+    assert ROOT / "tests/reports/test_html.py" in reached("reports/page/page.css")
+    assert ROOT / "tests/language/test_tla.py" not in reached("models/raft/prevote.md")
+    assert reached() == {}
