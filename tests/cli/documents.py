@@ -6,12 +6,13 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-README = ROOT / "README.md"
+EXAMPLE = (ROOT / "README.md", ROOT / "docs/how-to/attach-your-code.md")
 
 
-def block(mark: str, words: str = ".*?", document: Path = README) -> tuple[str, str]:
+def block(mark: str, words: str = ".*?", document: Path | None = None) -> tuple[str, str]:
     """What stands behind a mark in a document, and the fenced text below it."""
     pattern = rf"<!-- {mark}: ({words}) -->\n```\w*\n(.*?)```"
-    found = re.search(pattern, document.read_text(encoding="utf-8"), re.DOTALL)
+    pages = [document] if document else EXAMPLE
+    found = re.search(pattern, "".join(one.read_text(encoding="utf-8") for one in pages), re.DOTALL)
     assert found is not None
     return found[1], found[2]

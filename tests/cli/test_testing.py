@@ -10,6 +10,7 @@ import pytest
 
 from quorate.cli.loading import load_module
 from quorate.tests.cli.conftest import Quorate
+from quorate.tests.cli.documents import EXAMPLE
 from quorate.tests.cli.specs import write
 
 DOCS = Path(__file__).parents[2]
@@ -19,7 +20,7 @@ FILE = r"<!-- (?:file|spec): (\S+\.py) -->\n```python\n(.*?)```"
 @pytest.mark.filterwarnings("ignore::quorate.checkers.stateful.subject.PoorReach")
 def test_the_tests_pass_but_for_the_flaw(quorate: Quorate) -> None:
     page = (DOCS / "docs" / "testing.md").read_text()
-    for name, text in re.findall(FILE, (DOCS / "README.md").read_text() + page, re.DOTALL):
+    for name, text in re.findall(FILE, "".join(map(Path.read_text, EXAMPLE)) + page, re.DOTALL):
         write(Path(), name, text)
     module = load_module("./test_lease.py")
     module.TestLease("runTest").debug()
