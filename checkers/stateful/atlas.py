@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from collections import Counter
 from dataclasses import dataclass, field
+from operator import itemgetter
 
 from ...language.counting import counted
 from ..result import Reach
@@ -21,7 +22,7 @@ _FEW_STEPS = 2
 
 
 @dataclass
-class _Place:
+class _Waypoint:
     """An abstract state: a short way there, and how often runs went on from it."""
 
     walk: Walk
@@ -43,7 +44,7 @@ class Atlas:
     steps: int = 0
     latest: int = 0
     taken: Counter[int] = field(default_factory=Counter)
-    _places: dict[int, _Place] = field(default_factory=dict)
+    _places: dict[int, _Waypoint] = field(default_factory=dict)
     _order: list[int] = field(default_factory=list)
 
     def begin(self, chance: random.Random) -> Walk | None:
@@ -55,18 +56,22 @@ class Atlas:
         place.begun += 1
         return place.walk.until(place.length)
 
-    def note(self, walk: Walk, known: int) -> None:
-        """Take in a run, of whose steps the first so many were known before."""
+    def count(self, walk: Walk, known: int = 0) -> None:
+        """Count a run and its steps, except the first `known`."""
         self.runs += 1
         self.steps += len(walk.steps) - known
-        self.taken.update(action for action, _ in walk.steps[known:])
+        self.taken.update(map(itemgetter(0), walk.steps[known:]))
+
+    def note(self, walk: Walk, known: int) -> None:
+        """Count a run, and record the abstract states after its first `known` steps."""
+        self.count(walk, known)
         # Where something is violated, the abstract state may have no value either.
         sound = len(walk.states) - (walk.finding is not None)
         for length in range(known + 1, sound + 1):
             name = self.stepper.abstract(walk.states[length - 1])
             place = self._places.get(name)
             if place is None:
-                self._places[name] = _Place(walk, length)
+                self._places[name] = _Waypoint(walk, length)
                 self._order.append(name)
                 self.latest = self.runs
             elif length < place.length:

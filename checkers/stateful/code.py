@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ctypes
+from collections.abc import Callable
 
 from ..explorer.native import NativeSpec
 
@@ -28,9 +29,15 @@ class Code:
     def __init__(self, native: NativeSpec) -> None:
         self.native = native
         self.size = _WORD * native.words
-        self._state, self._after = (ctypes.create_string_buffer(self.size) for _ in range(2))
+        self._buffers = [ctypes.create_string_buffer(self.size) for _ in range(2)]
+        self._addresses = [ctypes.addressof(one) for one in self._buffers]
+        self._loaded, self._last = [0, 0], 0
         self._trap = ctypes.c_int64()
-        self._coverage = (ctypes.c_int64 * native.counters)()
+        self._coverage = ctypes.create_string_buffer(_WORD * native.counters)
+        self._counts = memoryview(self._coverage).cast("B").cast("q")[: len(native.spec.actions)]
+        self._zeros = self._coverage.raw
+        # ctypes converts an address faster than a buffer.
+        self._trap_at, self._coverage_at = map(ctypes.addressof, (self._trap, self._coverage))
         self._functions = {
             name: ctypes.CFUNCTYPE(ctypes.c_int64, *[ctypes.c_void_p] * _ARGUMENTS[kind])(address)
             for name, address in native.addresses.items()
@@ -41,50 +48,77 @@ class Code:
     def _make_room(self, count: int) -> None:
         self._room = count
         self._out = ctypes.create_string_buffer(self.size * count)
+        self._out_at, self._written = ctypes.addressof(self._out), memoryview(self._out)
+
+    def _load(self, state: int) -> int:
+        """Return the address of a state. The two most recently used states stay in memory."""
+        slot = self._last
+        if self._loaded[slot] is not state:
+            slot = self._last = 1 - slot
+            if self._loaded[slot] is not state:
+                self._loaded[slot] = state
+                self._buffers[slot].raw = state.to_bytes(self.size, "little")
+        return self._addresses[slot]
 
     def initial(self) -> list[int]:
-        """The initial states."""
-        function = self._functions["initial"]
-        while (found := function(self._out, self._room, ctypes.byref(self._trap))) == -1:
+        """Return the initial states."""
+        while (count := self._functions["initial"](self._out_at, self._room, self._trap_at)) == -1:
             self._make_room(8 * self._room)
-        return self._states(found)
+        if self._trap.value:
+            raise self._trapped()
+        return [self._read(index) for index in range(count)]
 
     def expand(self, state: int, name: str = "expand") -> list[int]:
-        """The successors by all actions, or by those that a function of another name is for."""
-        function, trap = self._functions[name], ctypes.byref(self._trap)
-        self._state.raw = state.to_bytes(self.size, "little")
-        while (found := function(self._state, self._out, self._room, self._coverage, trap)) == -1:
-            self._make_room(8 * self._room)
-        return self._states(found) if found or self._trap.value else []
+        """Return the successors that the named function computes; by default, all."""
+        return list(map(self._read, range(self._expand(state, name))))
 
-    def _states(self, count: int) -> list[int]:
-        self._require_value()
-        size, raw = self.size, ctypes.string_at(self._out, count * self.size)
-        return [int.from_bytes(raw[i : i + size], "little") for i in range(0, len(raw), size)]
+    def sample(self, state: int, random: Callable[[], float]) -> tuple[int, int] | None:
+        """Draw a successor uniformly. Return its action's number and the state, or None."""
+        count = self._expand(state, "expand")
+        if not count:
+            return None
+        index = rest = int(random() * count)
+        for action, successors in enumerate(self._counts):  # they are written action by action
+            if rest < successors:
+                return action, self._read(index)
+            rest -= successors
+        raise AssertionError("every successor is counted for an action")
+
+    def _expand(self, state: int, name: str) -> int:
+        function, at = self._functions[name], self._load(state)
+        while True:
+            self._coverage.raw = self._zeros
+            count: int = function(at, self._out_at, self._room, self._coverage_at, self._trap_at)
+            if self._trap.value:
+                raise self._trapped(of_step=True)
+            if count >= 0:
+                return count
+            self._make_room(8 * self._room)
+
+    def _read(self, index: int) -> int:
+        start = index * self.size
+        return int.from_bytes(self._written[start : start + self.size], "little")
 
     def judged(self, name: str, state: int, after: int | None = None) -> int:
-        """The bits that `predicates` or `constraint` gives for a state, `steps` for a step."""
-        self._state.raw = state.to_bytes(self.size, "little")
-        trap = ctypes.byref(self._trap)
+        """Return the bits of `predicates` or `constraint` for a state, or of `steps` for a step."""
         if after is None:
-            bits = self._functions[name](self._state, trap)
+            bits: int = self._functions[name](self._load(state), self._trap_at)
         else:
-            self._after.raw = after.to_bytes(self.size, "little")
-            bits = self._functions[name](self._state, self._after, trap)
-        self._require_value()
-        return int(bits)
+            bits = self._functions[name](self._load(state), self._load(after), self._trap_at)
+        if self._trap.value:
+            raise self._trapped()
+        return bits
 
     def abstract(self, name: str, state: int, size: int) -> int:
-        """The state of an abstract spec, of so many bytes, that a state is mapped to."""
-        self._state.raw = state.to_bytes(self.size, "little")
-        self._functions[name](self._state, self._out, ctypes.byref(self._trap))
-        self._require_value()
-        return int.from_bytes(ctypes.string_at(self._out, size), "little")
-
-    def _require_value(self) -> None:
+        """Map a state to a state of an abstract spec, which has `size` bytes."""
+        self._functions[name](self._load(state), self._out_at, self._trap_at)
         if self._trap.value:
-            self._trap.value = 0
-            raise Valueless
+            raise self._trapped()
+        return int.from_bytes(self._written[:size], "little")
+
+    def _trapped(self, of_step: bool = False) -> Valueless:
+        self._trap.value = 0
+        return Valueless(of_step)
 
 
 _ARGUMENTS = {

@@ -40,13 +40,18 @@ class Findings:
     """
 
     def __init__(
-        self, instance: Instance, ir: SpecIR, walker: Walker, against: Against | None = None
+        self,
+        instance: Instance,
+        ir: SpecIR,
+        walker: Walker,
+        against: Against | None = None,
+        engine: str = ENGINE,
     ) -> None:
         self._instance = instance
         self._walker = walker
         self._stepper = walker.stepper
         self._against = against
-        self._confirmed = Confirmation(instance, ENGINE, ir.properties, ir.refinements)
+        self._confirmed = Confirmation(instance, engine, ir.properties, ir.refinements)
         self._compared: Compared | None = None
 
     def unseen(self) -> tuple[str, ...]:
@@ -56,7 +61,11 @@ class Findings:
 
     def violated(self, walk: Walk, finding: Finding) -> Violation:
         """What a walk violates in its end."""
-        walk = shortened(walk, self._walker, lambda shorter: shorter.finding == finding)
+        shorter = shortened(walk, self._walker, lambda other: other.finding == finding)
+        return self.confirmed(shorter, finding)
+
+    def confirmed(self, walk: Walk, finding: Finding) -> Violation:
+        """Confirm a failing run with the reference interpreter."""
         run = self._run(walk, confirmed=True)
         if finding.name == BOUNDS and finding.of_step:
             trace, trap = self._confirmed.trap(run)

@@ -17,6 +17,7 @@ from ...traces.trace import Outcome
 from ..explorer.compiled import chosen
 from ..memory import peak_memory
 from ..result import (
+    INTERRUPTED,
     NO_START,
     WITNESSES_REACHED,
     CheckResult,
@@ -65,10 +66,14 @@ def search(
 
     Raises UsageError, SpecErrors, InternalDisagreement where the reference sees a run otherwise.
     """
-    return _Search(instance, properties, named, budget or Budget(), against, progress).run()
+    return RandomSearch(instance, properties, named, budget or Budget(), against, progress).run()
 
 
-class _Search:
+class RandomSearch:
+    """Draws runs until one fails or the budget is spent. A subclass may draw them differently."""
+
+    engine = ENGINE
+
     def __init__(
         self,
         instance: Instance,
@@ -87,10 +92,11 @@ class _Search:
         self.stepper = Stepper(instance, self.ir)
         self.walker = Walker(self.stepper, budget.length or LENGTH)
         self.atlas = Atlas(self.stepper)
-        self.findings = Findings(instance, self.ir, self.walker, against)
+        self.findings = Findings(instance, self.ir, self.walker, against, self.engine)
         self.witnesses: dict[Finding, int] = {}
         self.longest = 0
         self.violations: list[Violation] = []
+        self.chance = random.Random(budget.seed)
         self.started = time.perf_counter()
 
     def run(self) -> CheckResult:
@@ -98,29 +104,37 @@ class _Search:
         try:
             reason = self._search()
         except KeyboardInterrupt:
-            reason = "interrupted"
+            reason = INTERRUPTED
         return self._result(reason)
 
     def _search(self) -> str:
         """Why the search ended, as far as nothing is violated."""
         if not self._starts():
             return NO_START
-        chance = random.Random(self.budget.seed)
         limit = self.budget.time_limit
         while self.atlas.runs < self.runs:
             if limit is not None and time.perf_counter() - self.started > limit:
                 return f"the limit of {counted(limit, 'second')} was reached"
-            begun = self.atlas.begin(chance)
-            known = 0 if begun is None else len(begun.steps)
-            walk = self.walker.run(chance, begun)
-            self._note(walk, known)
+            walk = self._draw()
+            self._note(walk)
             if walk.finding is not None:
-                self.violations.append(self.findings.violated(walk, walk.finding))
+                self.violations.append(self._violation(walk, walk.finding))
             elif self.against is not None and (reason := self._compared(walk)):
                 return reason
             if self.violations or self._all_shown():
                 return ""
         return f"the limit of {counted(self.runs, 'run')} was reached"
+
+    def _draw(self) -> Walk:
+        """Draw the next run, and enter it in the atlas."""
+        begun = self.atlas.begin(self.chance)
+        known = 0 if begun is None else len(begun.steps)
+        walk = self.walker.run(self.chance, begun)
+        self.atlas.note(walk, known)
+        return walk
+
+    def _violation(self, walk: Walk, finding: Finding) -> Violation:
+        return self.findings.violated(walk, finding)
 
     def _starts(self) -> bool:
         """Whether there is an initial state, and each has a value."""
@@ -133,11 +147,10 @@ class _Search:
             self.violations.append(Violation(BOUNDS, BOUNDS, None, message))
             return False
 
-    def _note(self, walk: Walk, known: int) -> None:
+    def _note(self, walk: Walk) -> None:
         self.longest = max(self.longest, len(walk.states))
         for finding, length in walk.witnesses.items():
             self.witnesses[finding] = min(length, self.witnesses.get(finding, length))
-        self.atlas.note(walk, known)
         if self.progress is not None and self.atlas.runs % _SAY_EVERY == 0:
             seconds = time.perf_counter() - self.started
             runs, steps = counted(self.atlas.runs, "run"), counted(self.atlas.steps, "step")
@@ -152,8 +165,6 @@ class _Search:
             len(self.witnesses) == len(wanted)
         )
 
-    # What was found
-
     def _compared(self, walk: Walk) -> str:
         """Have the implementation take a run; why no verdict is possible, else empty."""
         result = self.findings.followed(walk)
@@ -163,17 +174,12 @@ class _Search:
             self.violations.append(self.findings.parted(walk, result))
         return ""
 
-    # The answer
-
     def _result(self, reason: str) -> CheckResult:
         answers = self._verdicts()
-        if self.atlas.runs:
-            reason = f"{reason}: nothing found in {counted(self.atlas.runs, 'run')}"
-        reason = "; ".join((reason, *self.findings.unseen()))
         asked = list(answers.values())
         if self.left or self.against is not None:  # what stays possible, and what the code does
             asked.append(PropertyVerdict.INCONCLUSIVE)
-        verdict, reason = of_random_runs(asked, reason)
+        verdict, reason = of_random_runs(asked, self._explained(reason))
         if self.violations:
             bounds = any(violation.kind == BOUNDS for violation in self.violations)
             verdict = Verdict.ERROR if bounds else Verdict.VIOLATED
@@ -181,7 +187,7 @@ class _Search:
         names = [action.name for action in self.ir.actions]
         reach = self.atlas.reach()
         return CheckResult(
-            engine=ENGINE,
+            engine=self.engine,
             verdict=verdict,
             reason=reason,
             distinct_states=None,
@@ -200,6 +206,12 @@ class _Search:
             else counted(self.atlas.steps, "step was judged", "steps were judged"),
             reach=replace(reach, warnings=()) if self.violations else reach,
         )
+
+    def _explained(self, reason: str) -> str:
+        """Extend the reason for stopping to the reason for an inconclusive verdict."""
+        if self.atlas.runs:
+            reason = f"{reason}: nothing found in {counted(self.atlas.runs, 'run')}"
+        return "; ".join((reason, *self.findings.unseen()))
 
     def _verdicts(self) -> dict[str, PropertyVerdict]:
         names = [item.name for item in self.ir.properties]

@@ -6,21 +6,21 @@ out of a state when a run arrives there, so that equal states are equal numbers.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ...language.diagnostics import Code as ErrorCode
 from ...language.diagnostics import Diagnostic, SpecErrors
 from ...language.instance import Instance
-from ...language.ir.nodes import PropertyKind, SpecIR
+from ...language.ir.nodes import Property, PropertyKind, SpecIR
 from ...language.labels import Label
 from ...language.values import State, Universe
 from ..explorer.codec import Codec
 from ..explorer.layout import LayoutError, Part
 from ..explorer.lowering.functions import chooses
 from ..explorer.native import compile_quickly
-from .code import Code, Valueless
+from .code import Code
 from .notes import Branch, noted
 from .projection import projection
 
@@ -39,6 +39,27 @@ class Finding:
     name: str
     kind: str
     of_step: bool = False
+
+
+Observed = tuple[tuple[Finding, bool], ...]
+"""Violated properties (False) and reached witnesses (True)."""
+
+
+class _Signals(dict[int, Observed]):
+    """Decodes the bits that compiled properties return. Few patterns occur, so they are cached."""
+
+    def __init__(self, properties: Sequence[Property]) -> None:
+        self.properties = properties
+
+    def __missing__(self, bits: int) -> Observed:
+        # A reached state witness is a 1. A violation and a reached step witness are a 0.
+        self[bits] = found = tuple(
+            (Finding(item.name, item.kind.value), item.kind in WITNESSES)
+            for number, item in enumerate(self.properties)
+            if bits >> number & 1 == (item.kind is PropertyKind.SOMETIMES)
+            and item.kind is not PropertyKind.ALWAYS_POSSIBLE
+        )
+        return found
 
 
 class Stepper:
@@ -62,10 +83,8 @@ class Stepper:
         self._refined = [Code(one) for one in abstract]
         self._names = [f"expand_by_{number}" for number in range(len(subsets))]
         named = {item.name: item for item in ir.properties}
-        self._states = [named[name] for name in native.predicate_names]
-        self._steps = [named[name] for name in native.step_names]
-        self._wanted = _mask(item.kind is PropertyKind.ALWAYS for item in self._states)
-        self._sought = _mask(item.kind in WITNESSES for item in self._states)
+        self._states = _Signals([named[name] for name in native.predicate_names])
+        self._steps = _Signals([named[name] for name in native.step_names])
         self._own = self._codec([variable.name for variable in ir.variables], instance.universe)
         self._parameters = [
             self._codec(self.noted.parameters[action.name], instance.universe)
@@ -115,10 +134,11 @@ class Stepper:
 
     def expand(self, state: int, action: int) -> list[int]:
         """The successors by an action, with their notes: see `arrive`. Raises Valueless."""
-        try:
-            return self._code.expand(state, self._names[action])
-        except Valueless:
-            raise Valueless(of_step=True) from None
+        return self._code.expand(state, self._names[action])
+
+    def sample(self, state: int, random: Callable[[], float]) -> tuple[int, int] | None:
+        """Draw one of all successors: its action, and the state with notes. Raises Valueless."""
+        return self._code.sample(state, random)
 
     def arrive(self, noted_state: int) -> int:
         """The state that a step leads to; the branches that it took count as taken."""
@@ -149,25 +169,20 @@ class Stepper:
         number = refinement % len(self._refined)
         return self._code.abstract(f"abstract_{number}", state, self._refined[number].size)
 
-    def in_state(self, state: int) -> Iterator[tuple[Finding, bool]]:
-        """What a state violates (False) or is a witness of (True). Raises Valueless."""
-        if not self._states:
-            return
-        bits = self._code.judged("predicates", state)
-        found = self._wanted & ~bits | self._sought & bits
-        while found:
-            number = found.bit_length() - 1
-            found ^= 1 << number
-            item = self._states[number]
-            yield Finding(item.name, item.kind.value), item.kind in WITNESSES
+    def in_state(self, state: int) -> Observed:
+        """Evaluate the state properties. Raises Valueless."""
+        if not self._states.properties:
+            return ()
+        return self._states[self._code.judged("predicates", state)]
 
-    def on_step(self, state: int, after: int) -> Iterator[tuple[Finding, bool]]:
-        """The same of a step, refinements included. Raises Valueless."""
-        if self._steps:
-            bits = self._code.judged("steps", state, after)
-            for number, item in enumerate(self._steps):
-                if not bits >> number & 1:  # of a witness, what it is not (`native.py`)
-                    yield Finding(item.name, item.kind.value), item.kind in WITNESSES
+    def on_step(self, state: int, after: int) -> Observed:
+        """Evaluate the step properties and refinements. Raises Valueless."""
+        found: Observed = ()
+        if self._steps.properties:
+            found = self._steps[self._code.judged("steps", state, after)]
+        return (*found, *self._unrefined(state, after)) if self.ir.refinements else found
+
+    def _unrefined(self, state: int, after: int) -> Iterator[tuple[Finding, bool]]:
         for number, refinement in enumerate(self.ir.refinements):
             before, then = self.abstract(state, number), self.abstract(after, number)
             if before != then and then not in self._refined[number].expand(before):
@@ -178,10 +193,6 @@ class Stepper:
         for number, refinement in enumerate(self.ir.refinements):
             if self.abstract(state, number) not in self._refined[number].initial():
                 yield Finding(refinement.name, "refinement")
-
-
-def _mask(wanted: Iterator[bool] | Sequence[bool]) -> int:
-    return sum(1 << number for number, is_wanted in enumerate(wanted) if is_wanted)
 
 
 def _bits(part: Part) -> int:

@@ -7,11 +7,11 @@ Paxos and two-phase commit, and three to nine times as long. Test suites have it
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from .code import Valueless
-from .stepper import BOUNDS, Finding, Stepper
+from .stepper import BOUNDS, Finding, Observed, Stepper
 
 Step = tuple[int, int]
 """The number of an action, and what it was given (`Stepper.given`)."""
@@ -28,6 +28,8 @@ class Walk:
     steps: list[Step] = field(default_factory=list)
     finding: Finding | None = None
     witnesses: dict[Finding, int] = field(default_factory=dict)
+    observed: Observed = ()
+    """The result for the last state. Most steps repeat it, and it need not be recorded again."""
 
     def until(self, length: int) -> Walk:
         """Its first states, and the steps between them."""
@@ -53,11 +55,26 @@ class Walker:
             self.take(walk, *choice)
         return walk
 
+    def extend(self, walk: Walk, chance: random.Random, length: int) -> bool:
+        """Take uniformly drawn steps up to `length` states. Return False if the run ends first."""
+        allowed, sample, states = self.stepper.allowed, self.stepper.sample, walk.states
+        try:
+            for _ in range(len(states), length):
+                if walk.finding is not None or not allowed(states[-1]):
+                    return False
+                step = sample(states[-1], chance.random)
+                if step is None:
+                    return False
+                self.take(walk, step[0], step[1])
+        except Valueless as valueless:
+            walk.finding = Finding(BOUNDS, BOUNDS, valueless.of_step)
+        return walk.finding is None
+
     def follow(self, initial: int, steps: Sequence[Step]) -> Walk:
         """The run of these steps, without those that are not possible when their turn comes."""
         walk = self.begin(initial)
         for action, given in steps:
-            for target in self.moves(walk, action):
+            for target in self._successors(walk, action):
                 if self.stepper.given(target) == given:
                     self.take(walk, action, target)
                     break
@@ -78,10 +95,13 @@ class Walker:
         stepper = self.stepper
         before, state = walk.states[-1], stepper.arrive(target)
         try:
-            self._judge(walk, stepper.on_step(before, state), len(walk.states) + 1)
+            if found := stepper.on_step(before, state):
+                self._judge(walk, found, len(walk.states) + 1)
             walk.states.append(state)
             walk.steps.append((action, stepper.given(target)))
-            self._judge(walk, stepper.in_state(state), len(walk.states))
+            if (found := stepper.in_state(state)) is not walk.observed:
+                walk.observed = found
+                self._judge(walk, found, len(walk.states))
         except Valueless:
             walk.finding = Finding(BOUNDS, BOUNDS)
 
@@ -91,17 +111,20 @@ class Walker:
         There are none where the run has ended: something is violated, or the constraint lets it go
         no further. Where the action fails, that is what is violated.
         """
+        targets = self._successors(walk, action)
+        return targets and [one for one in targets if self.stepper.moves(walk.states[-1], one)]
+
+    def _successors(self, walk: Walk, action: int) -> list[int]:
         state = walk.states[-1]
         try:
             if walk.finding is not None or not self.stepper.allowed(state):
                 return []
-            targets = self.stepper.expand(state, action)
+            return self.stepper.expand(state, action)
         except Valueless as valueless:
             walk.finding = Finding(BOUNDS, BOUNDS, valueless.of_step)
             return []
-        return [target for target in targets if self.stepper.moves(state, target)]
 
-    def _judge(self, walk: Walk, found: Iterator[tuple[Finding, bool]], length: int) -> None:
+    def _judge(self, walk: Walk, found: Observed, length: int) -> None:
         for finding, is_witness in found:
             if is_witness:
                 walk.witnesses.setdefault(finding, length)
