@@ -16,6 +16,12 @@ from typing import Any
 #   old.module > one.module other    names that it no longer has are in these modules
 #   old.module:Name = module:Name    a single name has moved or changed
 TABLE = """
+checkers.mutation.places:Place = checkers.mutation.places:MutationSite
+checkers.mutation.sharing > checkers.processes
+checkers.mutation.trials:Code = checkers.mutation.trials:MutationTarget
+checkers.stateful.code:Code = checkers.stateful.code:NativeCalls
+checkers.stateful.stepper:Finding = checkers.stateful.stepper:Observation
+cli.apart > checkers.processes
 implementations.adapters.multi_paxos = implementations.multi_paxos.adapter
 implementations.adapters.multi_paxos_cluster = implementations.multi_paxos.adapters.cluster
 implementations.adapters.multi_paxos_disk_loss = implementations.multi_paxos.adapters.disk_loss

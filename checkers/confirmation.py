@@ -1,7 +1,7 @@
 """Traces of frozen states, confirmed by the reference semantics.
 
-Whatever an engine says that it found has to be so for the reference too, step by step, or
-`InternalDisagreement` is raised: one of the two is wrong.
+The reference re-evaluates every step of an engine's finding. If the two disagree,
+`InternalDisagreement` is raised.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from ..traces.trace import Trace, TraceMeta, TrapStep, stored
 from .errors import InternalDisagreement
 
 Matches = Callable[[State], bool]
-"""Whether a state is the one that an engine means."""
+"""A predicate that recognises the state an engine found."""
 
 
 @dataclass(frozen=True)
@@ -43,7 +43,7 @@ class Run:
 
 @dataclass(frozen=True)
 class Confirmation:
-    """Makes traces of what an engine found about some properties of an instance."""
+    """Turns an engine's findings into confirmed traces."""
 
     instance: Instance
     engine: str
@@ -53,7 +53,7 @@ class Confirmation:
     evaluator: Semantics = field(init=False, repr=False)
 
     def __post_init__(self) -> None:
-        """Have both semantics at hand: making them takes a while."""
+        """Build both semantics once, since that is slow."""
         object.__setattr__(self, "reference", self.instance.reference())
         object.__setattr__(self, "evaluator", self.instance.evaluator())
 
@@ -64,7 +64,7 @@ class Confirmation:
         return self.follow([partial(eq, state) for state in states])
 
     def follow(self, wanted: Sequence[Matches]) -> Run:
-        """The first run from an initial state that is as wanted, state by state."""
+        """Find the first run from an initial state whose states match the predicates in order."""
         starts = [s for s in self.reference.initial_states() if not isinstance(s, Trap)]
         first = next((state for state in starts if wanted[0](state)), None)
         if first is None:
@@ -77,9 +77,9 @@ class Confirmation:
         return run
 
     def step_to(self, state: State, matches: Matches) -> tuple[Label, State]:
-        """The first step to a state that is as wanted.
+        """Find the first step to a matching state.
 
-        The evaluator says which action to try: the reference takes long to try them all.
+        The evaluator picks the action, because trying all of them in the reference is slow.
         """
         for likely in self.evaluator.successors(state):
             if isinstance(likely.target, Trap) or not matches(likely.target):
@@ -90,14 +90,14 @@ class Confirmation:
         raise self.disagreement("there is a step that the reference does not take", state)
 
     def steps(self, state: State) -> Iterator[Transition]:
-        """What the reference makes of the steps that the evaluator finds; see `step_to`."""
+        """Take the steps that the evaluator finds in the reference; see `step_to`."""
         found = (step.label for step in self.evaluator.successors(state))
         labels = {(label.action, label.parameters): label for label in found}
         for label in labels.values():
             yield from self.reference.taken(state, label)
 
     def holds(self, name: str, state: State, after: State | None = None) -> bool:
-        """What the reference says of a property, which has to have a value."""
+        """Evaluate a property in the reference. It must not trap."""
         try:
             return self.reference.holds(name, state, after)
         except Trapped as trapped:
@@ -118,7 +118,7 @@ class Confirmation:
         return self.trace(run, item.name, item.kind.value)
 
     def trap(self, run: Run) -> tuple[Trace, Trap]:
-        """A run to a state out of which a step has no next state."""
+        """Confirm a run that ends in a state where an action traps."""
         for step in self.reference.successors(run.last):
             if isinstance(step.target, Trap):
                 ending = TrapStep(step.label, step.target)
@@ -126,7 +126,7 @@ class Confirmation:
         raise self.disagreement("a step leaves a bound", run.last)
 
     def property_trap(self, run: Run) -> tuple[Trace, Trap, str]:
-        """A run to a state, or to one before a step, in which a property has no value: which."""
+        """Confirm that a property traps in a run's last state or on a step from it, and name it."""
         found = self._valueless(run.last, None)
         if found is None:
             for step in self.reference.successors(run.last):
@@ -144,7 +144,7 @@ class Confirmation:
         return replace(trace, meta=replace(trace.meta, note=note)), trap, name
 
     def _valueless(self, state: State, after: State | None) -> tuple[str, Trap] | None:
-        """The first of the properties, the constraint and the mappings that has no value."""
+        """Find the first property, constraint or mapping that traps."""
         return valueless(self.reference, self.properties, self.refinements, state, after)
 
     def trace(self, run: Run, name: str, kind: str, trap: TrapStep | None = None) -> Trace:
@@ -163,7 +163,7 @@ class Confirmation:
         return Trace(names, run.states, run.labels, meta)
 
     def disagreement(self, claim: str, state: State) -> InternalDisagreement:
-        """The error to raise where the engine claims what the reference does not confirm."""
+        """Build the error for a claim that the reference does not confirm."""
         names = [variable.name for variable in self.instance.ir.variables]
         shown = ", ".join(f"{n}={v!r}" for n, v in zip(names, state, strict=True))
         return InternalDisagreement(

@@ -9,7 +9,7 @@ __all__ = ["AsymmetricSpec", "InternalDisagreement", "SpecProblem", "UsageError"
 
 
 class SpecProblem(Exception):
-    """The spec claims something that is not so, as symmetry that does not hold."""
+    """The spec makes a false claim, such as a symmetry that does not hold."""
 
 
 class AsymmetricSpec(SpecProblem, SpecErrors):

@@ -24,7 +24,7 @@ _ends: tuple[Connection[Any, Any], Connection[Any, Any]] | None = None
 
 
 def end_to_watch() -> Connection[Any, Any]:
-    """The end of the pipe that is for the processes that this one starts."""
+    """Return the read end of the pipe, for this process's children."""
     global _ends
     if _ends is None:
         _ends = multiprocessing.Pipe(duplex=False)
@@ -32,7 +32,7 @@ def end_to_watch() -> Connection[Any, Any]:
 
 
 def _forget() -> None:
-    """A copy of the process is not the one that keeps the pipe open."""
+    """Close the write end in a forked child: only the parent may hold it."""
     global _ends
     if _ends is not None:
         _ends[1].close()
@@ -43,7 +43,7 @@ os.register_at_fork(after_in_child=_forget)
 
 
 def start(work: Callable[..., object], *given: object, daemon: bool = True) -> BaseProcess:
-    """Start a copy of this process that does some work and ends with this one."""
+    """Fork a child that runs `work` and dies with this process."""
     context = multiprocessing.get_context("fork")
     process = context.Process(target=_work, args=(end_to_watch(), work, *given), daemon=daemon)
     process.start()
@@ -69,10 +69,7 @@ def passed() -> tuple[int]:
 
 
 def watch(watched: Connection[Any, Any] | int) -> None:
-    """From here on this process ends when the other end of the pipe closes.
-
-    With it ends its process group, if it leads one.
-    """
+    """Kill this process, and its process group if it leads one, when the pipe closes."""
     if isinstance(watched, int):
         watched = Connection(watched, writable=False)
     with blocked(signal.valid_signals()):  # signals must go to the main thread

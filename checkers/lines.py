@@ -1,7 +1,7 @@
-"""Which lines of a spec had a part in a step: all steps of a state graph are taken once more.
+"""Line coverage of a spec, measured by taking every step of its state graph again.
 
-Compiled code notes in a bit of its own which blocks a step ran through: the arms of an `if` or a
-`match`, the bodies of loops. So the answer is about every step, and as fast as the search.
+The compiled code sets one bit for each block that a step enters: an arm of an `if` or `match`, or a
+loop body. So coverage is exact, and as fast as the search.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ Line = tuple[str, int]
 
 @dataclass(frozen=True)
 class Lines:
-    """How often lines ran, in the steps of a state graph; `complete`, if these are all.
+    """Execution counts of lines; `complete` if the whole state graph was measured.
 
-    1. `ran` has every line that actions of this instance have, with how many steps ran it.
-    2. `either` are lines of functions without effect, of whose arms one or the other was asked.
-    3. `judged` are lines that only properties have, and the constraint: they run in every state.
-    4. Lines of options and flaws that are switched off are in none of them.
+    1. `ran` maps each line of the instance's actions to the number of steps that ran it.
+    2. `either` has lines of pure functions for which the arm taken is unknown.
+    3. `judged` has lines used only by properties and the constraint; they run in every state.
+    4. Lines of disabled options and flaws are in none of these.
     """
 
     states: int
@@ -46,7 +46,7 @@ class Lines:
 def lines_of(
     instance: Instance, *, max_states: int | None = None, time_limit: float | None = None
 ) -> Lines:
-    """Which lines run in an instance, as far as the limits allow. Raises as `graph_of` does."""
+    """Measure the line coverage of an instance within the limits. Raises as `graph_of` does."""
     graph = graph_of(instance, max_states=max_states, time_limit=time_limit)
     ir = instance.ir
     marker = _Marker()
@@ -70,7 +70,7 @@ def lines_of(
 
 @dataclass
 class _Marker:
-    """Gives every block below the first of an action a variable that says that it ran."""
+    """Adds a flag variable to every nested block of an action, set when the block runs."""
 
     lines: dict[str, frozenset[Line]] = field(default_factory=dict)
 
@@ -95,7 +95,7 @@ class _Marker:
 
 
 def _times(graph: Graph, spec: SpecIR, marker: _Marker) -> Counter[str]:
-    """How many steps ran through each block."""
+    """Count the steps that enter each block."""
     found: Counter[str] = Counter()
     if not marker.lines:
         return found
@@ -126,7 +126,7 @@ def _lines_of(body: Iterable[Stmt]) -> set[Line]:
 
 
 def _spans(root: object) -> Iterator[Line]:
-    """The lines of everything below a node, but for the arms in functions without effect."""
+    """Yield the lines under a node, except the arms of pure functions."""
     if isinstance(root, tuple | list):
         for one in root:
             yield from _spans(one)
@@ -146,7 +146,7 @@ def _spans(root: object) -> Iterator[Line]:
 
 
 def _either(root: object) -> Iterator[Line]:
-    """The lines of the arms in functions without effect."""
+    """Yield the lines of the arms of pure functions."""
     if isinstance(root, tuple | list):
         for one in root:
             yield from _either(one)

@@ -41,9 +41,9 @@ def peak_memory() -> int:
 
 @contextmanager
 def without_collector() -> Iterator[None]:
-    """No search for cycles while something makes many objects that have none.
+    """Pause the garbage collector while many acyclic objects are created.
 
-    It would look at all that is alive again and again, for half of the time.
+    Its repeated scans would take half of the time.
     """
     was_on = gc.isenabled()
     gc.disable()

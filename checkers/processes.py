@@ -250,5 +250,5 @@ def apart(
 ) -> Iterator[tuple[int, Result | ProcessDied]]:
     """Run each task in its own process; yield its index with its result or its failure."""
     for one in Pool(workers).run(work, given):
-        failure = one.error and ProcessDied(f"its process ended ({one.error})")
+        failure = None if one.error is None else ProcessDied(f"its process ended ({one.error})")
         yield one.number, failure or one.result()

@@ -1,4 +1,4 @@
-"""What an engine answers: a verdict, what it rests on, and what it does not say."""
+"""The result of a check: its verdict, its evidence and its limits."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from ..traces.trace import Trace
 
 
 class Verdict(Enum):
-    """The answer of a run.
+    """The overall answer of a check.
 
-    HOLDS: all that was asked, as far as `covered` says: it may be nothing. VIOLATED: a finding,
-    most with a trace. INCONCLUSIVE: a limit was reached, `reason` says which, or random runs found
-    nothing. ERROR: the spec left one of its bounds.
+    HOLDS: all requested properties hold, to the extent given in `covered`; there may be none.
+    VIOLATED: a property fails, usually with a trace. INCONCLUSIVE: a limit was reached (see
+    `reason`), or random runs found nothing. ERROR: a value left its declared bound.
     """
 
     HOLDS = "holds"
@@ -36,12 +36,12 @@ class PropertyVerdict(Enum):
 
 @dataclass(frozen=True)
 class Violation:
-    """A finding about a property.
+    """A failed property.
 
-    `kind` is `always`, `step`, `refinement`, `always_possible`, `deadlock`, `bounds` (a value
-    outside its bound, an expression without a value) or `sometimes` (a witness that no reachable
-    state is: the only kind without a trace, but for a start that fails). What is not proved, and
-    no violation either, is of the kind `inductive`: see `CheckResult.unproved`.
+    `kind` is `always`, `step`, `refinement`, `always_possible`, `deadlock`, `bounds` (a value out
+    of range or an undefined expression) or `sometimes` (an unreachable witness). Only `sometimes`
+    and a failing initial state have no trace. A failed proof has the kind `inductive`: see
+    `CheckResult.unproved`.
     """
 
     property: str
@@ -52,7 +52,7 @@ class Violation:
 
 @dataclass(frozen=True)
 class Query:
-    """A question to a solver: what for, its answer (`sat`, `unsat`, `unknown`), and how long."""
+    """A solver query: its purpose, its answer (`sat`, `unsat`, `unknown`) and its duration."""
 
     purpose: str
     answer: str
@@ -76,9 +76,9 @@ class Obligation:
 
 @dataclass(frozen=True)
 class OtherSize:
-    """An instance that was explored because a proof speaks of it too.
+    """An instance of another size, explored to cross-check a proof.
 
-    `cut` says why not all of its states were looked at; it is empty where they were.
+    `cut` is the reason if the search was incomplete, else empty.
     """
 
     parameters: Mapping[str, int]
@@ -87,16 +87,16 @@ class OtherSize:
 
 
 INTERRUPTED = "interrupted"
-"""The reason of a run that somebody stopped."""
+"""The reason given when the user stops a run."""
 
 
 @dataclass(frozen=True)
 class Reach:
-    """How far an engine got that draws runs, and does not look at every state.
+    """Coverage of a random search.
 
-    `states` are abstract ones, in which numbers of things stand for the things; `latest` is the run
-    that found the last of them. `branches` are the arms of conditions in actions; `missed` names
-    those that no step took. `warnings` says what of all this is poor.
+    `states` counts abstract states, and `latest` is the last run that found a new one. `branches`
+    counts the arms of conditions in actions; `missed` names those never taken. `warnings` point out
+    poor coverage.
     """
 
     runs: int
@@ -109,19 +109,19 @@ class Reach:
 
 
 WITNESSES_REACHED = "a run to each witness was found"
-"""What it means, of an engine that draws runs, that something holds."""
+"""The value of `covered` when a random search answers "holds"."""
 
 NOT_ASKED_FOR = "properties not asked for: "
-"""How the note begins that names what an engine was not told to look at."""
+"""Prefix of the note that lists the properties that were not selected."""
 
 EVERY_STATE = "every reachable state was checked"
-"""What it means, of an engine that visits states, that something holds."""
+"""The value of `covered` after an exhaustive search."""
 
 NOTHING_CLAIMED = "nothing was claimed"
-"""How `covered` begins where no property was judged."""
+"""Prefix of `covered` when no property was checked."""
 
 NO_START = "there is no initial state"
-"""The reason of a run that had nothing to begin with: anything holds of no state."""
+"""The reason given when every property would hold vacuously."""
 
 BEYOND_CONSTRAINT = "what follows states outside the constraint"
 """The note about a state constraint that cut a search, or may have."""
@@ -129,26 +129,23 @@ BEYOND_CONSTRAINT = "what follows states outside the constraint"
 
 @dataclass(frozen=True)
 class CheckResult:
-    """The outcome of a run.
+    """The result of a check.
 
-    1. `distinct_states`, `generated_states` and `depth` are counted as TLC does; None where the
-       engine counts no states. `levels` has the distinct states of each depth, the first being 1.
-    2. `seconds` is the search alone; `engine_bytes` is what the engine's own data took at its
-       peak, `peak_memory_bytes` the whole process.
-    3. `properties` has every property that was asked for; where the search stopped at a finding,
-       those not yet decided are inconclusive.
-    4. `witnesses` has the length in states of a shortest run to each witness that was reached.
-    5. `covered` says what a verdict of holds rests on. `queries` are those to a solver, in order.
-    6. `events` are those that were simulated, where the engine does that.
-    7. `obligations` are what a proof consists of; `unproved` has a step for each property whose
-       proof failed, out of a state that need not be reachable (a counterexample to induction).
-       `assumptions` says what a proof takes for granted, and how it was found; `any_value` names
-       the parameters of whose values it speaks, all of them, and `other_sizes` has instances with
-       other values that were explored, and break nothing.
-    8. `reach` is there where runs were drawn.
-    9. `unreduced` says why nodes were not taken for interchangeable, though symmetry was asked for.
-    10. `left_out` counts the steps beyond bounds of the model (`within`), by what lies there, where
-        an engine counts them.
+    1. `distinct_states`, `generated_states` and `depth` are counted as in TLC; None if the engine
+       counts no states. `levels` has the distinct states per depth, from depth 1.
+    2. `seconds` covers the search alone. `engine_bytes` is the peak size of the engine's data,
+       `peak_memory_bytes` that of the process.
+    3. `properties` has every requested property. Those still undecided when a violation stops the
+       search are inconclusive.
+    4. `witnesses` has the length in states of a shortest run to each reached witness.
+    5. `covered` is the evidence for "holds". `queries` are the solver queries, in order.
+    6. `events` counts simulated events.
+    7. `obligations` are the parts of a proof. `unproved` has a counterexample to induction for each
+       failed proof. `assumptions` lists the proof's premises and method, `any_value` the parameters
+       it covers for all values, and `other_sizes` the instances explored as a cross-check.
+    8. `reach` is the coverage of random runs.
+    9. `unreduced` explains why a requested symmetry reduction was not applied.
+    10. `left_out` counts the steps that each model bound (`within`) cut off, if the engine knows.
     """
 
     engine: str
@@ -180,17 +177,17 @@ class CheckResult:
     left_out: Mapping[str, int] = field(default_factory=dict)
 
     def ended(self) -> Self:
-        """The same; raises KeyboardInterrupt where somebody stopped the run."""
+        """Return self, or raise KeyboardInterrupt if the run was interrupted."""
         if self.reason.startswith(INTERRUPTED):
             raise KeyboardInterrupt
         return self
 
 
 def of_random_runs(answers: Iterable[PropertyVerdict], reason: str) -> tuple[Verdict, str]:
-    """The verdict of random runs that violate nothing, and its reason.
+    """Return the verdict and reason for random runs that found no violation.
 
-    A witness that was reached is a fact, so it holds if all `answers` are that. Anything else may
-    be violated in a run that nobody took: the answer is INCONCLUSIVE for `reason`.
+    The verdict is HOLDS only if all `answers` are reached witnesses. Any other property could fail
+    on a run that was not drawn, so it is INCONCLUSIVE for `reason`.
     """
     found = tuple(answers)
     if found and all(answer is PropertyVerdict.REACHED for answer in found):

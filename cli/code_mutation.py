@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from ..checkers.mutation.course import Part, Recorded, Stretch
-from ..checkers.mutation.trials import Code, implementation_modules
+from ..checkers.mutation.trials import MutationTarget, implementation_modules
 from ..language.failures import UsageError
 from .corpus import CORPUS
 from .flaw_table import corpus_file
@@ -21,7 +21,7 @@ from .replay import load
 from .settings import settle
 
 
-def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> Code:
+def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarget:
     """Collect an implementation's modules and the checks from its specs, cheapest first.
 
     `tests` are paths. Raises UsageError for one that does not exist.
@@ -35,7 +35,7 @@ def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> Code:
         modules |= dict.fromkeys(implementation_modules(other.adapter_module(called)))
         course += _parts(other, called)
     course.sort(key=lambda part: isinstance(part, Stretch))
-    return Code(tuple(modules), tuple(course), tuple(tests))
+    return MutationTarget(tuple(modules), tuple(course), tuple(tests))
 
 
 def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.mutation.judging import Judged
-from ..checkers.mutation.places import Place
+from ..checkers.mutation.places import MutationSite
 from ..checkers.mutation.testing import TESTS
 from ..language.failures import UsageError
 from .code_mutation import together
@@ -48,7 +48,7 @@ def row(result: Mapping[str, Any]) -> tuple[str, str]:
     if result.get("interrupted"):
         raise UsageError(f"the run for {result['model']} was interrupted: it is no row")
     model, against = find(result["model"]), result["against"]
-    judged = [Judged(**{**one, "place": Place(**one["place"])}) for one in result["mutants"]]
+    judged = [Judged(**{**one, "place": MutationSite(**one["place"])}) for one in result["mutants"]]
     found = score(judged, reasons(model, against), whole=True)
     counted = sum(set(one.noticed) <= set(_COUNTS) for one in found.noticed)
     tested = sum(one.noticed[0].startswith(TESTS) for one in found.noticed)

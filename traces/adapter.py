@@ -1,7 +1,7 @@
-"""What an implementation gives so that traces can be replayed on it.
+"""The adapter interface, through which traces are replayed on an implementation.
 
 An adapter needs `control` and `start`; its session needs `apply`, `project` and `close`. The other
-protocols here are optional: a session that has the method is asked, one that has not is not.
+protocols are optional: their methods are called if they exist.
 
 A session lives in one thread from `start` to `close`, so it may keep thread-bound things such as
 SQLite connections.
@@ -27,7 +27,7 @@ Named = Mapping[str, Value]
 
 
 class Control(Enum):
-    """How much of the implementation an adapter steers: what a verdict of a replay is worth.
+    """An adapter's degree of control over the implementation, which limits what a replay proves.
 
     IN_PROCESS: every event, one at a time. PROCESS_NETWORK: processes and the messages between
     them. CLIENT_ONLY: requests of clients; all else happens by itself.
@@ -39,17 +39,16 @@ class Control(Enum):
 
 
 class StepRefused(Exception):
-    """Raised by `apply`: the implementation does not take this step here. The text says why.
+    """Raised by `apply`, with a reason, when the implementation refuses a step.
 
-    `partly` says that it has taken a part of what is one step in the spec, so that its state need
-    not be what it was.
+    `partly` means that it performed part of the step, so its state may have changed.
     """
 
     partly = False
 
 
 class NondeterministicStep(Exception):
-    """Raised by `apply`: what the implementation does here is not under the adapter's control."""
+    """Raised by `apply` when the adapter cannot control the outcome of a step."""
 
 
 class _Ignore:
@@ -59,7 +58,7 @@ class _Ignore:
         return "IGNORE"
 
     def __reduce__(self) -> str:
-        return "IGNORE"  # the one there is, from another process or in a copy too
+        return "IGNORE"  # stays a singleton when pickled or copied
 
 
 IGNORE = _Ignore()
@@ -86,8 +85,8 @@ class Session(Protocol):
     def apply(self, label: Label, before: Named, after: Named) -> None:
         """Make the implementation take the step that leads the spec from `before` to `after`.
 
-        `after` is there for what the label leaves open (which of several messages), not to be
-        copied into the implementation. Raises StepRefused, NondeterministicStep.
+        Use `after` only to resolve choices that the label leaves open, such as which message; do
+        not copy it into the implementation. Raises StepRefused, NondeterministicStep.
         """
 
     def project(self) -> Named:
@@ -98,14 +97,12 @@ class Session(Protocol):
         """
 
     def close(self) -> None:
-        """Free what the session holds. Called once, whatever happened before."""
+        """Release the session's resources. Called once, even after a failure."""
 
 
 @runtime_checkable
 class Begins(Protocol):
-    """A session that must be told how the trace begins: in which of several initial states, or with
-    which nodes.
-    """
+    """A session that needs the trace's initial state or its nodes."""
 
     def begin(self, initial: Named) -> None:
         """Called once, before the first `project`. Raises StepRefused."""
@@ -153,13 +150,14 @@ class Tears(Protocol):
 
 @runtime_checkable
 class Settles(Protocol):
-    """A session of something that works on by itself: processes, threads, a network.
+    """A session with background activity, such as processes, threads or a network.
 
-    After the start and after each step it is asked until it says yes, and only then for its state.
+    After the start and after each step, `quiet` is polled until it is true before the state is
+    read.
     """
 
     def quiet(self) -> bool:
-        """Whether nothing is under way any more: told by what was sent and what has come of it."""
+        """Return True once everything that was sent has been processed."""
 
 
 @runtime_checkable
@@ -167,15 +165,15 @@ class Forks(Protocol):
     """A session that can be copied, so that many steps can be tried from one state."""
 
     def fork(self) -> Session:
-        """A session in the same state, which goes its own way from here: often `deepcopy(self)`."""
+        """Return an independent copy of the session, often `deepcopy(self)`."""
 
 
 @runtime_checkable
 class JudgesProperty(Protocol):
-    """A session that can tell by itself whether the implementation violates a property."""
+    """A session that can check a property on the implementation itself."""
 
     def violates(self, name: str) -> bool | None:
-        """Whether the property is violated now; None if the session cannot tell."""
+        """Return True if the property is violated now; None if unknown."""
 
 
 class Adapter(Protocol):
@@ -183,7 +181,7 @@ class Adapter(Protocol):
 
     @property
     def control(self) -> Control:
-        """How much of the implementation the adapter steers."""
+        """The adapter's degree of control over the implementation."""
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Session:
         """A fresh implementation with the parameters and flaws of a trace, in its initial state.
@@ -198,16 +196,16 @@ class Trusts(Protocol):
 
     @property
     def trusted(self) -> Collection[str | Kind]:
-        """Actions of the spec, or kinds of them, that come only where the spec has them.
+        """Actions, or kinds of action, that are assumed to occur only when the spec allows them.
 
-        A transaction has a name and does not begin twice; in a synchronous network, no time-out
-        comes unless somebody has failed.
+        For example, a transaction does not begin twice, and in a synchronous network a time-out
+        occurs only after a failure.
         """
 
 
 @runtime_checkable
 class WrittenFor(Protocol):
-    """An adapter that knows what it is written for: on any other model it would show nothing."""
+    """An adapter that declares its model, so that use with another one can be refused."""
 
     @property
     def variables(self) -> Collection[str]:
@@ -215,7 +213,7 @@ class WrittenFor(Protocol):
 
 
 def foreign(adapter: object, variables: Collection[str]) -> str:
-    """Why an adapter does not fit a model with these variables; empty where it may."""
+    """Explain why an adapter does not fit a model with these variables; empty if it may fit."""
     if not isinstance(adapter, WrittenFor):
         return ""
     missing = [name for name in adapter.variables if name not in variables]
@@ -245,7 +243,7 @@ class AsyncAdapter(Protocol):
 
     @property
     def control(self) -> Control:
-        """How much of the implementation the adapter steers."""
+        """The adapter's degree of control over the implementation."""
 
     def start(
         self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]
@@ -254,4 +252,4 @@ class AsyncAdapter(Protocol):
 
 
 AnyAdapter = Adapter | AsyncAdapter
-"""What a trace can be replayed on."""
+"""A synchronous or asynchronous adapter."""

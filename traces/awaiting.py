@@ -1,7 +1,7 @@
-"""Sessions whose methods are coroutines: an event loop that runs while somebody waits for one.
+"""The event loop for sessions whose methods are coroutines.
 
-Between two calls the loop stands still, and with it all that the session has started on it. So
-nothing happens behind the back of who compares states.
+The loop runs only during a call, so the session's tasks cannot change the state while it is being
+compared.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ def _require_awaited() -> None:
 
 
 class Waiter:
-    """Calls functions in this thread, and waits where what they return has to be awaited.
+    """Calls functions in this thread and awaits their results if necessary.
 
     On exit, tasks that still run are cancelled.
     """
@@ -81,7 +81,7 @@ class Waiter:
         self._runner.close()
 
     def result(self, function: Callable[[], Any]) -> Any:
-        """What a function returns, or what that comes to."""
+        """Call a function and return its result, awaited if necessary."""
         found = function()
         if found is not None and inspect.isawaitable(found):
             found = self._runner.run(_finished(found))
@@ -89,16 +89,16 @@ class Waiter:
         return found
 
     def serve(self, function: Callable[[], Any], future: Future[Any]) -> None:
-        """Call a function, and give the future what comes of it.
+        """Call a function and store its result or exception in the future.
 
-        Who cancels the future cancels the coroutine that it waits for.
+        Cancelling the future cancels the coroutine.
         """
         try:
             result = function()
             if inspect.isawaitable(result):
                 result = self._runner.run(_awaited(result, future))
             _require_awaited()
-        except BaseException as error:  # noqa: BLE001 - handed to who waits for the result
+        except BaseException as error:  # noqa: BLE001 - raised again in the waiting thread
             if not future.cancelled():
                 future.set_exception(error)
         else:

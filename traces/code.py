@@ -16,7 +16,7 @@ from .trace import Trace
 
 
 def as_code(trace: Trace, instance: Instance) -> str:
-    """The program that takes the steps of a trace, and ends with what it claims.
+    """Write a Python program that takes the steps of a trace and asserts its claim.
 
     Raises ValueError for an instance that has no Python class.
     """
@@ -37,7 +37,7 @@ def as_code(trace: Trace, instance: Instance) -> str:
 
 
 def _claim(trace: Trace, spec: type) -> str:
-    """What is so in the end: an assertion, where the spec has a method for it."""
+    """Write the final claim, as an assertion if the spec has a method for it."""
     name, kind = trace.meta.property, trace.meta.property_kind
     if kind in ("always", "sometimes") and hasattr(spec, name):
         return f"assert {'not ' if kind == 'always' else ''}spec.{name}()"
@@ -45,14 +45,14 @@ def _claim(trace: Trace, spec: type) -> str:
 
 
 class _Writer:
-    """Writes values, and remembers what has to be there for them."""
+    """Writes values as Python, and collects the names they need."""
 
     def __init__(self) -> None:
         self._names: dict[str, set[str]] = {}
         self._sorts: dict[str, Sort] = {}
 
     def imports(self) -> Iterator[str]:
-        """Where the names come from that were used."""
+        """Yield the imports for the names used."""
         for module, names in sorted(self._names.items()):
             yield f"from {module} import {', '.join(sorted(names))}"
 
@@ -63,7 +63,7 @@ class _Writer:
             yield f"{names if sort.size == 1 else names.removesuffix(', ')} = spec.{sort.name}"
 
     def start(self, trace: Trace, spec: Any) -> Iterator[str]:
-        """Set what the trace begins with, where that is not what is declared: see @start."""
+        """Yield assignments for initial values that differ from the declared ones; see @start."""
         for name, declared, value in zip(
             trace.variables, spec._state(), trace.states[0], strict=True
         ):

@@ -1,4 +1,4 @@
-"""Field by field: what the spec says against what an implementation shows."""
+"""Compares a state of the spec with an implementation's, field by field."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from .show import record_fields, record_name, show, sorted_values
 
 @dataclass(frozen=True)
 class Difference:
-    """A field in which two states differ: lines of one side only, lines of the other only.
+    """A field in which two states differ, with the lines unique to each side.
 
-    `field` is a variable, with keys and record fields: `log[rm1].ballot`. `elements` says that the
-    lines are elements of a set or bag and not the whole value.
+    `field` is a path such as `log[rm1].ballot`. If `elements` is set, the lines are elements of a
+    set or bag instead of the whole value.
     """
 
     field: str
@@ -25,7 +25,7 @@ class Difference:
 
 
 def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
-    """Where `right`, which may hold sentinels, differs from `left`, which may not."""
+    """Yield the differences between `left` and `right`. Only `right` may contain sentinels."""
     if right is IGNORE or left == right:
         return
     match left, right:
@@ -61,7 +61,7 @@ def state_differences(left: Named, right: Named) -> tuple[Difference, ...]:
 
 
 def first_text(value: object) -> str | None:
-    """The first text in what an implementation shows; no value of a spec has any."""
+    """Find the first string in a projected value. Values of a spec never contain strings."""
     inner: Iterable[object] = ()
     match value:
         case str():

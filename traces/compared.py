@@ -1,4 +1,4 @@
-"""What of a state was compared with an implementation's: who shows nothing is never wrong."""
+"""Records which variables were compared, since an adapter that shows nothing never diverges."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ class Compared:
             self.hidden[name] = hidden if known is None else known & hidden
 
     def add(self, other: Compared) -> None:
-        """Take over what was compared elsewhere."""
+        """Merge another record into this one."""
         self.note_effects(other.effects)
         self.stepped |= other.stepped
         self.changed |= other.changed
@@ -89,7 +89,7 @@ def unshown_lines(hidden: Sequence[str]) -> tuple[str, ...]:
 
 
 def shows_anything(value: Value) -> bool:
-    """Whether a projected value shows anything."""
+    """Return True if any part of a projected value is visible."""
     if isinstance(value, Mapping) and value:
         return any(shows_anything(one) for one in value.values())
     if fields := record_fields(value):

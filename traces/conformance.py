@@ -16,7 +16,7 @@ from .trace import Outcome, Setting, Trace, TraceMeta
 
 
 def walk(semantics: Semantics, ir: SpecIR, meta: TraceMeta, *, steps: int, seed: int) -> Trace:
-    """A random run of a spec of at most so many steps; the same for the same seed.
+    """Draw a run of at most `steps` steps from any semantics, determined by the seed.
 
     It makes no claim, and stops early where no step has a next state.
     """

@@ -1,6 +1,4 @@
-"""A trace that gets stuck, and how it goes on where the flaw is not: deadlocks, and properties that
-are always possible.
-"""
+"""Continues a stuck trace (deadlock, always-possible property) on the spec without the flaw."""
 
 from __future__ import annotations
 
@@ -17,10 +15,10 @@ from .trace import Trace
 def goes_on(
     trace: Trace, semantics: Semantics, ir: SpecIR, *, max_states: int = 20_000
 ) -> Trace | None:
-    """The trace with the shortest way on to where its property holds, claiming nothing.
+    """Extend a trace by a shortest path to a state in which its property holds; drop its claim.
 
-    By the actions that the property names, on `semantics`: the trace's spec, with other flaws. Out
-    of a deadlock, any step will do. None if there is no way, or none among so many states.
+    The path uses the actions that the property names, on `semantics`: the trace's spec with other
+    flaws. Any step resolves a deadlock. Returns None if no path is found within the state limit.
     """
     if trace.meta.property_kind == "deadlock":
         return _one_more(trace, semantics)

@@ -41,7 +41,7 @@ class _Session:
         self._variables: tuple[str, ...] = ()
 
     def begin(self, initial: Named) -> None:
-        """Learn what the variables are called."""
+        """Record the names of the variables."""
         self._variables = tuple(initial)
 
     async def apply(self, label: Label, before: Named, after: Named) -> None:
@@ -52,7 +52,7 @@ class _Session:
             if inspect.isawaitable(result):
                 await result
             elif inspect.isgeneratorfunction(method) or inspect.isasyncgenfunction(method):
-                raise TypeError(f"{label.action} is a generator, which nobody runs")
+                raise TypeError(f"{label.action} is a generator, so its body never runs")
         except self._refusal as refused:
             raise StepRefused(str(refused)) from refused
 

@@ -1,7 +1,7 @@
-"""ITF files as documents: their form checked, their values still JSON.
+"""ITF documents with validated structure and undecoded values.
 
-This layer needs no spec: it says which spec, parameters and flaws a trace of ours belongs to, and
-gives one clear message for a file that is damaged, cut off, edited wrongly or no trace at all.
+This layer needs no spec. It reads the model, parameters and flaws of a Quorate trace, and gives one
+clear message for a file that is damaged, truncated or not a trace.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ VERSION = 1
 class Document:
     """An ITF file whose form has been checked; its values are still JSON.
 
-    `header` says what our own traces are about; it is None for a file of another tool, which
+    `header` is the metadata of a Quorate trace. It is None for a file from another tool, which
     `origin` then names. `state_meta` is parallel to `states`.
     """
 
@@ -97,12 +97,12 @@ def read_json(path: str | Path) -> Json:
 
 
 def parse_document(text: str, path: str) -> Document:
-    """Check the form of ITF text; `path` is what messages call it. Raises TraceError."""
+    """Parse and validate ITF text. `path` is used in messages. Raises TraceError."""
     return document_of(_parse_json(text, path), path)
 
 
 def document_of(root: Json, path: str) -> Document:
-    """Check the form of an ITF document; `path` is what messages call it. Raises TraceError."""
+    """Validate parsed ITF. `path` is used in messages. Raises TraceError."""
     if not isinstance(root, dict):
         raise fail(path, "an ITF trace, which is an object", root)
     for key in ("vars", "states"):
@@ -174,7 +174,7 @@ def object_at(item: Json, where: str) -> dict[str, Json]:
 
 
 def is_index(item: Json) -> bool:
-    """Whether an item is an integer from 0."""
+    """Return True for a non-negative integer."""
     return isinstance(item, int) and not isinstance(item, bool) and item >= 0
 
 
@@ -246,7 +246,7 @@ def _explored(meta: Mapping[str, Json], where: str) -> int | None:
 
 
 def text_at(meta: Mapping[str, Json], key: str, where: str) -> str:
-    """The string at a key, empty where there is none; raises TraceError."""
+    """Return the string at a key, or "" if it is absent. Raises TraceError."""
     item = meta.get(key, "")
     if not isinstance(item, str):
         raise fail(f"{where}, {key}", "a string", item)

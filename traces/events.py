@@ -1,4 +1,4 @@
-"""What happens where: the steps of a trace as events of processes and messages between them."""
+"""Interprets the steps of a trace as events at processes and messages between them."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ SYSTEM = "system"
 _SENDERS = ("source", "sender", "src", "origin", "from_")
 _RECEIVERS = ("target", "receiver", "destination", "recipient", "dest", "dst", "to")
 _CONTENTS = ("value", "command")
-"""Fields of messages whose nodes are what is talked about, and not who talks."""
+"""Message fields whose nodes are payload, not sender or receiver."""
 _MESSAGES = (Kind.DELIVER, Kind.DROP, Kind.DUPLICATE)
 
 
@@ -32,11 +32,11 @@ class Event:
 
 
 Participants = Callable[[Label], Event | None]
-"""Tells the event of a label for a spec it knows; None: derive it."""
+"""A spec-specific mapping from labels to events. Returning None falls back to `derive`."""
 
 
 def events(labels: Iterable[Label], participants: Participants | None = None) -> list[Event]:
-    """The event of each label, told by `participants` or derived."""
+    """Return the event of each label, from `participants` or else from `derive`."""
     return [(participants and participants(label)) or derive(label) for label in labels]
 
 
@@ -47,12 +47,12 @@ def lanes(found: Iterable[Event]) -> list[str]:
 
 
 def derive(label: Label) -> Event:
-    """The event of a label, from the nodes among its parameters and in its message.
+    """Infer a label's event from the nodes in its parameters and its message.
 
-    A delivery has a record among its parameters, the message, or says in its own parameters who
-    sent it to whom. It goes from the node in a field, else a parameter, such as `source` or
-    `sender` to the one in `target` or `receiver`, else to the node among the parameters. A message
-    that holds one node only is taken to come from it.
+    A delivery has a record parameter, the message, or names both ends in its own parameters. The
+    sender is a field, else a parameter, called `source`, `sender` or similar. The receiver is
+    `target` or `receiver`, else the node among the parameters. If a message holds only one node,
+    that is the sender.
     """
     nodes = {name: show(value) for name, value in label.parameters if _is_node(value)}
     message = next((value for _, value in label.parameters if is_record(value)), None)

@@ -1,4 +1,4 @@
-"""Traces without their types: what a document shows when its spec is not at hand, or not ours.
+"""Untyped traces, for displaying a document whose spec is not available.
 
 Quint and Apalache write ITF too. Such a trace can be looked at, but not replayed.
 """
@@ -21,10 +21,10 @@ _STEP = "step"
 
 
 def as_trace(document: Document) -> Trace:
-    """A trace to be shown: strings for nodes and members, `GenericRecord` for records.
+    """Decode a trace for display: strings for nodes and members, `GenericRecord` for records.
 
-    Actions and their parameters come from our own labels or from Quint's `mbt::` variables; where
-    there are none, every step is called `step`. Raises TraceError for what is not ITF.
+    Actions and parameters come from our labels or Quint's `mbt::` variables; without either, every
+    step is called `step`. Raises TraceError for invalid ITF.
     """
     try:
         return _as_trace(document)
@@ -69,7 +69,7 @@ def _label(item: Json, state: Mapping[str, Json], where: str) -> Label:
 
 
 def _described(item: Json, where: str) -> Value:
-    """A choice, which says what it is (`ValueCodec.describe`), without its type."""
+    """Decode a self-describing choice (`ValueCodec.describe`) without its type."""
     match item:
         case {"node": str(name), "sort": _} | {"member": str(name), "enum": _}:
             return name
@@ -91,7 +91,7 @@ def _described_pairs(item: Json, where: str) -> list[tuple[Value, Value]]:
 
 
 def _picks(item: Json, where: str) -> list[tuple[str, Value]]:
-    """Quint's record of nondeterministic picks: an option a name, `None` for one not made."""
+    """Decode Quint's nondeterministic picks: one option per name, `None` if unused."""
     if not isinstance(item, dict):
         return []
     picks = []

@@ -48,20 +48,20 @@ from .show import show
 from .trace import TraceError
 
 Json = Any
-"""What `json` reads and writes."""
+"""A value that `json` can read and write."""
 
 _INTEGER = re.compile(r"-?[0-9]{1,40}")
 _SHOWN = 60
 
 
 def found(item: Json) -> str:
-    """What was found, in short, for a message."""
+    """Describe an item briefly for an error message."""
     text = "null" if item is None else f"{item!r}"
     return text if len(text) <= _SHOWN else text[: _SHOWN - 3] + "..."
 
 
 def fail(where: str, allowed: str, item: Json) -> TraceError:
-    """The error for an item that is not what is allowed there."""
+    """Build the error for an item that is not allowed at this position."""
     return TraceError(f"{where}: expected {allowed}, found {found(item)}")
 
 
@@ -87,7 +87,7 @@ def pairs(item: Json, where: str, allowed: str) -> list[tuple[Json, Json]]:
 
 
 def without_payload(item: Json) -> bool:
-    """Whether the value of a variant says nothing, in any of the ways that tools write that.
+    """Return True if a variant's payload is empty, in any tool's notation.
 
     Quint has an empty tuple there, Apalache a unit of its own, itf-py null.
     """
@@ -294,7 +294,7 @@ class ValueCodec:
     # -- self-describing, for choices, whose types depend on the path through the action ----
 
     def describe(self, value: Value) -> Json:
-        """The JSON of a value, which says what it is."""
+        """Encode a value as self-describing JSON."""
         match value:
             case None | bool():
                 return value

@@ -1,4 +1,4 @@
-"""What the log of an implementation means, where it does not speak as the spec does."""
+"""Translates an implementation's log into the vocabulary of a spec."""
 
 from __future__ import annotations
 
@@ -12,14 +12,13 @@ Line = dict[str, Any]
 
 @dataclass(frozen=True)
 class LogMap:
-    """What the events of a log mean, where they are not called as the spec's actions.
+    """Maps the events of a log to a spec's actions.
 
-    `events`: for each name, the action or the actions that it may stand for; none, where it only
-    tells the state. `before`: for such a name, actions that may have happened at its node unseen,
-    right before it: who restarts has crashed. `unlogged`: actions that may happen anywhere between
-    two events without a line of their own, which takes longer to search; None: what networks do.
-    `read` makes a line of the documented form from one of the log's own, None where a line says
-    nothing of the spec; it may raise ValueError.
+    `events` gives the candidate actions for each event name; none if the event only reports state.
+    `before` gives actions that may have happened unlogged at the same node just before it, such as
+    the crash before a restart. `unlogged` lists actions that may happen anywhere, which slows the
+    search (None: the network's actions). `read` converts a line to the documented format, returns
+    None for an irrelevant line, and may raise ValueError.
     """
 
     events: Mapping[str, str | tuple[str, ...]] = field(default_factory=dict)

@@ -18,9 +18,9 @@ _RED = "rgb(255, 214, 214)"
 
 
 def mermaid(trace: Trace, *, participants: Participants | None = None, limit: int = LIMIT) -> str:
-    """The diagram's text. Beyond `limit` steps the middle is left out, and a note says so.
+    """Write the diagram. Beyond `limit` steps, a note replaces the middle.
 
-    The last step is in a red box, with what the trace shows.
+    The last step is in a red box, with the trace's claim.
     """
     labels = [*trace.labels]
     if trace.meta.trap is not None:
@@ -58,7 +58,7 @@ def _line(event: Event, number: int, keys: dict[str, str]) -> str:
 
 
 def escape(text: str) -> str:
-    """Text that Mermaid shows as it is: what has a meaning to it becomes a character code."""
+    """Replace Mermaid's special characters with character codes."""
     flat = " ".join(text.split())
     coded = _SAFE.sub(lambda match: f"#{ord(match[0])};", flat)
     return _END.sub(lambda match: f"#{ord(match[0][0])};{match[0][1:]}", coded)

@@ -1,4 +1,4 @@
-"""What is seen of an implementation that runs by itself: events, and what they may be on a spec."""
+"""Observed events of a running implementation, with the spec steps they may correspond to."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the code of others raises, as a line of text."""
+"""Formats an exception from user code as one line."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import traceback
 from pathlib import Path
 
 _CALLERS = {str(Path(__file__).with_name(name)) for name in ("run.py", "awaiting.py")}
-"""Where we only pass on what an adapter raises."""
+"""Files whose frames only forward an adapter's exceptions."""
 
 
 def told(error: BaseException) -> str:

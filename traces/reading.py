@@ -1,8 +1,7 @@
-"""What a replay says of the code: whether something is wrong with it, and what.
+"""Interprets a replay's outcome as a judgement of the code.
 
-One vocabulary for the terminal, the page and the files for pipelines. "Reproduced" by itself says
-neither: code with a flaw switched on should do what the flawed design does, and other code should
-not.
+The terminal, HTML and CI reports share this vocabulary. "Reproduced" alone is ambiguous: code with
+a flaw enabled should follow the flawed design, and other code should not.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from .trace import Outcome, TraceMeta
 
 
 class Mark(Enum):
-    """GOOD: nothing is wrong with the code. BAD: something is. OPEN: that cannot be told."""
+    """GOOD: the code behaves correctly. BAD: it does not. OPEN: undecided."""
 
     GOOD = "good"
     BAD = "bad"
@@ -32,10 +31,10 @@ class Reading:
 
 
 def reading(about: TraceMeta, result: ReplayResult, correct: ReplayResult | None = None) -> Reading:
-    """The reading of a replay on code that was told to have the flaws of the trace.
+    """Interpret a replay on code that was started with the trace's flaws.
 
-    `correct` is the same replay without them, for a trace that has some: most code has no such
-    switches, does the same either way, and then `correct` says it all.
+    `correct` is the same replay without them, if the trace has any. Most code has no flaw switches
+    and behaves the same both ways; then `correct` decides.
     """
     if correct is None or result.outcome is correct.outcome is Outcome.REPRODUCED:
         return of_correct(about, correct or result)
@@ -46,14 +45,14 @@ def reading(about: TraceMeta, result: ReplayResult, correct: ReplayResult | None
     if result.outcome in _UNTOLD:
         return _untold(result)
     told = "not reproduced, though the flaw is switched on in the code"
-    return Reading(Mark.BAD, f"{told}: it parts from the flawed design {_place(result)}")
+    return Reading(Mark.BAD, f"{told}: it diverges from the flawed design {_place(result)}")
 
 
 def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False) -> Reading:
-    """The reading of a replay on code in which no flaw is switched on.
+    """Interpret a replay on code with no flaw enabled.
 
-    `accepted` says that a design without flaws is known to break the property: that is a limit of
-    the protocol, and no mistake.
+    `accepted` means that the correct design is known to violate the property: a limit of the
+    protocol, not a bug.
     """
     if result.outcome in _UNTOLD:
         return _untold(result)
@@ -77,14 +76,14 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     if result.allowed:
         told = f"the code differs from the spec {_place(result)}"
         return Reading(Mark.BAD, f"{told}: the design without the flaw takes this step, too")
-    told = f"it parts from the flawed design {_place(result)}"
+    told = f"it diverges from the flawed design {_place(result)}"
     if result.outcome is Outcome.NOT_REPRODUCED:
         told = result.reason
     return Reading(Mark.GOOD, f"the code does not have this mistake: {told}")
 
 
 _UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC)
-"""Outcomes that say nothing of what the code does."""
+"""Outcomes that give no information about the code."""
 
 
 def _untold(result: ReplayResult) -> Reading:
@@ -95,7 +94,7 @@ def _untold(result: ReplayResult) -> Reading:
             told = "the spec no longer has this run, so it says nothing of the code"
             return Reading(Mark.BAD, f"{told}: {result.reason}")
         case _:
-            return Reading(Mark.OPEN, f"it cannot be told of the code: {result.reason}")
+            return Reading(Mark.OPEN, f"undecided for the code: {result.reason}")
 
 
 def _place(result: ReplayResult) -> str:
@@ -104,11 +103,11 @@ def _place(result: ReplayResult) -> str:
 
 
 def same_end(one: ReplayResult, other: ReplayResult) -> bool:
-    """Whether two replays of a trace ended in the same way, in the same place."""
+    """Return True if two replays of a trace ended in the same way at the same step."""
     return _end(one) == _end(other)
 
 
 def _end(result: ReplayResult) -> tuple[object, ...]:
-    """How and where a replay ended: the words of a reason may have addresses and times in them."""
+    """Return a comparison key for a replay's end. Reasons may contain addresses and times."""
     fields = tuple(one.field for one in result.differences)
     return result.outcome, result.step, result.label, fields

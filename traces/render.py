@@ -1,4 +1,4 @@
-"""Traces on a terminal: what each step changed, and who did it to whom."""
+"""Renders traces for the terminal: each step's participants and changes."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"
 
 
 class _Console(Console):
-    """A console that leaves a broken pipe to its user, where rich would end the process."""
+    """A console that raises on a broken pipe, where rich would exit."""
 
     def on_broken_pipe(self) -> None:
         raise  # called where the error is handled: it goes on
@@ -73,7 +73,7 @@ def render_text(
 
 
 def diagram_text(trace: Trace) -> str:
-    """The steps of a trace as a diagram in plain text: who takes which, from top to bottom."""
+    """Draw a trace as a plain-text sequence diagram."""
     return _text(lambda console: console.print(*_diagram(trace, None, True), sep="\n"))
 
 

@@ -37,20 +37,19 @@ PARTED = (Outcome.STATE_MISMATCH, Outcome.STEP_REFUSED, Outcome.UNEXPECTED_EFFEC
 """Outcomes of code that does something else than the spec."""
 
 Judge = Callable[[Named], bool | None]
-"""Whether an implementation's last state, as projected with its sentinels, shows what the trace
-claims; None where that cannot be told."""
+"""Checks the trace's claim on the implementation's last projected state; None if undecidable."""
 
 
 @dataclass(frozen=True)
 class ReplayResult:
-    """How a replay ended.
+    """The result of a replay.
 
-    `step` is the index of the state that was reached or aimed at (0: the initial state), `label`
-    the step that leads there, `on` which side ended it: `spec` or `implementation`. `steps` were
-    taken by both sides in agreement. `expected` is what the trace's header expects. `allowed` says
-    of code without the flaws of the trace that the spec without them takes the step, too: so the
-    code is wrong there. `shown` are the states of an implementation that agreed to the end, `blind`
-    says why that proves nothing of it: see `unproven`.
+    `step` is the index of the state reached or attempted (0: the initial state), `label` the step
+    to it, and `on` the side that ended the replay: `spec` or `implementation`. `steps` counts the
+    steps on which both agreed. `expected` comes from the trace's header. For code without the
+    trace's flaws, `allowed` means that the correct spec takes the step too, so the code is wrong.
+    `shown` has the states of an implementation that agreed to the end; `blind` explains why that
+    proves nothing (see `unproven`).
     """
 
     outcome: Outcome
@@ -71,7 +70,7 @@ class ReplayResult:
 
     @property
     def as_expected(self) -> bool:
-        """Whether the outcome is the one the trace expects."""
+        """True if the outcome is the one that the trace expects."""
         return self.outcome is self.expected
 
     @property
@@ -288,7 +287,7 @@ class _Implementation:
         return dict(zip(self.trace.variables, state, strict=True))
 
     def _forbidden(self, run: Run, label: Label) -> ReplayResult:
-        """Whether the code still does what the spec does not have after the last state."""
+        """Check if the code still takes the forbidden step after the last state."""
         last = len(self.trace.states) - 1
         state, here = self.trace.states[last], self.trace.named(last)
         steps = (
@@ -307,7 +306,7 @@ class _Implementation:
         return self._agreed(Outcome.REPRODUCED, last, reason)
 
     def _judged(self, run: Run, shown: Named, flaws: tuple[str, ...]) -> ReplayResult:
-        """All steps agree: does the implementation show what the trace claims?"""
+        """Check the trace's claim on the implementation, after all steps agreed."""
         last, about = len(self.trace.states) - 1, self.trace.meta
         if about.trap is not None:
             reason = (
@@ -342,7 +341,7 @@ class _Implementation:
         return self._agreed(Outcome.NOT_REPRODUCED, last, reason)
 
     def _equal(self, run: Run, shown: Named, last: int) -> ReplayResult:
-        """The states are equal where they can be seen; is what the property reads among that?"""
+        """Decide the claim from equal states, if the property's variables are visible."""
         name = self.trace.meta.property
         read = variables_read(name, self.ir) or frozenset(self.trace.variables)
         unseen = sorted(one for one in read if not shows_anything(shown.get(one, IGNORE)))
@@ -379,10 +378,10 @@ class _Implementation:
 
 
 def unproven(trace: Trace, shown: Sequence[Named], correct: Semantics) -> str:
-    """Why agreement with a flawed design says nothing of the code; empty where it does.
+    """Explain why agreement with a flawed design proves nothing about the code; else return "".
 
-    `correct` is the design without the flaw. It parts from the trace at some step: if what the
-    adapter shows there is what correct code would show, too, nobody can tell the two apart.
+    `correct` is the design without the flaw, and leaves the trace at some step. If the adapter's
+    projection there also fits `correct`, the two cannot be distinguished.
     """
     for index, label in enumerate(trace.labels, start=1):
         before, here = trace.named(index - 1), shown[index]

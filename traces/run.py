@@ -1,4 +1,4 @@
-"""An adapter's session: steps taken and states compared, every failure a value."""
+"""Steps an adapter's session and compares states, turning failures into outcomes."""
 
 from __future__ import annotations
 
@@ -39,14 +39,15 @@ from .trace import Outcome, Setting
 T = TypeVar("T")
 
 UNAIMED = Kind.DELIVER, Kind.TIMEOUT
-"""Kinds of step that may come to another step of the same kind: several actions of a spec share one
-timer or message. Any other step is about exactly what it says."""
+"""Kinds of step that may trigger another step of the same kind, because several actions share one
+timer or message. All other steps must happen exactly as labelled.
+"""
 ALL_EFFECTS = "all (the session has no method `effects`)"
 
 _GRACE = 0.5
 """Seconds that a coroutine has to end once it is cancelled."""
 _METHODS = "apply", "project", "close"  # what every session has
-_PAUSES = 0.0002, 0.05  # seconds between two questions whether all is quiet: the first, the longest
+_PAUSES = 0.0002, 0.05  # first and longest interval for polling `quiet`, in seconds
 
 
 class Stopped(Exception):
@@ -68,23 +69,23 @@ class Stopped(Exception):
 
 
 class Calls(Protocol):
-    """Where the methods of a session are called."""
+    """An executor for the methods of a session."""
 
     def __call__(self, what: str, function: Callable[[], T]) -> T:
-        """What the function returns. Raises Stopped where it does not."""
+        """Return the function's result. Raises Stopped if it fails or hangs."""
 
     def close(self) -> None:
         """No more calls come."""
 
     @property
     def stuck(self) -> bool:
-        """Whether the last call has not returned: no other can be made."""
+        """True if the last call has not returned, which blocks further calls."""
 
 
 class Here:
-    """Calls in the thread that asks: fast, and somebody else has to look at the clock.
+    """Makes calls in the current thread. This is fast, but the caller must enforce time limits.
 
-    `number` counts the calls, `doing` says what the last one is.
+    `number` counts the calls, and `doing` describes the latest.
     """
 
     stuck = False
@@ -104,7 +105,7 @@ class Here:
             raise _stopped(what, error) from None
 
     def close(self) -> None:
-        """End what coroutines have left."""
+        """Cancel the tasks that coroutines left running."""
         self._waiter.close()
 
 
@@ -136,7 +137,7 @@ class Apart:
         return future.result()
 
     def _answers(self) -> bool:
-        """Whether calls are taken again: a coroutine can be cancelled, a function not."""
+        """Return True if calls work again. A coroutine can be cancelled; a function cannot."""
         future: Future[None] = Future()
         self._calls.put((_nothing, future))
         return bool(wait([future], _GRACE).done)
@@ -147,10 +148,10 @@ class Apart:
 
 
 class Run:
-    """One session of an adapter. Methods raise Stopped where the run ends.
+    """One session of an adapter. Methods raise Stopped when the run ends.
 
-    What an adapter is given are copies. `patience` is how long to wait, after each step, until a
-    session is quiet that says whether it is (`Settles`). `compared` takes note of what it shows.
+    The adapter receives copies of values. `patience` is the time to wait after each step for a
+    `Settles` session to become quiet. `compared` records the variables it shows.
     """
 
     def __init__(
@@ -161,14 +162,14 @@ class Run:
         patience: float,
         compared: Compared | None = None,
     ) -> None:
-        # What a coroutine comes to is what its call gives (`Waiter`): no difference from here on.
+        # `Waiter` awaits coroutines, so asynchronous sessions need no special handling.
         self._adapter = cast(Adapter, adapter)
         self._variables = variables
         self._calls = calls
         self._patience = patience
         self.compared = Compared() if compared is None else compared
         self._session: Session | None = None
-        # What is asked after each step; to see whether a session has a method takes a while.
+        # Protocol checks are slow, so look up the per-step methods once.
         self._settles: Settles | None = None
         self._reports: ReportsEffects | None = None
         self._tears: Tears | None = None
@@ -208,17 +209,17 @@ class Run:
         return shown
 
     def take(self, label: Label, before: Named, after: Named) -> None:
-        """Take a step, whatever comes of it."""
+        """Take a step without comparing the resulting state."""
         session, text = self._given(), step_text(label)
         what = f"apply {text}"
         _done(what, self._calls(what, lambda: session.apply(label, dict(before), dict(after))))
         self._settle(text)
 
     def tear(self, steps: Iterable[Label], crashed: Callable[[], Iterable[Named]]) -> int:
-        """Try crashes between the effects of the last step; their number.
+        """Try crashes between the effects of the last step, and return their number.
 
-        `steps` are those that the spec had before it, `crashed` gives the states that its crashes
-        lead to from there. Stopped at a crash that the spec lacks.
+        `steps` are the spec's steps from the previous state, and `crashed` gives the states after
+        its crashes there. Raises Stopped for a crash that the spec lacks.
         """
         session, crashes = self._tears, [one for one in steps if one.kind is Kind.CRASH]
         if session is None or not crashes:
@@ -230,10 +231,10 @@ class Run:
         return len(tears)
 
     def attempt(self, label: Label, before: Named, is_allowed: Callable[[Named], bool]) -> bool:
-        """Ask for a step that the spec does not have here; whether it changes nothing.
+        """Try a step that the spec forbids here. Return True if nothing changed.
 
-        Stopped where it does something, but for states that are allowed. A step of several events
-        may end between two, where the spec has no state: that is counted in `Compared.halfway`.
+        Raises Stopped if it leads to a state that is not allowed. A step of several events may end
+        between two of them, where the spec has no state; `Compared.halfway` counts those.
         """
         text, partly = step_text(label), False
         try:
@@ -275,7 +276,7 @@ class Run:
             raise Stopped(Outcome.UNEXPECTED_EFFECT, reason) from None
 
     def effects(self) -> tuple[str, ...]:
-        """What the last step did beyond the spec's, if the session tells."""
+        """Return the last step's effects that the spec lacks, if the session reports them."""
         reports = self._reports
         if reports is None:
             return ()
@@ -296,7 +297,7 @@ class Run:
         return shown
 
     def violates(self, name: str) -> bool | None:
-        """Whether the implementation violates a property, None where the session cannot tell."""
+        """Ask the session if a property is violated; None if it cannot decide."""
         session = self._session
         if not isinstance(session, JudgesProperty):
             return None
@@ -304,7 +305,7 @@ class Run:
 
     @property
     def forks(self) -> bool:
-        """Whether the session can be copied."""
+        """True if the session can be copied."""
         return isinstance(self._session, Forks)
 
     def fork(self) -> Run:
@@ -316,7 +317,7 @@ class Run:
         return copied
 
     def close(self) -> str:
-        """End the session; what went wrong while closing, else empty."""
+        """Close the session. Return an error message, or "" on success."""
         if self._calls.stuck:
             return "the session did not answer and was left behind, not closed"
         session, self._session = self._session, None
@@ -334,7 +335,7 @@ class Run:
         return self._session
 
     def _settle(self, what: str) -> None:
-        """Wait until the session is quiet, if it says so."""
+        """Wait until a `Settles` session is quiet."""
         session = self._settles
         if session is None:
             return
@@ -349,7 +350,7 @@ class Run:
         _done("quiet", quiet)
 
     def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
-        """The state that is shown; Stopped where it is not the spec's, or came with more."""
+        """Return the projected state. Raises Stopped on a difference or on extra effects."""
         found = self.compared.differences(expected, shown)
         if found:
             _refuse_text(expected, shown)
@@ -368,13 +369,13 @@ def _having(session: Any, method: str) -> Any:
 
 
 def _done(what: str, result: object) -> None:
-    """Raise Stopped where a method was called, and nothing in it has run."""
+    """Raise Stopped if a method returned without running its body, as a generator does."""
     if kind := never_ran(result):
-        raise Stopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that nobody runs")
+        raise Stopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that is never run")
 
 
 def _refuse_text(expected: Named, shown: Named) -> None:
-    """Raise Stopped where a name stands for a node: the two look alike in a diff."""
+    """Raise Stopped if a string stands in for a node: the two look alike in a diff."""
     for variable, value in shown.items():
         text = first_text(value)
         if text is not None and first_text(expected[variable]) is None:
@@ -386,7 +387,7 @@ def _refuse_text(expected: Named, shown: Named) -> None:
 
 
 def _nothing() -> None:
-    """What is called to see whether calls are answered."""
+    """A no-op, used to probe if calls return."""
 
 
 def _serve(calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]) -> None:
@@ -396,7 +397,7 @@ def _serve(calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None
 
 
 def _stopped(what: str, error: BaseException) -> Stopped:
-    """What it means that a session raises this."""
+    """Translate a session's exception into an outcome."""
     match error:
         case StepRefused():
             reason = str(error) or "no reason given"

@@ -52,9 +52,9 @@ def show(value: Value) -> str:
 
 
 def show_briefly(value: Value) -> str:
-    """A value in one line, whatever its size: long collections by their number and their end.
+    """Format a value on one line; long collections show their size and last elements.
 
-    Of a map with many keys, those that have another value than most.
+    Large maps show only the keys that differ from the most common value.
     """
     match value:
         case tuple() if len(value) > FEW:
@@ -94,12 +94,12 @@ def _show_record(tag: str, fields: Iterable[tuple[str, Value]]) -> str:
 
 
 def is_record(value: Value) -> bool:
-    """Whether a value is a record, ours or another tool's."""
+    """Return True for a record, ours or another tool's."""
     return dataclasses.is_dataclass(value) and not isinstance(value, type)
 
 
 def record_fields(value: Value) -> tuple[tuple[str, Value], ...]:
-    """The fields of a record, ours or another tool's; none where it is no record."""
+    """Return the fields of a record, ours or another tool's; empty for other values."""
     if isinstance(value, GenericRecord):
         return value.fields
     if is_record(value):
@@ -113,7 +113,7 @@ def record_name(value: Value) -> str:
 
 
 def sorted_values(values: Iterable[Value]) -> list[Value]:
-    """Values in canonical order; by what is shown where they have none (traces of other tools)."""
+    """Sort values canonically, or by their text if they come from another tool."""
     items = list(values)
     try:
         return sorted(items, key=order_key)

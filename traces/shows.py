@@ -1,4 +1,4 @@
-"""Whether a run shows what its trace says it shows, judged by the meaning of the spec."""
+"""Checks a trace's claim against the semantics of its spec."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ SEARCH_LIMIT = 100_000
 
 @dataclass(frozen=True)
 class Shown:
-    """`answer` is None where it could not be decided; `reason` says what was found."""
+    """The result of checking a claim, with its reason. `answer` is None if undecided."""
 
     answer: bool | None
     reason: str
@@ -44,7 +44,7 @@ class _Subject:
 
 
 def shows(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Shown:
-    """Whether the trace, whose steps are those of the spec, shows its property as it claims.
+    """Check the claim of a trace whose steps are known to be valid.
 
     Raises TraceError where the spec has no such property.
     """
@@ -67,7 +67,7 @@ def valueless(
     state: State,
     after: State | None = None,
 ) -> tuple[str, Trap] | None:
-    """What has no value in a state or, with `after`, on a step: which property, and why.
+    """Find a property that traps in a state or, with `after`, on a step; return it with the trap.
 
     Mappings to abstract specs are evaluated too and, in a state, the constraint.
     """
@@ -175,7 +175,7 @@ def _bounds(subject: _Subject) -> Shown:
 
 
 def _valueless(subject: _Subject) -> Shown:
-    """A trace about bounds without a step that fails ends where a property has no value."""
+    """Check that a property traps at the end of a `bounds` trace that has no failing step."""
     ir, semantics, states = subject.ir, subject.semantics, subject.trace.states
     found = valueless(semantics, ir.properties, ir.refinements, states[-1])
     if found is None and len(states) > 1:
@@ -203,8 +203,9 @@ def fits(
     before: State | None,
     after: State,
 ) -> bool:
-    """Whether a step is one of the abstract spec, or changes nothing there; without `before`,
-    whether a state is an initial one. Raises `Trapped` where the mapping has no value.
+    """Return True if a step maps to an abstract step or a stutter.
+
+    Without `before`, check for an abstract initial state. Raises `Trapped` if the mapping traps.
     """
     target = Evaluator(refinement.abstract, universe)
     image = semantics.abstract(refinement.name, after)
@@ -230,7 +231,7 @@ def _always_possible(subject: _Subject) -> Shown:
 def _reachable(
     subject: _Subject, by: tuple[str, ...], wanted: Callable[[State], bool]
 ) -> bool | None:
-    """Whether a wanted state can be reached by these actions; None beyond SEARCH_LIMIT."""
+    """Return True if these actions can reach a wanted state; None beyond SEARCH_LIMIT."""
     semantics, start = subject.semantics, subject.last
     seen, queue = {start}, deque([start])
     # The evaluator says which steps there are: the reference takes long to try all.

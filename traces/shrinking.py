@@ -1,4 +1,4 @@
-"""Leaving out what a failing run does not need (delta debugging: Zeller, Hildebrandt 2002)."""
+"""Shrinks failing runs by delta debugging (Zeller and Hildebrandt, 2002)."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """The trace: one run of a spec, in memory.
 
-States and the labels of the steps between them, with what is needed to run it again: which spec,
-which parameters and flaws, which property it is about, and what a replay of it should say.
+It has states, step labels and the metadata for a replay: spec, parameters, flaws, property and
+expected outcome.
 """
 
 from __future__ import annotations
@@ -36,9 +36,10 @@ PROPERTY_KINDS = (
     "refinement",
     "inductive",
 )
-"""What a trace can be about. `sometimes`: it ends in a state, and `sometimes_step`: in a step, that
-a witness asked for. `inductive`: its last step breaks an invariant that all states before have; the
-first is any state of the types, and need not be reachable."""
+"""The kinds of claim. A `sometimes` trace ends in a witness state, a `sometimes_step` trace in a
+witness step. In an `inductive` trace the last step breaks an invariant that held until then, and
+the first state need not be reachable.
+"""
 
 
 _CLAIMS = {
@@ -49,17 +50,17 @@ _CLAIMS = {
     "always_possible": "{} is out of reach from the last state",
     "deadlock": "no step is possible in the last state",
     "bounds": "a property or the constraint cannot be evaluated in the last state",
-    "refinement": "the last step is no step of {}",
+    "refinement": "the last step is not a step of {}",
     "inductive": "{} is broken by the last step, out of a state that need not be reachable",
 }
 
 
 class TraceError(FileError):
-    """A trace that cannot be read, written or used; the message says what, where and why."""
+    """A trace cannot be read, written or used. The message gives the location and the reason."""
 
 
 class Outcome(Enum):
-    """How a replay can end. Each is kept apart, because each asks for another next step."""
+    """The possible outcomes of a replay. Each calls for a different response from the user."""
 
     REPRODUCED = "reproduced"
     NOT_REPRODUCED = "not_reproduced"
@@ -73,7 +74,7 @@ class Outcome(Enum):
 
 @dataclass(frozen=True)
 class TrapStep:
-    """The step after the last state, which has no next state: its label, and why."""
+    """A step that traps after the last state: its label and the trap."""
 
     label: Label
     trap: Trap
@@ -81,12 +82,11 @@ class TrapStep:
 
 @dataclass(frozen=True)
 class TraceMeta:
-    """Where a trace comes from and what it shows.
+    """The origin and claim of a trace.
 
-    `model` is a registered name or `path.py:Class`; `parameters` and `flaws` make its instance;
-    `outcome` is what a replay is expected to say; `command` reproduces the trace; `versions` are
-    those of the packages that had a part in it; `explored` is the distinct states of the search
-    that found it, where that is known.
+    `model` is a registered name or `path.py:Class`, instantiated with `parameters` and `flaws`.
+    `outcome` is the expected result of a replay, `command` reproduces the trace, and `versions`
+    lists the packages involved. `explored` counts the distinct states of the search, if known.
 
     1. `property` and `property_kind` are given both or not at all (a path without a claim).
     2. `property_kind` is one of `PROPERTY_KINDS`.
@@ -146,7 +146,7 @@ class Trace:
 
     @property
     def claim(self) -> str:
-        """What the trace shows, as a sentence; empty where it claims nothing."""
+        """The trace's claim as a sentence; empty if it has none."""
         meta = self.meta
         if meta.trap is not None:
             return f"{meta.trap.label.action} fails: {meta.trap.trap.message}"

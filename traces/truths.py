@@ -1,4 +1,4 @@
-"""Which properties are true where: every property of a spec, at each state of a trace."""
+"""Evaluates every property of a spec at each state of a trace."""
 
 from __future__ import annotations
 

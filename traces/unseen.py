@@ -1,4 +1,4 @@
-"""What an adapter does not show, for properties that are judged on projected states."""
+"""Placeholders for hidden values, used when properties are evaluated on projected states."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from .adapter import IGNORE, AnyOf
 
 
 class UnseenError(Exception):
-    """A property reads what the adapter does not show."""
+    """A property reads a value that the adapter hides."""
 
 
 class _Unseen:
-    """Stands for what cannot be seen; whoever looks at it is told so."""
+    """A hidden value. Using it raises UnseenError."""
 
     def _look(self, *_: object) -> Any:
         raise UnseenError

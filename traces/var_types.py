@@ -19,7 +19,7 @@ from ..language.ir.types import (
 
 
 def apalache_type(kind: Type) -> str:
-    """The type of what is written for a value of `kind`; nodes and members are strings."""
+    """Return the Apalache type of an encoded value. Nodes and members are strings."""
     match kind:
         case BoolType():
             return "Bool"

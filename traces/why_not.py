@@ -1,4 +1,4 @@
-"""Why a step is not possible: which guard is false, where it stands, when it would be true."""
+"""Explains a disabled step: the false guards, their locations, and when it becomes enabled."""
 
 from __future__ import annotations
 
@@ -59,11 +59,10 @@ class FalseGuard:
 
 @dataclass(frozen=True)
 class WhyNot:
-    """Why a step is not possible in a state of a trace.
+    """The reason a step is disabled in a state of a trace.
 
-    `guards` are the false conjuncts; empty where no guard is false, and `reason` then says what
-    else it is. `next_enabled` is the index of the next state of the trace in which the action
-    with these parameters is enabled, None where there is none.
+    `guards` are the false conjuncts; if there are none, `reason` gives the cause. `next_enabled` is
+    the index of the next state of the trace that enables the step, or None.
     """
 
     reason: str
@@ -83,7 +82,7 @@ class WhyNot:
 def why_not(
     label: Label, trace: Trace, index: int, semantics: Semantics, ir: SpecIR, universe: Universe
 ) -> WhyNot:
-    """Why the step is not possible in the state at `index` of a trace."""
+    """Explain why the step is disabled in the state at `index` of a trace."""
     later = _next_enabled(label, trace, index, semantics)
     action = next((one for one in ir.actions if one.name == label.action), None)
     if action is None:
@@ -130,7 +129,7 @@ def false_guards(
 
 
 class _Observer(Evaluator):
-    """The evaluator, taking down every guard that is false."""
+    """An evaluator that records every false guard."""
 
     def __init__(self, spec: SpecIR, universe: Universe, shown: Callable[[Value], str]) -> None:
         super().__init__(spec, universe)
@@ -161,7 +160,7 @@ class _Observer(Evaluator):
                 self.found.append(guard)
 
     def _values(self, conjunct: Expr, frame: Frame) -> Iterator[tuple[str, str]]:
-        """What the conjunct reads; of a quantifier, for the first elements that break it."""
+        """Yield the values a conjunct reads; for a quantifier, at its first counterexamples."""
         match conjunct:
             case Comprehension(_, Fold.ALL):
                 quantified, breaking = conjunct, False

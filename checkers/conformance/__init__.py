@@ -29,20 +29,19 @@ def conform(
 ) -> Conformance:
     """Drive an implementation along few runs of the spec that together cover its state graph.
 
-    The states are compared after every step. Each run is one session; where a step fails, what the
-    rest of its run would have covered is reached by other ways, if there are any.
+    States are compared after every step. Each run is one session. If a step fails, the rest of its
+    run is covered by other routes where possible.
 
-    `flaws` are those of the implementation (None: those of the instance). With `beyond`, a copy of
-    the implementation is asked in every state for the steps that the spec does not have there, but
-    for the environment's, and must refuse them, do nothing, or take another step of the spec; its
-    sessions need `fork`. What only the bounds of the instance forbid is counted apart, if `roomy`
-    is the same with bounds that are further away. With several `workers`, the runs are shared out
-    among processes.
+    `flaws` are enabled in the implementation (None: those of the instance). With `beyond`, each
+    step that the spec forbids in a state, except the environment's, is tried on a copy of the
+    session (`fork`). The copy must refuse it, do nothing, or take another step of the spec. If
+    `roomy` is the same instance with larger bounds, steps forbidden only by bounds are counted
+    separately. `workers` is the number of processes.
 
-    The limits are in states of the graph, in seconds for all, and in seconds for each call of the
-    adapter. `progress` is told a few times a second how far it is.
+    `max_states` limits the graph, `time_limit` the whole check and `step_limit` each adapter call,
+    both in seconds. `progress` is called a few times a second.
 
-    Raises UsageError, SpecErrors, and SpecProblem for a spec that has a step without a next state.
+    Raises UsageError, SpecErrors, and SpecProblem if a step of the spec traps.
     """
     if not 1 <= workers <= 64:
         raise UsageError(f"workers is {workers}; allowed: 1 to 64")

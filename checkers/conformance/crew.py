@@ -15,14 +15,14 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class Wire:
-    """What a process shares with the one that started it."""
+    """A worker's number, and the memory it shares with its parent."""
 
     number: int
     stopped: Any
     progress: Any
 
     def tell(self, done: int) -> None:
-        """Say how far it is. Raises KeyboardInterrupt where all are to end."""
+        """Report progress. Raises KeyboardInterrupt if the workers should stop."""
         self.progress[self.number] = done
         if self.stopped.value:
             raise KeyboardInterrupt

@@ -22,10 +22,10 @@ from .moves import Mask
 
 @dataclass(frozen=True)
 class Walk:
-    """A run to be driven: where it begins, and its moves.
+    """A planned run: its start and its moves.
 
-    `tries` says after how many moves to ask, too, for the steps that the spec does not have there:
-    for all in `Ground.others`, or for those whose numbers are `asked`.
+    `tries` lists the move counts after which forbidden steps are also tried: all of
+    `Ground.others`, or those with the indices `asked`.
     """
 
     start: int
@@ -36,8 +36,10 @@ class Walk:
 
 @dataclass(frozen=True)
 class Failure:
-    """What ended a run after `taken` moves of a walk: the next one or, with `beyond`, a step that
-    the spec does not have there, by its number in `Ground.others`. With neither, the start.
+    """The failure of a walk after `taken` moves.
+
+    It happened at the next move or at the forbidden step `Ground.others[beyond]`; with neither, at
+    the start.
     """
 
     walk: Walk
@@ -62,12 +64,10 @@ class Failure:
 
 @dataclass
 class Driven:
-    """What came of some walks: the moves that were made with the same result, and the others; and
-    what of the states was compared.
+    """Accumulated results of walks: agreeing moves, failing moves and compared variables.
 
-    `tried` are the states where steps beyond the spec were asked for; of these, `refused` counts by
-    action those that left everything as it was, `excused` by step those that were taken as the spec
-    takes them where its bounds are further away.
+    `tried` has the states in which forbidden steps were tried. `refused` counts, per action, those
+    that changed nothing; `excused` counts, per step, those that larger bounds allow.
     """
 
     covered: Mask
@@ -83,7 +83,7 @@ class Driven:
     compared: Compared = field(default_factory=Compared)
 
     def add(self, other: Driven) -> None:
-        """Take over what came of other walks. Several may have met the same failure."""
+        """Merge the results of other walks, which may include the same failures."""
         known = {failure.move for failure in self.failures if failure.move is not None}
         self.failures += [one for one in other.failures if one.move not in known]
         self.covered |= other.covered
@@ -110,7 +110,7 @@ class Drive:
     done: Driven
     calls: Here = field(default_factory=Here)
     given_up: bool = False
-    """Set from outside, to have it end."""
+    """Set by another thread to stop the drive."""
 
     def __post_init__(self) -> None:
         """Nothing is under way."""
@@ -126,7 +126,7 @@ class Drive:
                 self._drive(walk)
 
     def _worth(self, walk: Walk) -> bool:
-        """Whether there is something new in the part of a walk that does not fail."""
+        """Return True if the walk covers something new before its first failing move."""
         moves = np.asarray(walk.moves)
         failing = np.flatnonzero(self.done.failing[moves])
         good = len(moves) if not len(failing) else int(failing[0])
@@ -166,7 +166,7 @@ class Drive:
         return run.tear(self.ground.labels(state), lambda: self.ground.crashed(state))
 
     def _close(self, run: Run, walk: Walk) -> None:
-        """End a session; that it cannot be ended is a failure of the adapter, once."""
+        """Close a session. The first failure to close is recorded as an adapter error."""
         problem = run.close()
         if problem and not self.given_up and not self._unclosed:
             self._unclosed = True
@@ -174,7 +174,7 @@ class Drive:
             self.done.failures.append(Failure.of(walk, len(walk.moves), stopped))
 
     def _started(self, position: int) -> Run:
-        """A session in an initial state. It is no copy: starts may share state by mistake."""
+        """Start a new session. Copying one would hide state that sessions share by mistake."""
         compared = self.done.compared
         run = Run(self.adapter, self.ground.names, self.calls, self.patience, compared)
         try:
@@ -186,7 +186,7 @@ class Drive:
         return run
 
     def _try_others(self, run: Run, walk: Walk, taken: int) -> None:
-        """Have copies take the steps that the spec does not have here."""
+        """Try the forbidden steps on copies of the session."""
         if taken not in walk.tries:
             return
         if not run.forks:
@@ -211,15 +211,13 @@ class Drive:
                 self._close(copied, Walk(walk.start, walk.moves[:taken]))
 
     def _attempt(self, run: Run, number: int, state: int) -> None:
-        """Stopped where the implementation does something that the spec does not allow."""
+        """Try a forbidden step. Raises Stopped if the implementation takes it."""
         label, before = self.ground.others[number], self.ground.state(state)
         if run.attempt(label, before, lambda shown: self._is_allowed(state, label, shown)):
             self.done.refused[label.action] += 1
 
     def _is_allowed(self, state: int, label: Label, shown: Named) -> bool:
-        """Whether the spec has a step to what is shown: another one of the kind, or this one where
-        its bounds are further away.
-        """
+        """Return True if a similar step, or this one with larger bounds, gives the shown state."""
 
         def is_among(states: Iterable[Named]) -> bool:
             return any(not state_differences(one, shown) for one in states)

@@ -1,4 +1,4 @@
-"""Rounds of planning and driving, until all that can be reached was driven; then the result."""
+"""Plans and drives walks in rounds until every reachable move is covered."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ from .planning import Tree, least, plan
 from .result import Conformance, Cover
 from .watching import Ended, watched
 
-_STUCK = 3  # calls that never returned, until it is enough
+_STUCK = 3  # hanging calls after which the check gives up
 _FEW = 50  # moves that are not worth a process
 
 
 @dataclass(frozen=True)
 class Options:
-    """The options of `conform`, which says what they mean."""
+    """The options documented at `conform`."""
 
     cover: Cover
     flaws: tuple[str, ...]
@@ -84,10 +84,10 @@ class _Engine:
     # -- driving -----------------------------------------------------------------------------------
 
     def drive(self) -> None:
-        """Round after round: what a failure kept from being driven is planned anew."""
+        """Drive in rounds, planning again for the moves that failures cut off."""
         stuck = 0
         starts = self.moves.initial
-        # Where nothing follows an initial state, or it is one of several, no run may begin there.
+        # The plan may skip an initial state that has no successor or is one of several.
         alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
         walks: Iterator[Walk] = iter([] if alone else [Walk(one, ()) for one in starts.tolist()])
         wanted, planned = self._planned()
@@ -105,7 +105,7 @@ class _Engine:
                     break
 
     def _planned(self) -> tuple[int, Iterator[Walk]]:
-        """How many moves are left that can be made, and the walks that make them."""
+        """Return the number of reachable moves left, and walks that cover them."""
         usable = ~self.done.failing
         tree = Tree.of(self.moves, usable, self.moves.initial)
         wanted = self._wanted(usable & tree.reached()[self.moves.source])
@@ -125,7 +125,7 @@ class _Engine:
         return wanted
 
     def _with_tries(self, walks: Iterable[Walk]) -> Iterator[Walk]:
-        """The walks, with the steps beyond the spec to be tried where a state is first met."""
+        """Schedule the forbidden steps for the first visit of each state."""
         tried = set(self.done.tried)
         for walk in walks:
             tries = []
@@ -137,7 +137,7 @@ class _Engine:
             yield replace(walk, tries=frozenset(tries))
 
     def _round(self, walks: Iterator[Walk], wanted: int) -> list[Ended]:
-        """Drive walks, in several processes where that is asked for and they are worth it."""
+        """Drive walks, in parallel if there are enough of them."""
         workers = min(self.options.workers, 1 + wanted // _FEW)
         if workers == 1:
             answers = [self._driven(walks, self._tell)]
@@ -155,9 +155,10 @@ class _Engine:
     def _driven(
         self, walks: Iterable[Walk], tell: Callable[[int], None], done: Driven | None = None
     ) -> tuple[Driven, Ended]:
-        """Drive walks in this process. `tell` is told the steps so far.
+        """Drive walks in this process, reporting the step count to `tell`.
 
-        What was done before counts; with `done` that does instead, and there is no deadline.
+        Earlier results are taken into account. If `done` is given, it replaces them and there is no
+        deadline.
         """
         limit, patience = self.options.time_limit, self.options.step_limit
         deadline = None if limit is None or done is not None else self.started + limit
@@ -195,14 +196,14 @@ class _Engine:
         )
 
     def _again(self, walk: Walk) -> Sequence[Failure]:
-        """How one walk fails on a fresh session, whatever was driven before."""
+        """Repeat a walk in a new session, ignoring earlier results, and return its failures."""
         nothing = Driven(np.zeros(self.moves.number, bool), np.zeros(self.moves.number, bool))
         return self._driven([walk], lambda _: None, nothing)[0].failures
 
     # -- the result --------------------------------------------------------------------------------
 
     def result(self) -> Conformance:
-        """What was driven, and how it failed."""
+        """Summarise coverage and failures."""
         graph, done = self.graph, self.done
         seconds = time.perf_counter() - self.explored
         driven = np.zeros(graph.edges, bool)
@@ -245,7 +246,7 @@ class _Engine:
         )
 
     def _claimed(self) -> set[str]:
-        """The variables that properties read; all where there is no property."""
+        """Return the variables that properties read; all of them if there are no properties."""
         ir = self.graph.instance.ir
         names = [item.name for item in ir.properties]
         read = [variables_read(name, ir) or frozenset(self.ground.names) for name in names]

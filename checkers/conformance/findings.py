@@ -1,4 +1,4 @@
-"""Failures as divergences: in groups, each with a run that shows it, as short as can be."""
+"""Groups failures into divergences, each with a short run that reproduces it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .result import Divergence, Group
 
 
 class _Key(NamedTuple):
-    """What divergences of one group have in common."""
+    """The key by which divergences are grouped."""
 
     action: str
     outcome: Outcome
@@ -28,9 +28,9 @@ class _Key(NamedTuple):
 
 @dataclass
 class Findings:
-    """Makes divergences of failures. `again` says how a walk fails on a fresh session.
+    """Turns failures into divergences. `again` repeats a walk in a new session.
 
-    `budget` is how many steps may be taken to find shorter runs, for all groups together.
+    `budget` is the total number of steps to spend on finding shorter runs.
     """
 
     ground: Ground
@@ -39,7 +39,7 @@ class Findings:
     budget: int
 
     def divergence(self, failure: Failure) -> Divergence:
-        """A failure, by the state in which it came about."""
+        """Describe a failure by the state in which it occurred."""
         ground, walk = self.ground, failure.walk
         label = None if failure.move is None else ground.label(failure.move)
         return Divergence(
@@ -52,7 +52,7 @@ class Findings:
         )
 
     def groups(self, failures: Sequence[Failure]) -> tuple[Group, ...]:
-        """Those of the same action, outcome and variables together, and one that is near."""
+        """Group failures by action, outcome and variables, with a short example for each."""
         if not failures:
             return ()
         moves = self.ground.moves
@@ -79,10 +79,10 @@ class Findings:
         return _Key(action, about.outcome, about.fields, about.beyond)
 
     def _shortened(self, failure: Failure, key: _Key, tree: Tree) -> Failure:
-        """The same failure after a shortest way, if it comes about there too.
+        """Try to reproduce a failure on a shortest path.
 
-        It need not: what code remembers may depend on the way. Then steps of the way that it took
-        are left out, as far as it still comes about.
+        Hidden state may make the failure depend on the path. In that case, delete steps from the
+        original path instead.
         """
         position = self._position(failure)
         way = tree.way(position)
@@ -93,14 +93,14 @@ class Findings:
         return self._fails(start, (*way, *last), key) or self._lighter(failure, key)
 
     def _fails(self, start: int, moves: Sequence[int], key: _Key) -> Failure | None:
-        """How these moves fail in the same way; a step beyond the spec is tried after the last."""
+        """Return the matching failure of these moves, if any. A forbidden step is tried last."""
         self.budget -= len(moves)
         tries = frozenset((len(moves),) if key.beyond else ())
         found = self.again(Walk(start, moves, tries))
         return next((one for one in found if self._key(one) == key), None)
 
     def _lighter(self, failure: Failure, key: _Key) -> Failure:
-        """The same failure on a way of which no step can be left out."""
+        """Delete steps for as long as the failure remains."""
         start, found = failure.walk.start, failure
         label = self.ground.label
         last = () if failure.move is None else (label(failure.move),)

@@ -1,4 +1,4 @@
-"""The graph as implementations are driven through it: states by name, moves with labels."""
+"""The state graph as drivers need it, with named variables and labelled moves."""
 
 from __future__ import annotations
 
@@ -31,8 +31,10 @@ _BY_ENVIRONMENT = (
 
 
 class Ground:
-    """`others`, with `beyond`, are all steps that the spec has anywhere, but the environment's and
-    what is `trusted`. `roomy` is the instance with its bounds further away, if known.
+    """The graph and moves that all drivers share.
+
+    With `beyond`, `others` has every step of the graph except the environment's and the `trusted`
+    ones. `roomy` is the instance with larger bounds, if known.
     """
 
     def __init__(
@@ -67,7 +69,7 @@ class Ground:
         return zip(self.labels(state), self.graph.targets(state), strict=True)
 
     def like(self, state: int, label: Label) -> Iterator[Named]:
-        """The targets of the steps that this one may come to: see `UNAIMED`."""
+        """Yield the targets of the steps that may happen in place of this one; see `UNAIMED`."""
         if label.kind in UNAIMED:
             yield from (self.state(to) for one, to in self._steps(state) if one.kind is label.kind)
 
@@ -80,10 +82,10 @@ class Ground:
             yield dict(zip(self.names, one, strict=True))
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
-        """Where a step leads that the spec lacks in a state for no other reason than its bounds.
+        """Yield the targets of a step that only the instance's bounds forbid.
 
-        They are there to keep the graph finite, and bind no implementation. A number that an
-        invariant depends on is no such bound: the step has to keep the invariants.
+        Bounds keep the graph finite and do not apply to implementations. The step must still
+        preserve the invariants: a number that they depend on is not a mere bound.
         """
         if self._roomy is not None:
             for taken in self._roomy.taken(self.graph.state(state), label):
@@ -103,7 +105,7 @@ class Ground:
         return True
 
     def guards(self, state: int, label: Label) -> tuple[FalseGuard, ...]:
-        """The guards for which the spec lacks a step in a state."""
+        """Return the false guards that disable a step in a state."""
         instance = self.graph.instance
         ir = instance.ir
         action = next(one for one in ir.actions if one.name == label.action)
@@ -131,9 +133,9 @@ class Ground:
         return tuple(found)
 
     def position_after(self, start: int, moves: Sequence[int], taken: int) -> int:
-        """Where so many of the moves lead."""
+        """Return the position after a prefix of the moves."""
         return int(self.moves.target[moves[taken - 1]]) if taken else start
 
     def state_after(self, start: int, moves: Sequence[int], taken: int) -> int:
-        """The number of the state after so many of the moves."""
+        """Return the state's number after a prefix of the moves."""
         return int(self.moves.state[self.position_after(start, moves, taken)])

@@ -1,7 +1,7 @@
-"""What is to be covered, as a graph: positions to be in, and moves between them.
+"""The coverage goal as a graph of positions and moves.
 
-To drive every edge, positions are states. To drive every pair of consecutive edges, a position is
-an edge by which a state was entered: each way out of it is then tried after each way in.
+For edge coverage, positions are states. For edge-pair coverage, a position is the edge by which a
+state was entered, so each outgoing edge is tried after each incoming one.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ class Moves:
 
     @property
     def positions(self) -> int:
-        """How many positions there are."""
+        """The number of positions."""
         return len(self.state)
 
     @property
     def number(self) -> int:
-        """How many moves there are."""
+        """The number of moves."""
         return len(self.edge)
 
     @cached_property

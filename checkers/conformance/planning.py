@@ -1,9 +1,8 @@
-"""Few runs that together make all moves that are wanted.
+"""Plans a small set of runs that covers the wanted moves.
 
-A position has to be entered as often as it is left. Where it is left more often, the way to it is
-gone once more for each time: demands are passed up a tree of shortest ways, from the farthest
-positions on. What is then balanced falls apart into runs and circles, and the circles are gone
-where a run passes by. How near that is to the best can be told: see `least`.
+A position must be entered as often as it is left. Each missing entry repeats the shortest path to
+it; these demands are propagated up a shortest-path tree, deepest first. The balanced graph splits
+into runs and cycles, and cycles are spliced into runs. `least` gives a lower bound.
 """
 
 from __future__ import annotations
@@ -22,8 +21,8 @@ _MANY = 500_000  # steps that are not planned before the first is driven
 
 @dataclass(frozen=True)
 class Tree:
-    """Shortest ways from some positions: `came` is the last move of the way to each, or -1;
-    `levels` has the positions by their distance.
+    """A shortest-path tree. `came` is the last move to each position, or -1; `levels` groups the
+    positions by distance.
     """
 
     moves: Moves
@@ -32,7 +31,7 @@ class Tree:
 
     @classmethod
     def of(cls, moves: Moves, usable: Mask, starts: Numbers) -> Tree:
-        """The ways over usable moves."""
+        """Build the tree over the usable moves."""
         came = np.full(moves.positions, -1)
         seen = np.zeros(moves.positions, bool)
         seen[starts] = True
@@ -48,13 +47,13 @@ class Tree:
         return cls(moves, came, tuple(levels[:-1]))
 
     def reached(self) -> Mask:
-        """Which positions there is a way to."""
+        """Return the mask of reachable positions."""
         found = np.zeros(self.moves.positions, bool)
         found[np.concatenate([np.zeros(0, np.int64), *self.levels])] = True
         return found
 
     def way(self, position: int) -> list[int]:
-        """The moves of the way to a position."""
+        """Return the moves of the path to a position."""
         way = []
         while (move := int(self.came[position])) >= 0:
             way.append(move)
@@ -63,10 +62,10 @@ class Tree:
 
 
 def plan(tree: Tree, wanted: Mask) -> Iterator[list[int]]:
-    """Runs, as lists of moves, that make all wanted ones; other moves are those of the tree.
+    """Yield runs, as lists of moves, that cover the wanted moves, connected by tree moves.
 
-    The tree has the ways from the initial positions, and reaches all wanted moves. Runs are made as
-    they are asked for: nobody may have the time for all.
+    The tree must reach all wanted moves from the initial positions. Runs are generated lazily,
+    since a time limit may stop the caller early.
     """
     moves, times = tree.moves, wanted.astype(np.int64)
     lacking = _lacking(moves, times)
@@ -82,10 +81,10 @@ def plan(tree: Tree, wanted: Mask) -> Iterator[list[int]]:
 
 
 def _parts(tree: Tree, run: list[int]) -> Iterator[list[int]]:
-    """A long run as several, each of which begins with the way to where the last one ended.
+    """Split a long run; each part starts with the path to the end of the previous one.
 
-    Sessions fail, and are shared out: a run should not be all there is. A part is longer than the
-    way to it, so that most steps are new.
+    Short runs can be distributed and lose less when a session fails. A part is longer than the path
+    to it, so most steps are new.
     """
     start, way = 0, list[int]()
     while start < len(run):
@@ -97,7 +96,7 @@ def _parts(tree: Tree, run: list[int]) -> Iterator[list[int]]:
 
 
 def least(moves: Moves) -> int:
-    """No set of runs makes all moves in fewer steps.
+    """Return a lower bound on the steps needed to cover all moves.
 
     Each move is a step. A position that is left more often than it is entered has to be entered
     again, by a way that begins where a run can: at the start, or where more moves end than begin.
@@ -111,14 +110,14 @@ def least(moves: Moves) -> int:
 
 
 def _lacking(moves: Moves, times: Numbers) -> Numbers:
-    """How much more often each position is left than entered."""
+    """Return out-degree minus in-degree for each position."""
     left = np.bincount(moves.source, times, moves.positions)
     entered = np.bincount(moves.target, times, moves.positions)
     return (left - entered).astype(np.int64)
 
 
 class _Walks:
-    """Takes moves, each as often as it is to be made, and makes runs of them."""
+    """Assembles runs from a multiset of moves."""
 
     def __init__(self, moves: Moves, times: Numbers, tree: Tree) -> None:
         self._tree = tree
@@ -131,9 +130,7 @@ class _Walks:
         self._end = moves.first[1:].data
 
     def runs(self, starts: list[tuple[int, int]]) -> Iterator[list[int]]:
-        """The runs that end somewhere else, and all circles: on the way of these runs, if that can
-        be told at once, else in runs of their own.
-        """
+        """Yield the open runs, with cycles spliced in where that is easy, then the other cycles."""
         open_ones = ((start, self._trail(start)) for start, count in starts for _ in range(count))
         if self._at_once:
             for start, run in list(open_ones):
@@ -144,7 +141,7 @@ class _Walks:
                 yield self._tree.way(position) + self._with_circles(position, [])
 
     def _more(self, position: int) -> bool:
-        """Whether a move out of a position is left; it is the next one."""
+        """Advance to the next unused move out of a position; return False if there is none."""
         move, end = self._next[position], self._end[position]
         while move < end and not self._left[move]:
             move += 1
@@ -161,7 +158,7 @@ class _Walks:
         return trail
 
     def _with_circles(self, start: int, run: list[int]) -> list[int]:
-        """The run, and wherever circles are left on its way, these first."""
+        """Splice the remaining cycles into a run that passes them."""
         done: list[int] = []
         ahead = [-1, *run][::-1]  # moves still to be made; the first only stands for the start
         while ahead:

@@ -1,4 +1,4 @@
-"""What driving an implementation through a state graph comes to."""
+"""The result of a conformance check."""
 
 from __future__ import annotations
 
@@ -16,11 +16,10 @@ from ...traces.trace import Outcome, Trace
 
 
 class Cover(Enum):
-    """What is covered.
+    """The coverage criterion.
 
-    EDGES: every step out of every state (all transitions, or 0-switch coverage). ACTIONS: every
-    action once. PATHS: every two steps in a row (transition pairs, edge pairs, 1-switch coverage):
-    each way out of a state after each way into it, which finds what code remembers of the way.
+    EDGES: every transition (0-switch coverage). ACTIONS: every action once. PATHS: every pair of
+    consecutive transitions (1-switch coverage), which exposes hidden state in the code.
     """
 
     EDGES = "edges"
@@ -29,11 +28,11 @@ class Cover(Enum):
 
 
 class Agreement(Enum):
-    """The answer.
+    """The verdict of a conformance check.
 
-    CONFORMS: all that was to be covered was driven, and the states agreed. DIVERGED: a step was
-    refused, came to another state, or did more. INCONCLUSIVE: not all was driven, and what was
-    agreed. ERROR: the adapter failed.
+    CONFORMS: coverage is complete and all states agreed. DIVERGED: a step was refused, reached
+    another state or had extra effects. INCONCLUSIVE: no divergence, but coverage is incomplete.
+    ERROR: the adapter failed.
     """
 
     CONFORMS = "conforms"
@@ -44,7 +43,7 @@ class Agreement(Enum):
 
 @dataclass(frozen=True)
 class Divergence:
-    """A step on which spec and implementation part.
+    """A step on which spec and implementation disagree.
 
     1. `label` is the step out of `state`, None where they differ at the start.
     2. With `beyond`, the spec has no such step there; the implementation takes one all the same.
@@ -84,25 +83,23 @@ class Group:
 
 @dataclass(frozen=True)
 class Conformance:
-    """What came of it.
+    """Coverage and divergences of a conformance check.
 
-    1. `states` and `edges` are those of the spec's graph; `driven` edges were taken by the
-       implementation, with the same result.
-    2. `covered` of `wanted` is what was asked for: edges, actions, or pairs of edges.
-       `actions` has the driven edges of each action, and all.
-    3. `steps` and `sessions` are what that took, in `seconds` after those for the graph; `least`
-       is a number of steps without which it cannot be done, None for actions.
-    4. `divergences` has every step that did not come to the same, `groups` the same in groups.
-    5. `attempts` counts steps that the spec does not allow, and the implementation was asked for;
-       `refused` those of each action that changed nothing, `excused` those of each step that it
-       took, and only the bounds of the instance forbid; `bounded` is their sum.
-    6. `reasons` say why something is left out; empty where nothing is.
-    7. `not_driven` is what the spec itself leaves out: steps beyond its bounds, or its constraint.
-    8. `compared` says in how many states each variable was compared, `hidden` which parts of one
-       the adapter never showed, `overlooked` the kinds of effect that nobody looked at.
-    9. `tears` counts the crashes between two effects of a step that were tried.
-    10. `halfway` counts by action the attempts that ended between two events of one step, in a
-        state that the spec cannot judge.
+    1. `states` and `edges` measure the spec's graph. The implementation agreed on `driven` edges.
+    2. `covered` of `wanted` is the progress in edges, actions or edge pairs. `actions` has the
+       driven and total edges per action.
+    3. `steps`, `sessions` and `seconds` are the cost, without building the graph. `least` is a
+       lower bound on the steps; None for action coverage.
+    4. `divergences` has every step that disagreed; `groups` groups them.
+    5. `attempts` counts the forbidden steps tried. `refused` counts, per action, those that changed
+       nothing; `excused`, per step, those taken that only bounds forbid (total: `bounded`).
+    6. `reasons` explain incomplete coverage.
+    7. `not_driven` lists the steps that the spec's own bounds and constraint cut off.
+    8. `compared` counts the states in which each variable was compared. `hidden` has the parts that
+       the adapter never showed, `overlooked` the kinds of effect never checked.
+    9. `tears` counts the crashes tried between two effects of a step.
+    10. `halfway` counts, per action, the attempts that ended between two events of one step, in a
+       state that the spec cannot judge.
     """
 
     cover: Cover
@@ -139,7 +136,7 @@ class Conformance:
 
     @property
     def agreement(self) -> Agreement:
-        """The answer; an error goes before a divergence, as nothing is known of the code then."""
+        """The verdict. An adapter error takes precedence, since it makes divergences unreliable."""
         outcomes = {one.outcome for one in self.divergences}
         if Outcome.ADAPTER_ERROR in outcomes:
             return Agreement.ERROR

@@ -1,4 +1,4 @@
-"""Work in a thread of its own, with somebody who looks at the clock meanwhile."""
+"""Runs work in a thread while the caller enforces time limits."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from enum import Enum
 
 from ...traces.run import Here
 
-_EVERY = 0.1  # seconds between two looks
+_EVERY = 0.1  # polling interval in seconds
 
 
 class Ended(Enum):
-    """How work ended: done, past the deadline, by an interrupt, or in a call that never returns."""
+    """The reason work ended: completion, the deadline, an interrupt or a call that hangs."""
 
     DONE = "done"
     LATE = "late"
@@ -31,10 +31,10 @@ def watched(
     tick: Callable[[], None],
     give_up: Callable[[], None],
 ) -> Ended:
-    """Have work done that makes calls; `tick` is called now and then.
+    """Run work that makes adapter calls, and call `tick` regularly.
 
-    `deadline` is by the clock of `time.perf_counter`. Work that has to end early is told by
-    `give_up`, and has `call_limit` seconds for the call it is in.
+    `deadline` is a `time.perf_counter()` value. `give_up` asks the work to stop early; it then has
+    `call_limit` seconds to finish its current call.
     """
     future: Future[None] = Future()
     # A daemon: a call that never returns must not keep the process from ending.
@@ -65,5 +65,5 @@ def _done(work: Callable[[], None], future: Future[None]) -> None:
     try:
         work()
         future.set_result(None)
-    except BaseException as error:  # noqa: BLE001 - handed to who waits for the result
+    except BaseException as error:  # noqa: BLE001 - raised again in the waiting thread
         future.set_exception(error)

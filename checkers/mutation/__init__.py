@@ -1,1 +1,1 @@
-"""Mutation: small mistakes made on purpose, and who notices them."""
+"""Mutation testing of specs and implementations."""

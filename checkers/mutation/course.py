@@ -1,4 +1,4 @@
-"""What an implementation has to follow to pass: runs of its specs, and counterexamples."""
+"""The checks that mutated code must pass: runs of its specs, and stored counterexamples."""
 
 from __future__ import annotations
 
@@ -23,19 +23,19 @@ from ..conformance.planning import Tree, plan
 from ..explorer.graph import graph_of
 
 STATES = 10_000
-"""States of a graph, at most."""
+"""The maximum number of states explored per instance."""
 EDGES = 40
-"""Edges of a graph that are driven, spread over all; the ways to them are driven too."""
+"""The number of edges sampled from a graph. The paths to them are driven too."""
 TRIES = 3
-"""Runs on which a step is tried, too, that a guard of the spec forbids there; for each guard."""
+"""The number of runs, per guard, on which a step that it forbids is tried."""
 RUNS = 8
-"""Instances whose runs are tried on one mistake."""
+"""The maximum number of instances tried per mutant."""
 STEP = 2.0
-"""Seconds for a step of a replay, with code that may go round in circles."""
+"""Seconds allowed per replayed step, since a mutant may loop forever."""
 
 
 class Part(Protocol):
-    """A part of a course."""
+    """One check of a course."""
 
     @property
     def spec(self) -> str:
@@ -43,16 +43,16 @@ class Part(Protocol):
 
     @property
     def quick(self) -> bool:
-        """Whether it takes next to no time."""
+        """True if the check is cheap enough to run for every mutant."""
 
     def prepare(self) -> None:
-        """Do what needs no implementation, so that nobody has to do it again."""
+        """Precompute everything that does not depend on the implementation."""
 
     def require(self) -> None:
-        """See how the code as it is passes. Raises ValueError where it does not."""
+        """Record the unmutated code's behaviour. Raises ValueError if it fails."""
 
     def apart(self) -> str:
-        """Who notices that code with a mistake passes in another way; empty where it does not."""
+        """Name the check on which a mutant behaves differently; empty if there is none."""
 
 
 @dataclass(frozen=True)
@@ -83,7 +83,7 @@ class Stretch:
         return tuple(_asking(self._ground, walks))
 
     def _copied(self, start: int) -> bool:
-        """Whether sessions can be copied: steps beyond the spec are tried on copies."""
+        """Return True if sessions can be copied, which trying forbidden steps requires."""
         run = Run(self.adapter(), self._ground.names, Here(), STEP)
         try:
             run.start(self._parameters, self.instance.flaws, self._ground.at(start))
@@ -99,7 +99,7 @@ class Stretch:
 
     @cached_property
     def _known(self) -> frozenset[tuple[int, int | None]]:
-        """Steps beyond the spec that the code takes as it is."""
+        """Forbidden steps that even the unmutated code takes."""
         return frozenset(self._key(one) for one in self._failures())
 
     def prepare(self) -> None:
@@ -107,7 +107,7 @@ class Stretch:
         assert self._walks is not None
 
     def require(self) -> None:
-        """Have the code as it is take all runs."""
+        """Drive the unmutated code along all runs."""
         if any(beyond is None for _, beyond in self._known):
             raise ValueError(f"it does not follow {self.name}")
 
@@ -141,7 +141,7 @@ class Stretch:
 
 @dataclass(frozen=True)
 class Recorded:
-    """A counterexample: code ends its replay as it does without a mistake."""
+    """A stored counterexample, whose replay must end as it does on the unmutated code."""
 
     name: str
     adapter: Callable[[], Adapter]
@@ -162,7 +162,7 @@ class Recorded:
         """There is nothing to do."""
 
     def require(self) -> None:
-        """Replay it on the code as it is."""
+        """Replay the trace on the unmutated code."""
         if self._known[0] is Outcome.ADAPTER_ERROR:
             raise ValueError(f"the replay of {self.name} ends in an error of the adapter")
 
@@ -176,9 +176,9 @@ class Recorded:
 
 
 def turns(course: Sequence[Part], breadth: Sequence[int]) -> dict[int, int]:
-    """Which part of a course comes first, of those that are not quick: number -> place.
+    """Rank the slow parts of a course: index -> rank.
 
-    Those of different specs by turns, and of one spec those first that run through most lines.
+    Specs take turns. Within a spec, parts that execute more lines come first.
     """
     taken: Counter[str] = Counter()
     rounds = {}
@@ -191,30 +191,30 @@ def turns(course: Sequence[Part], breadth: Sequence[int]) -> dict[int, int]:
 
 
 def select(course: Sequence[Part], parts: Sequence[int], order: Mapping[int, int]) -> list[Part]:
-    """Of the parts that run through a line, all that are quick, and `RUNS` of the others."""
+    """Choose all quick parts that reach a line, and up to `RUNS` slow ones."""
     slow = sorted((one for one in parts if not course[one].quick), key=order.__getitem__)
     return [course[one] for one in (*(p for p in parts if course[p].quick), *slow[:RUNS])]
 
 
 def _spread(moves: Moves) -> Iterator[list[int]]:
-    """Few runs that make moves from all over a graph."""
+    """Plan a few runs that cover an evenly spread sample of moves."""
     wanted = np.zeros(moves.number, bool)
     wanted[:: max(1, moves.number // EDGES)] = True
     return plan(Tree.of(moves, np.ones(moves.number, bool), moves.initial), wanted)
 
 
 def _asking(ground: Ground, walks: Sequence[Walk]) -> Iterator[Walk]:
-    """The same runs; on some, steps are tried that the spec does not have there.
+    """Add attempts at forbidden steps to some of the runs.
 
-    What a guard of the spec forbids, some line of the code has to refuse: for each guard, steps are
-    chosen that it forbids, on several runs. One step of each action is looked at in a state.
+    The code must refuse whatever a guard forbids, so forbidden steps are chosen for each guard, on
+    several runs. One step per action is considered in each state.
     """
     actions: dict[str, list[int]] = {}
     for number, label in enumerate(ground.others):
         actions.setdefault(label.action, []).append(number)
     tried: Counter[tuple[str, Span | None]] = Counter()
     for turn, walk in enumerate(walks):
-        # From the end and from the start by turns: what is over is refused, and what is not begun.
+        # Alternate between the end and the start, to try steps both too late and too early.
         order = range(len(walk.moves) + 1)[:: 1 if turn % 2 else -1]
         new: dict[tuple[str, Span | None], tuple[int, int]] = {}
         for taken in order:

@@ -1,4 +1,4 @@
-"""Who notices a mistake in a spec: a property, a witness that is missing, a count, the bounds."""
+"""Detects spec mutants by a property, a missing witness, a changed count or a bound."""
 
 from __future__ import annotations
 
@@ -14,24 +14,23 @@ from ..errors import InternalDisagreement, SpecProblem, UsageError
 from ..explorer import explore
 from ..explorer.rivals import Ground
 from ..result import CheckResult, Verdict
-from .places import Place, place_of
+from .places import MutationSite, place_of
 from .specs import Mistake, mistakes
 
 MORE = 8
-"""A mistake may make so many times the states before the search is ended: that is noticed too."""
+"""A mutant with this many times the original states counts as detected, and its search ends."""
 SECONDS = 60.0
-"""For one search of a wrong spec."""
+"""The time limit for exploring one mutant."""
 
 NOTHING = "changes nothing that can be reached in these bounds"
 
 
 @dataclass(frozen=True)
 class Expected:
-    """An instance in which the correct spec is clean, and what is known of it.
+    """An instance that the correct spec passes, with its expected results.
 
-    `properties` are those that hold; `witnesses` are reached. Counts are those that a manifest
-    holds on to; None where there is none. `states` is how many there are, with `symmetry` or not.
-    `deadlock`: there is none.
+    `properties` hold and `witnesses` are reached. Counts come from the manifest; None if it has
+    none. `states` is the actual number, given `symmetry`. `deadlock` requires deadlock freedom.
     """
 
     name: str
@@ -53,13 +52,13 @@ class Expected:
 
 @dataclass(frozen=True)
 class Judged:
-    """A mistake, where it was made, and who noticed it in which instance; nobody: it survives.
+    """A mutant, its site, and the checks and instance that detect it, if any.
 
-    `hint` says of one that survives what it changes all the same.
+    `hint` describes the effect of a surviving mutant.
     """
 
     mistake: str
-    place: Place
+    place: MutationSite
     noticed: tuple[str, ...]
     instance: str = ""
     hint: str = ""
@@ -71,10 +70,10 @@ def survey(
     elsewhere: frozenset[str] = frozenset(),
     progress: Callable[[str], None] | None = None,
 ) -> Iterator[Judged]:
-    """Judge every mistake in a spec, in one instance after another until somebody notices.
+    """Check every mutant of a spec on one instance after another, until it is detected.
 
-    Small instances are asked first: most mistakes show there. Lines of the files `elsewhere` are
-    left as they are.
+    Small instances come first, since they detect most mutants. Files in `elsewhere` are not
+    mutated.
     """
     order = sorted(instances, key=lambda one: one.states)
     found = dict.fromkeys(one for expected in order for one in mistakes(expected.instance.ir))
@@ -88,7 +87,7 @@ def survey(
 
 
 def _judged(mistake: Mistake, order: Sequence[Expected]) -> Judged | None:
-    """None where the mistake makes no other spec."""
+    """Check one mutant; None if it does not change the spec."""
     hint = ""
     place = place_of(mistake.span)
     for expected in order:
@@ -106,7 +105,7 @@ def _judged(mistake: Mistake, order: Sequence[Expected]) -> Judged | None:
 
 
 def _noticed(expected: Expected, wrong: SpecIR) -> tuple[tuple[str, ...], str]:
-    """Who notices in an instance where something has changed, and what else has."""
+    """Return the checks that detect a change in an instance, and a hint at other changes."""
     try:
         seen = explore(
             replace(expected.instance, ir=wrong, _reference=None),
@@ -135,7 +134,7 @@ def _noticed(expected: Expected, wrong: SpecIR) -> tuple[tuple[str, ...], str]:
 
 
 def _counts(expected: Expected, seen: CheckResult) -> Iterator[str]:
-    """The figures that somebody holds on to, and that are others now."""
+    """Yield the expected counts that have changed."""
     found = {
         "count of distinct states": (expected.distinct, seen.distinct_states or 0),
         "count of generated states": (expected.generated, seen.generated_states or 0),

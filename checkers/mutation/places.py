@@ -1,4 +1,4 @@
-"""Where a mistake is, in words that stay true when lines move."""
+"""Identifies the site of a mutation in a way that survives changes of line numbers."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ...language.ir.nodes import Span
 
 
 @dataclass(frozen=True)
-class Place:
+class MutationSite:
     """A piece of source: `within` is the function that it is in (`Class.method`), `text` the piece
     itself on one line, and `source` the line where it begins.
     """
@@ -25,17 +25,17 @@ class Place:
     source: str
 
 
-def place_of(span: Span) -> Place:
-    """The place of a span; without words where its source cannot be read."""
+def place_of(span: Span) -> MutationSite:
+    """Locate a span. The texts are empty if the source cannot be read."""
     lines = _lines(span.file)
     piece = lines[span.line - 1 : span.end_line]
     if not piece:
-        return Place(span.file, span.line, "", "", "")
+        return MutationSite(span.file, span.line, "", "", "")
     source = piece[0].strip()
     piece[-1] = piece[-1][: span.end_column - 1]
     piece[0] = piece[0][span.column - 1 :]
     text = " ".join(" ".join(piece).split())
-    return Place(span.file, span.line, _function(span.file, span.line), text, source)
+    return MutationSite(span.file, span.line, _function(span.file, span.line), text, source)
 
 
 def _lines(file: str) -> list[str]:

@@ -1,7 +1,7 @@
-"""A module with a mistake, in place of the right one.
+"""Substitutes a mutated module at import time.
 
-As a plugin of pytest it puts the module there that a file holds: before any test is imported, and
-in each worker of pytest-xdist too.
+As a pytest plugin, it loads the mutant from a file before any test is imported, also in
+pytest-xdist workers.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ PLANTED = "QUORATE_MISTAKE"
 
 
 class Mistaken(importlib.abc.MetaPathFinder, importlib.abc.Loader):
-    """Finds one module with a mistake in place of the right one."""
+    """An import hook that supplies one mutated module."""
 
     def __init__(self, name: str, code: CodeType) -> None:
         self.name, self.code = name, code

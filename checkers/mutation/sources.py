@@ -12,7 +12,7 @@ from ...language.diagnostics import read_source
 from ...language.files import lines_of
 from ...language.frontend.source import SourceFile
 from ...language.ir.nodes import Span
-from .places import Place, place_of
+from .places import MutationSite, place_of
 
 _OTHER: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.Lt: ast.LtE,
@@ -45,13 +45,13 @@ class SourceMutant:
     """A module with one mistake; `code` is ready to be run."""
 
     mistake: str
-    place: Place
+    place: MutationSite
     code: CodeType
 
 
 @dataclass(frozen=True)
 class _Change:
-    """A mistake in the node that a walk through the tree meets as the `number`th."""
+    """A mutation of the node at index `number` in traversal order."""
 
     mistake: str
     number: int
@@ -81,7 +81,7 @@ _Wrong = Callable[[ast.AST], None]
 
 
 def _changes(node: ast.AST) -> Iterator[tuple[ast.expr | ast.stmt, str, _Wrong]]:
-    """The ways to get one node wrong: which piece of it, how, and what makes it so."""
+    """Yield the mutations of a node: the affected piece, a description and the edit."""
     match node:
         case ast.FunctionDef(body=body):
             for place, statement in enumerate(body):
@@ -108,7 +108,7 @@ def _of_conditions(node: ast.AST) -> Iterator[tuple[str, _Wrong]]:
 
 
 def _updates(statement: ast.stmt) -> bool:
-    """Whether a statement is a call, or changes what outlives the function."""
+    """Return True for a call, or a statement that changes non-local state."""
     match statement:
         case ast.Expr(value=ast.Call()) | ast.AugAssign():
             return True

@@ -1,7 +1,7 @@
-"""Mistakes in specs: a guard that is missing, an update that is left out, half taken for a quorum.
+"""Mutations of specs, such as a missing guard, a missing update or half as a quorum.
 
-They are made in the IR of an instance, where the helpers of a spec stand in place of their calls. A
-mistake is one of the source: all that comes of the same place there is changed alike.
+They are applied to the IR, in which helpers are inlined. All nodes from the same source location
+are changed together.
 """
 
 from __future__ import annotations
@@ -44,9 +44,9 @@ _SAID = {
 
 @dataclass(frozen=True)
 class Mistake:
-    """A place in the source of a spec, and a way to get it wrong.
+    """A mutation at one source location of a spec.
 
-    `apply` has what stands in place of a node, () for nothing, and None for nodes that stay.
+    `apply` returns a node's replacement, () to delete it, or None to keep it.
     """
 
     kind: str
@@ -161,7 +161,7 @@ def _joined(first: Span | None, last: Span) -> Span:
 
 
 def _at(kind: type[Any], span: Span, wrong: Callable[[Any], Any]) -> Callable[[Any], Any]:
-    """`wrong` for the nodes of a class that come of a place."""
+    """Restrict `wrong` to the nodes of one class from one source location."""
     return lambda node: wrong(node) if isinstance(node, kind) and node.span == span else None
 
 

@@ -1,4 +1,4 @@
-"""Code with a mistake, under the tests of its author: they see what no run of a spec gets to."""
+"""Runs an implementation's own tests on a mutant; they cover code that spec runs cannot reach."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .. import lifeline
 from . import planting
 
 TESTS = "tests in "
-"""Begins the name of who notices, where that is a file of tests."""
+"""Prefix of a detecting check's name when it is a test file."""
 
 _PYTEST = ("pytest", "-x", "-q", "-p", "no:cacheprovider")
 _FAILED = re.compile(r"^(?:FAILED|ERROR) ([^\s:]+)", re.MULTILINE)
@@ -26,22 +26,23 @@ _FAILED = re.compile(r"^(?:FAILED|ERROR) ([^\s:]+)", re.MULTILINE)
 
 @dataclass(frozen=True)
 class Suite:
-    """Files and folders of tests that pass; none: they notice nothing."""
+    """Paths of tests that pass on the unmutated code. May be empty."""
 
     paths: Sequence[str]
     patience: float
 
     @classmethod
     def of(cls, paths: Sequence[str], patience: float) -> Suite:
-        """Run the tests on the code as it is. They get ten times as long with a mistake, and some
-        `patience` in seconds. Raises ValueError where they fail.
+        """Time the tests on the unmutated code. Raises ValueError if they fail.
+
+        A mutant gets ten times as long, plus `patience` seconds.
         """
         started = time.perf_counter()
         if paths:
             ran = _run(paths, None, {})
             if ran.returncode:
                 last = (ran.stdout + ran.stderr).strip().rpartition("\n")[2]
-                raise ValueError(f"the tests fail on the code as it is: {last}")
+                raise ValueError(f"the tests fail on the unmutated code: {last}")
         return cls(paths, patience + 10 * (time.perf_counter() - started))
 
     def notice(self, name: str, code: CodeType, scratch: str | None = None) -> str:
@@ -53,7 +54,7 @@ class Suite:
             return ""
         with TemporaryDirectory(dir=scratch) as folder:
             planting.write(Path(folder, "module"), name, code)
-            # What Hypothesis finds with a mistake is nothing to remember.
+            # Keep a mutant's failures out of the user's Hypothesis database.
             settings = {
                 planting.PLANTED: str(Path(folder, "module")),
                 "HYPOTHESIS_STORAGE_DIRECTORY": folder,
@@ -71,7 +72,7 @@ class Suite:
 def _run(
     paths: Sequence[str], seconds: float | None, settings: dict[str, str]
 ) -> subprocess.CompletedProcess[str]:
-    """Run pytest, and leave nothing of what the tests have started."""
+    """Run pytest, then kill every process that it left behind."""
     plugin = ("-p", planting.__name__) if settings else ()
     words = lifeline.command(*_PYTEST, *plugin, *paths)
     with subprocess.Popen(

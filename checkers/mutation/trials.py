@@ -1,7 +1,6 @@
-"""Code with a mistake, tried on runs of its spec: does it still follow them?
+"""Checks mutants of an implementation against runs of its specs.
 
-Each trial is a process of its own, forked from one that has the spec and the runs: the mistaken
-module takes the place of the right one there, and of nothing else.
+Each trial is forked from a process that has already prepared the runs, and replaces one module.
 """
 
 from __future__ import annotations
@@ -27,14 +26,14 @@ from .sources import source_mutants
 from .testing import Suite
 
 PATIENCE = 10.0
-"""Seconds for a trial, beside ten times what the code takes as it is."""
+"""Seconds allowed for a trial, on top of ten times the unmutated code's time."""
 
 
 @dataclass(frozen=True)
-class Code:
-    """An implementation: the modules that may be wrong, and what they have to pass.
+class MutationTarget:
+    """The modules to mutate and the checks they must pass.
 
-    `tests` are files and folders for pytest, asked where the course notices nothing.
+    `tests` are pytest paths, run on mutants that survive the course.
     """
 
     modules: tuple[str, ...]
@@ -48,9 +47,9 @@ _SHARED = tuple(_CODE + name for name in ("contract", "sessions", "storage"))
 
 
 def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
-    """The adapter's module, and all that it imports of the implementation, as deep as that goes.
+    """List the adapter's module and the implementation modules it imports, transitively.
 
-    Left out are installed packages, what all adapters share, and known mistakes (`flaws.py`).
+    Installed packages, code shared by all adapters and known flaws (`flaws.py`) are excluded.
     """
     found: dict[str, None] = {}
     todo = [adapter.__name__]
@@ -64,16 +63,16 @@ def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
 
 
 def _imported(name: str) -> Iterator[str]:
-    """The modules of which a loaded one has something."""
+    """Yield the modules that a loaded module imports from."""
     for value in vars(sys.modules[name]).values():
         if not isinstance(value, ModuleType):
             yield str(getattr(value, "__module__", None) or "")
-        elif not value.__name__.startswith(f"{name}."):  # that may be there for others' sake
+        elif not value.__name__.startswith(f"{name}."):  # others may have imported the submodule
             yield value.__name__
 
 
 def with_importers(modules: Sequence[str]) -> set[str]:
-    """These modules and all code that has something of theirs: it would mix the old and the new."""
+    """Add all transitive importers, which would otherwise keep using the unmutated code."""
     others = {name: set(_imported(name)) for name in list(sys.modules) if _is_code(name)}
     found, grown = set(modules), True
     while grown:
@@ -84,7 +83,7 @@ def with_importers(modules: Sequence[str]) -> set[str]:
 
 
 def _is_code(name: str) -> bool:
-    """Whether a module is somebody's own code, and not of this suite, nor installed."""
+    """Return True for implementation code, as opposed to the checker or an installed package."""
     file = getattr(sys.modules.get(name), "__file__", None)
     if not file or not file.endswith(".py") or name.startswith(_SHARED):
         return False
@@ -95,28 +94,28 @@ def _is_code(name: str) -> bool:
 
 
 def trials(
-    code: Code,
+    code: MutationTarget,
     *,
     most: int | None = None,
     workers: int = 1,
     progress: Callable[[str], None] | None = None,
 ) -> Iterator[Judged]:
-    """Judge the mistakes in an implementation: at most so many, spread over all.
+    """Check the mutants of an implementation, or an evenly spread sample of at most `most`.
 
-    Raises ValueError where the code as it is does not follow its specs.
+    Raises ValueError if the unmutated code does not follow its specs.
     """
     say = progress or (lambda _: None)
     tests = Suite.of(code.tests, PATIENCE)
     for number, part in enumerate(code.course, 1):
         say(f"part {number} of {len(code.course)} of the course")
         part.prepare()
-    say("the code as it is")
+    say("the unmutated code")
     reached = _reached(code)
     stale = with_importers(code.modules)
     started = time.perf_counter()
     passed = _tried(stale, code.course, None, math.inf)
     if passed:
-        raise ValueError(f"the implementation does not do the same twice: {passed}")
+        raise ValueError(f"the implementation is not deterministic: {passed}")
     patience = PATIENCE + 10 * (time.perf_counter() - started)
     found = [
         (name, mutant)
@@ -144,8 +143,8 @@ def trials(
             yield judged
 
 
-def _reached(code: Code) -> dict[tuple[str, int], list[Part]]:
-    """The parts of the course that are tried on a mistake in each line of the right code."""
+def _reached(code: MutationTarget) -> dict[tuple[str, int], list[Part]]:
+    """Map each executed line to the checks to run on its mutants."""
     files = {sys.modules[name].__file__ for name in code.modules}
     reached: dict[tuple[str, int], list[int]] = {}
     breadth: list[int] = []

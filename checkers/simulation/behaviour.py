@@ -1,4 +1,4 @@
-"""Whether what an implementation did is a behaviour of its spec, and which."""
+"""Matches the events of an implementation to a behaviour of its spec."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ from ...traces.why_not import false_guards
 from ..confirmation import Run
 
 MOST_RUNS = 8
-"""Runs of the spec that are followed at once, where several show the same."""
+"""The maximum number of matching runs tracked at once."""
 MOST_STEPS = 6
-"""Steps of the spec that one event may be."""
+"""The maximum number of spec steps per event."""
 MOST_STATES = 20_000
 """States looked at for one event."""
 
 FOLLOWING = (Kind.INTERNAL, Kind.TIMEOUT, Kind.REQUEST)
-"""Kinds of step that may come behind the first of an event: what the core does by itself."""
+"""Kinds of step that a core may take by itself after the first step of an event."""
 
 
 @dataclass(frozen=True)
 class Followed:
-    """The run of the spec that shows what was observed, as far as there is one.
+    """The run of the spec that matches the longest prefix of the observed events.
 
-    `steps` has the number of steps of the run after each event. Where the run ends early, `parted`
-    is the index of the event that the spec does not have, and `reasons` say why.
+    `steps` has the run's length in steps after each event. `parted` is the index of the first
+    unmatched event, if any, and `reasons` explain the mismatch.
     """
 
     run: Run
@@ -59,7 +59,7 @@ def follow(instance: Instance, start: Named, observed: Sequence[Observed]) -> Fo
 
 
 class _Search:
-    """Looks for the steps of a spec that an event may be."""
+    """Searches for the spec steps that match an event."""
 
     def __init__(self, instance: Instance) -> None:
         self._instance = instance
@@ -69,7 +69,7 @@ class _Search:
         self._messages = [at for at, kind in kinds if _is_of_messages(kind)]
 
     def after(self, runs: Sequence[Run], event: Observed) -> list[Run]:
-        """The shortest continuations of the runs, by at most so many steps, that show the event."""
+        """Return the shortest extensions of the runs that match the event, within a step limit."""
         level = list(runs)
         if (event.kind is not Kind.DELIVER and event.label is None) or event.message is None:
             found = [run for run in level if self._shows(run.last, event)]
@@ -91,7 +91,7 @@ class _Search:
     def _steps(
         self, state: State, event: Observed, *, first: bool
     ) -> Iterator[tuple[Label, State]]:
-        """The steps by which an event may begin, or go on: they send nothing that it does not."""
+        """Yield the candidate steps for an event: those that send only messages it sent."""
         there = self._in_flight(state)
         for step in self._evaluator.successors(state):
             if isinstance(step.target, Trap) or not _fits(step.label, event, first=first):
@@ -104,14 +104,14 @@ class _Search:
         return sent and not self.differences(state, event.shown)
 
     def differences(self, state: State, shown: Named) -> tuple[Difference, ...]:
-        """Where a state is not what the implementation shows."""
+        """Compare a state with the one that the implementation shows."""
         return state_differences(dict(zip(self._names, state, strict=True)), shown)
 
     def _in_flight(self, state: State) -> set[Value]:
         return {message for at in self._messages for message in state[at]}
 
     def why(self, run: Run, event: Observed) -> tuple[str, ...]:
-        """Why no step of the spec is what the implementation did."""
+        """Explain why no step of the spec matches the event."""
         near = [
             (self.differences(state, event.shown), label)
             for label, state in self._steps(run.last, event, first=True)

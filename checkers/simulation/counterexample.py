@@ -15,23 +15,23 @@ from ..confirmation import Confirmation, Run
 
 ENGINE = "simulate"
 MORE_STEPS = 2
-"""A violation may show on the spec so much later: what a crash loses, a restart lacks."""
+"""Steps by which a violation may lag on the spec: data lost in a crash shows at the restart."""
 
 
 class Counterexample:
-    """Makes traces of labels, about one property of an instance."""
+    """Turns sequences of labels into counterexamples to one property."""
 
     def __init__(self, instance: Instance, item: Property) -> None:
-        """For a property that is read of a state, or of a step."""
+        """Prepare for a state or step property."""
         self._confirmed = Confirmation(instance, ENGINE, (item,))
         self._item = item
         self._known: dict[tuple[State, Label], State | None] = {}
-        """Steps that were taken: what is left out of a run changes only what follows."""
+        """Cached steps: deleting a step from a run leaves the prefix unchanged."""
         starts = self._confirmed.evaluator.initial_states()
         self._start = Run(next((state,) for state in starts if not isinstance(state, Trap)))
 
     def of(self, labels: Sequence[Label]) -> Trace | None:
-        """The shortest trace that leaving out steps leads to; None if nothing is violated."""
+        """Shrink the labels to a trace; None if they violate nothing."""
         run, violated = self._follow(labels)
         if not violated:
             later = self._later(run)
@@ -56,7 +56,7 @@ class Counterexample:
         return shown(run, self._item, holds=False)
 
     def _follow(self, labels: Sequence[Label]) -> tuple[Run, bool]:
-        """The run of those of the labels that are possible, up to a violation: is there one?"""
+        """Take the enabled labels up to a violation. Return the run, and True if it has one."""
         run = self._start
         if self._is_violated(run):
             return run, True
@@ -104,9 +104,9 @@ def tightened(
     name: str,
     labels: Sequence[Label],
 ) -> Trace | None:
-    """The trace on an instance with bounds as low as they can be for it.
+    """Rebuild a trace on the instance with the smallest bounds that allow it.
 
-    `bounds` has, for parameters that are bounds of the spec, from where to where they go.
+    `bounds` gives the range to try for each bounding parameter.
     """
     chosen = {bound: high for bound, (_, high) in bounds.items()}
 

@@ -1,4 +1,4 @@
-"""Judges the invariants of a spec after every event of a long run, by what it has changed."""
+"""Checks a spec's invariants incrementally after every event of a long run."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from .sequences import common
 
 
 class About(Enum):
-    """What is judged: a state by itself, the step to it too, or what that step has not changed."""
+    """The subject of a check: a state, the step to it, or the parts the step left unchanged."""
 
     STATE = 1
     STEP = 2
@@ -24,25 +24,26 @@ class About(Enum):
 
 
 Change = tuple[str, int | None, int | None]
-"""A variable that has changed, the index of the node where (None: anywhere), and of a sequence how
-many of its first elements have not (None: nobody knows)."""
+"""A changed variable, the index of the node (None: any), and for a sequence the length of its
+unchanged prefix (None: unknown).
+"""
 
 GROWN = "+"
-"""Before the name of a variable: a sequence that was only appended to."""
+"""Prefix for the name of a sequence variable that was only appended to."""
 
 _Calls = list[tuple[str, Judging]]
 """Properties, and functions that judge them, or parts of them."""
 
 
 class Judge:
-    """Judges properties of one state or one step; `not_judged` says which it does not, and why.
+    """Checks state and step properties. `not_judged` lists the others, with reasons.
 
-    What an event does is one step. Values are as `traces.unseen.seen` has them, and need not be
-    within the bounds of the spec.
+    One event counts as one step. Values have the form of `traces.unseen.seen` and may exceed the
+    spec's bounds.
     """
 
     def __init__(self, ir: SpecIR, universe: Universe, names: Sequence[str] | None = None) -> None:
-        """For the properties named, or all. KeyError for a name that is none."""
+        """Prepare the named properties, or all. Raises KeyError for an unknown name."""
         known = {item.name: item for item in ir.properties}
         self.not_judged: dict[str, str] = {}
         self._predicates: dict[str, Predicate] = {}
@@ -59,7 +60,7 @@ class Judge:
 
     def _write(self, item: Property, universe: Universe) -> None:
         if item.kind not in (PropertyKind.ALWAYS, PropertyKind.STEP):
-            self.not_judged[item.name] = "it is about what can follow, or is reached"
+            self.not_judged[item.name] = "it is a reachability property"
             return
         try:
             self._predicates[item.name] = Predicate(item, universe)
@@ -67,7 +68,7 @@ class Judge:
             self.not_judged[item.name] = str(problem)
 
     def begin(self, now: State, before: State, universe: Universe) -> str | None:
-        """Judge a new run, which begins in the state `now`; both states are kept up with it."""
+        """Start checking a run in the state `now`. The caller updates both states in place."""
         self._now, self._before = now, before
         self._last = [(variable, None, None) for variable in now]
         for one in self._predicates.values():
@@ -75,10 +76,10 @@ class Judge:
         return self._judge(self._last, About.STATE)
 
     def judge(self, changes: list[Change]) -> str | None:
-        """After a step that changed these: a property that is violated now, None if there is none.
+        """Return a property that is violated after these changes, or None.
 
-        A step property may be false of a node that a step leaves as it is. So it is judged once
-        more of what changed in the step before, or is there from the start.
+        A step property can fail for a node that the step does not change. So it is checked once
+        more on the initial values and on those changed by the previous step.
         """
         for variable, node, _ in self._last:
             name = variable.removeprefix(GROWN)
@@ -92,7 +93,7 @@ class Judge:
         return self._judge(changes, About.STEP) or self._judge(last, About.REST)
 
     def _judge(self, changes: Sequence[Change], about: About) -> str | None:
-        """Judge what these changes may have made false: for each node, its variables together."""
+        """Check the conjuncts that these changes affect, grouping each node's variables."""
         if not changes:
             return None
         node = changes[0][1]
@@ -121,7 +122,7 @@ class Judge:
     def _plan(
         self, about: About, everywhere: bool, variables: tuple[str, ...]
     ) -> Iterator[tuple[str, Judging]]:
-        """What to call where these variables have changed, everywhere or at one key."""
+        """Yield the checks to run when these variables change, everywhere or at one key."""
         changed = frozenset(name.removeprefix(GROWN) for name in variables)
         rewritten = changed & frozenset(variables)
         for name, predicate in self._predicates.items():
@@ -144,9 +145,9 @@ class Judge:
         self._plans.clear()
 
     def _note(self, variable: str, node: int | None, kept: int | None) -> bool:
-        """What is known of a sequence holds as far as it is still the same.
+        """Invalidate cached facts beyond a sequence's unchanged prefix.
 
-        Returns whether it has lost an element that was there.
+        Returns True if the sequence lost an element.
         """
         if node is None:
             return {True} <= {self._note(variable, n, 0) for n in range(len(self._now[variable]))}

@@ -1,4 +1,4 @@
-"""Sequences that grow: what was compared once is not compared again."""
+"""Incremental comparison of growing sequences."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from ...language.values import Value
 
 
 def same(left: Sequence[Value], right: Sequence[Value], first: int, last: int) -> bool:
-    """Whether two sequences are equal from one position to another, the last excluded.
+    """Compare two sequences over a half-open range of positions.
 
-    Raises IndexError where one ends before, and no element before its end tells them apart.
+    Raises IndexError if one ends within the range before a difference is found.
     """
     if last <= first:
         return True
@@ -35,10 +35,10 @@ def common(left: Sequence[Value], right: Sequence[Value], start: int = 0) -> int
 
 
 class Agreements:
-    """How far the sequences of nodes agree, each with each other; nodes are given by index.
+    """Caches the common prefix of the sequences of each pair of nodes, by index.
 
-    Invariant: `length` of two nodes is how far theirs are known to agree, which stays so until
-    `cut` says that one of them has changed before. It is the same list for ever.
+    Invariant: `length` of two nodes is the length of a known common prefix, until `cut` reports a
+    change within it. The list is never replaced.
     """
 
     def __init__(self) -> None:
@@ -46,7 +46,7 @@ class Agreements:
         self.length: list[list[int]] = []
 
     def begin(self, sequences: Sequence[Sequence[Value]]) -> None:
-        """Of other sequences, which are kept up: nothing is known of them."""
+        """Track new sequences, which the caller updates in place, and clear the cache."""
         self._sequences = sequences
         self.length[:] = [[0] * len(sequences) for _ in sequences]
 
@@ -67,9 +67,9 @@ class Agreements:
 
 
 class Kept:
-    """How many of its first elements the sequence of each node has kept in the last step.
+    """Tracks the prefix of each node's sequence that the last step left unchanged.
 
-    Invariant: where a node has not changed, that is all of them.
+    Invariant: for an unchanged node, that is the whole sequence.
     """
 
     def __init__(self) -> None:
@@ -78,12 +78,12 @@ class Kept:
         self._length: list[int] = []
 
     def begin(self, now: Sequence[Sequence[Value]], before: Sequence[Sequence[Value]]) -> None:
-        """Of other sequences, which are kept up, and are now what they were before."""
+        """Track new sequences, which the caller updates in place. They start unchanged."""
         self._now, self._before = now, before
         self._length = [len(one) for one in now]
 
     def note(self, node: int, length: int | None = None) -> None:
-        """In the last step, so many were kept; None: the node has not changed."""
+        """Record the length of the unchanged prefix; None if the node did not change."""
         self._length[node] = len(self._now[node]) if length is None else length
 
     def agree(self, node: int, last: int) -> bool:

@@ -13,7 +13,7 @@ from ...language.ir.bounds import bounds
 from ..explorer.compiled import chosen, names_of
 from ..result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
 from ..stateful.search import Budget, RandomSearch
-from ..stateful.stepper import BOUNDS, WITNESSES, Finding
+from ..stateful.stepper import BOUNDS, WITNESSES, Observation
 from ..stateful.walk import Walk
 from .counterexample import ENGINE
 
@@ -69,7 +69,7 @@ class _LongWalks(RandomSearch):
             if len(drawn.states) == length or time.perf_counter() > deadline:
                 return
 
-    def _violation(self, walk: Walk, finding: Finding) -> Violation:
+    def _violation(self, walk: Walk, finding: Observation) -> Violation:
         """Look for a shorter walk first: deleting steps takes time quadratic in the length."""
         self._found_after = time.perf_counter() - self.started
         deadline = time.perf_counter() + AGAIN

@@ -1,4 +1,4 @@
-"""What random runs have seen so far, and where the next one should begin."""
+"""Tracks the coverage of random runs, and chooses where the next run starts."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from .stepper import Stepper
 from .walk import Walk
 
 SHARE = 0.5
-"""Of the runs that go on from where others came."""
+"""The fraction of runs that continue an earlier run."""
 _CANDIDATES = 3
 _NAMED = 4
 """Branches that a warning names; the result has all."""
 _FEW_STEPS = 2
-"""Steps a run, on average, below which hardly anything was tried."""
+"""Warn if the mean number of steps per run is below this."""
 
 
 @dataclass
 class _Waypoint:
-    """An abstract state: a short way there, and how often runs went on from it."""
+    """A short path to an abstract state, and the number of runs continued from it."""
 
     walk: Walk
     length: int
@@ -32,11 +32,11 @@ class _Waypoint:
 
 @dataclass
 class Atlas:
-    """The abstract states (`projection.py`) that runs came through, with a way to each.
+    """The abstract states (`projection.py`) visited so far, with a path to each.
 
-    Half of the runs go on from such a state, one that was seldom begun from. So 4,000 runs find the
-    flaw `forget_accepted` of Paxos with six seeds of six, where runs that all begin at the start
-    find it with one, and `ack_before_fsync` of Raft with six instead of four.
+    Half of the runs continue from a rarely used one. With 4,000 runs, this finds Paxos's
+    `forget_accepted` for six of six seeds instead of one, and Raft's `ack_before_fsync` for six
+    instead of four.
     """
 
     stepper: Stepper
@@ -48,7 +48,7 @@ class Atlas:
     _order: list[int] = field(default_factory=list)
 
     def begin(self, chance: random.Random) -> Walk | None:
-        """The first part of a run that is known; None: begin at the start."""
+        """Choose a prefix of an earlier run to continue, or None for a fresh start."""
         if not self._order or chance.random() >= SHARE:
             return None
         some = [self._places[chance.choice(self._order)] for _ in range(_CANDIDATES)]
@@ -65,7 +65,7 @@ class Atlas:
     def note(self, walk: Walk, known: int) -> None:
         """Count a run, and record the abstract states after its first `known` steps."""
         self.count(walk, known)
-        # Where something is violated, the abstract state may have no value either.
+        # The abstraction may trap in a failing state, so skip it.
         sound = len(walk.states) - (walk.finding is not None)
         for length in range(known + 1, sound + 1):
             name = self.stepper.abstract(walk.states[length - 1])
@@ -78,7 +78,7 @@ class Atlas:
                 place.walk, place.length = walk, length
 
     def reach(self) -> Reach:
-        """How far the runs got, and what of it is poor."""
+        """Summarise the coverage, with warnings where it is poor."""
         missed = tuple(str(branch) for branch in self.stepper.branches_left())
         warnings = []
         if self.runs and self.steps < _FEW_STEPS * self.runs:

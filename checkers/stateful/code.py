@@ -9,21 +9,21 @@ from ..explorer.native import NativeSpec
 
 _WORD = 8
 _ROOM = 1 << 10
-"""Successors that there is room for at first."""
+"""The initial capacity of the successor buffer."""
 
 
 class Valueless(Exception):
-    """Something has no value: a step out of a state (`of_step`), or what is asked of a state."""
+    """Compiled code trapped, in an action (`of_step`) or in a property, constraint or mapping."""
 
     def __init__(self, of_step: bool = False) -> None:
         super().__init__()
         self.of_step = of_step
 
 
-class Code:
-    """The functions of one compiled spec. Not for threads: the buffers are shared.
+class NativeCalls:
+    """Calls the functions of one compiled spec. Not thread-safe.
 
-    Every method raises Valueless where the spec has no value.
+    Every method raises Valueless on a trap.
     """
 
     def __init__(self, native: NativeSpec) -> None:
@@ -130,4 +130,4 @@ _ARGUMENTS = {
     "constraint": 2,
     "abstract_": 3,
 }
-"""How many arguments the functions have that are called here."""
+"""The number of arguments of each native function used here."""

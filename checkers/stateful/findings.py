@@ -1,4 +1,4 @@
-"""What random runs find: on the spec, and on an implementation that takes them too."""
+"""Turns failing random runs into violations, of the spec or by an implementation."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from ...traces.shows import shows
 from ...traces.trace import Outcome
 from ..confirmation import Confirmation, Run
 from ..result import Violation
-from .stepper import BOUNDS, Finding
+from .stepper import BOUNDS, Observation
 from .walk import Walk, Walker, shortened
 
 ENGINE = "stateful"
 CONFORMANCE = "conformance"
-"""What an implementation violates that does not do what the spec does."""
+"""The property name reported when an implementation diverges from the spec."""
 
 
 @dataclass(frozen=True)
@@ -34,9 +34,9 @@ class Against:
 
 
 class Findings:
-    """Makes violations of the walks that show them, each cut down to a short one.
+    """Shrinks and confirms failing runs.
 
-    Raises InternalDisagreement where the reference sees a walk otherwise.
+    Raises InternalDisagreement if the reference rejects a run.
     """
 
     def __init__(
@@ -59,12 +59,12 @@ class Findings:
         names = (one.name for one in self._instance.ir.variables)
         return unshown_lines(self._compared.never_shown(names) if self._compared else ())
 
-    def violated(self, walk: Walk, finding: Finding) -> Violation:
-        """What a walk violates in its end."""
+    def violated(self, walk: Walk, finding: Observation) -> Violation:
+        """Shrink and confirm a failing run."""
         shorter = shortened(walk, self._walker, lambda other: other.finding == finding)
         return self.confirmed(shorter, finding)
 
-    def confirmed(self, walk: Walk, finding: Finding) -> Violation:
+    def confirmed(self, walk: Walk, finding: Observation) -> Violation:
         """Confirm a failing run with the reference interpreter."""
         run = self._run(walk, confirmed=True)
         if finding.name == BOUNDS and finding.of_step:
@@ -82,7 +82,7 @@ class Findings:
         return Violation(finding.name, finding.kind, trace, trace.claim)
 
     def followed(self, walk: Walk) -> ReplayResult:
-        """What comes of a walk on the implementation. Raises UsageError for a wrong adapter."""
+        """Replay a run on the implementation. Raises UsageError if the adapter fails."""
         assert self._against is not None, "there is an implementation"
         adapter, flaws = self._against.adapter, self._against.flaws
         trace = self._confirmed.trace(self._run(walk, confirmed=False), "", "")
@@ -94,7 +94,7 @@ class Findings:
         return result
 
     def parted(self, walk: Walk, result: ReplayResult) -> Violation:
-        """Where the implementation does not do what the spec does."""
+        """Shrink and report a run on which the implementation diverges."""
 
         def parts(shorter: Walk) -> bool:
             return self.followed(shorter).outcome is result.outcome

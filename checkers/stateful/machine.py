@@ -50,8 +50,7 @@ SETTINGS = settings(
     suppress_health_check=list(HealthCheck),
     phases=[Phase.explicit, Phase.reuse, Phase.generate, Phase.shrink],
 )
-"""Those of any state machine, without files in the user's folder, and without explanations, which
-would name lines of this program."""
+"""No example database in the user's folder, and no explain phase, which would cite our code."""
 _RESERVED = ("self", "target", "targets")
 """Names of arguments that mean something else to Hypothesis: they get an underscore."""
 _WAY = "way_"
@@ -92,7 +91,7 @@ class SpecMachine(RuleBasedStateMachine):
     @precondition(lambda self: not any(map(self._moves, self._actions())))
     @rule()
     def nothing_is_possible(self) -> None:
-        """Pass the time after the end of a run: Hypothesis wants a rule for every state."""
+        """Do nothing after the run has ended: Hypothesis needs an enabled rule in every state."""
 
     def _actions(self) -> range:
         return range(len(self._subject.instance.ir.actions))
@@ -102,7 +101,7 @@ class SpecMachine(RuleBasedStateMachine):
         self._subject.judge(self._walk)
 
     def _moves(self, action: int) -> list[int]:
-        """Where an action can lead; asked by its precondition, and for each of its arguments."""
+        """Return an action's successors, cached for its precondition and its arguments."""
         if action not in self._possible:
             self._possible[action] = self._subject.walker.moves(self._walk, action)
             self._subject.judge(self._walk)
@@ -128,7 +127,7 @@ class SpecMachine(RuleBasedStateMachine):
         return st.sampled_from(sorted(values, key=order_key)).map(keep)
 
     def _draw_way(self, action: int, parameters: int) -> st.SearchStrategy[int]:
-        """Which way a step goes that has a choice of its own."""
+        """Draw one outcome of a nondeterministic step."""
         return st.integers(0, len(self._left(action, self._given[:parameters])) - 1)
 
     def _take(self, action: int, given: tuple[Value, ...], way: int = 0) -> None:
@@ -147,14 +146,13 @@ def state_machine(
     folder: Path | None = TRACES,
     **parameters: Any,
 ) -> type[SpecMachine]:
-    """A Hypothesis state machine that takes the steps of a spec, and judges all its properties.
+    """Build a Hypothesis state machine that runs a spec and checks all its properties.
 
-    `TestLease = state_machine(Lease, clients=3).TestCase` is a test, with settings like any other
-    of Hypothesis. `against` is an adapter, or a class that needs none (`Direct`): the
-    implementation takes every run too, and has to agree with the spec after each step. A failure is
-    told in as few steps as possible, as code on the spec's class, and saved in `folder` for
-    `quorate replay`. `properties` are those from outside the class, by name. A test that passes
-    warns of poor reach (`PoorReach`).
+    `TestLease = state_machine(Lease, clients=3).TestCase` is a test with the usual Hypothesis
+    settings. `against` is an adapter, or a class that needs none (`Direct`); it must agree with the
+    spec after each step. A failure is shrunk, printed as Python code and saved in `folder` for
+    `quorate replay`. `properties` adds properties defined outside the class, by name. A passing
+    test warns of poor coverage (`PoorReach`).
 
     Raises UsageError, SpecErrors.
     """
@@ -183,7 +181,7 @@ def _begin(self: SpecMachine, number: int) -> None:
 
 
 def _rule(number: int, action: Action) -> Any:
-    """The rule of an action; its arguments are called as the action's parameters are."""
+    """Build the rule for an action, with the same argument names."""
 
     def take(self: SpecMachine, **given: Any) -> None:
         way = given.pop(_WAY, 0)
@@ -204,7 +202,7 @@ def _rule(number: int, action: Action) -> Any:
 
 
 def _test_case(machine: type[SpecMachine]) -> type[unittest.TestCase]:
-    """A test like that of any state machine, which also tells what was found, and what was seen."""
+    """Build a test case that also reports shrunk failures and poor coverage."""
 
     class TestCase(unittest.TestCase):
         settings = SETTINGS

@@ -1,8 +1,8 @@
-"""What a step notes about itself, in variables that the spec gets for it.
+"""Instruments a spec so that each step records itself in extra variables, the notes.
 
-Every step writes down the values of its parameters and choices, and every arm of an `if` or a
-`match` that it takes. So the compiled spec, which gives states without labels, tells both at hardly
-any cost. The notes are taken out of a state before it is looked at (`stepper.py`).
+A step records its parameters, its choices and the arms of `if` and `match` it takes. This gets
+labels and branch coverage cheaply from compiled code, which returns only states. `stepper.py`
+clears the notes before a state is used.
 """
 
 from __future__ import annotations
@@ -36,9 +36,9 @@ from ...language.ir.types import BOOL, OptionType, Type
 
 @dataclass(frozen=True)
 class Branch:
-    """An arm in the source: of the condition at `span`, the one where it is `holds`.
+    """The arm taken when the condition at `span` equals `holds`.
 
-    A helper's arm is one, whichever actions call it.
+    An arm in a helper counts once, however many actions call it.
     """
 
     span: Span | None
@@ -53,11 +53,10 @@ class Branch:
 
 @dataclass(frozen=True)
 class Noted:
-    """A spec that notes its steps: its own variables come first, then those in `given`, then one
-    for each of the branches.
+    """An instrumented spec. Its variables are the original ones, `given`, then one per branch.
 
-    `given` are the variables for parameters and choices; `parameters` says, by action, which of
-    them have the values of its parameters, in order.
+    `given` are the variables for parameters and choices. `parameters` lists, per action, those that
+    hold its parameters, in order.
     """
 
     ir: SpecIR
@@ -67,7 +66,7 @@ class Noted:
 
 
 def noted(ir: SpecIR) -> Noted:
-    """The spec with steps that note what they do."""
+    """Instrument a spec."""
     writer = _Writer()
     actions = tuple(writer.action(action) for action in ir.actions)
     branches = tuple(Variable(name, BOOL, Const(BOOL, False)) for name in writer.branches.values())
@@ -78,7 +77,7 @@ def noted(ir: SpecIR) -> Noted:
 
 @dataclass
 class _Writer:
-    """Names of variables begin with `_`, as no name of a spec's own does."""
+    """Adds the note variables. Their names start with `_`, which a spec's own cannot."""
 
     given: dict[str, OptionType] = field(default_factory=dict)
     parameters: dict[str, tuple[str, ...]] = field(default_factory=dict)
@@ -90,7 +89,7 @@ class _Writer:
         own = [(self._place(one.type), Local(one.type, one.name)) for one in action.parameters]
         self.parameters[action.name] = tuple(place.var for place, _ in own)
         notes = tuple(_written(place, value) for place, value in own)
-        # Behind the first guards: the compiler finds in them which values are worth a try.
+        # Keep the leading guards first: the compiler uses them to prune arguments.
         guards = next(
             (i for i, stmt in enumerate(action.body) if not isinstance(stmt, Require)),
             len(action.body),
@@ -99,7 +98,7 @@ class _Writer:
         return dataclasses.replace(action, body=body)
 
     def _place(self, kind: Type) -> nodes.Path:
-        """Where to note a value: variables are shared by actions, not within one."""
+        """Allocate a variable for a value. Different actions reuse the same variables."""
         held = kind if isinstance(kind, OptionType) else OptionType(kind)
         self.used[held] += 1
         own = [name for name, other in self.given.items() if other == held]

@@ -1,7 +1,7 @@
-"""The abstract state: what is left of a state when numbers of things stand for the things.
+"""Abstract states, which keep counts and sizes but drop identities and contents.
 
-Two runs that differ only in which node did what, or in what a message says, look alike here. How
-many such states a test has seen says how far it got, where the states themselves are too many.
+States that differ only in node identities or message contents map to the same abstract state. Their
+number measures coverage when concrete states are too many.
 """
 
 from __future__ import annotations
@@ -39,14 +39,14 @@ from ...language.ir.types import (
 
 NAME = "_abstract_state"  # names of a spec's own begin with a letter
 MOST_NUMBERS = 16
-"""Values of an int, at most, that are told apart: a term or a phase, and no counter of events."""
+"""The largest integer range kept in abstract states: enough for terms, not for event counters."""
 
 
 def projection(ir: SpecIR) -> Refinement:
-    """A mapping to abstract states, in the form in which the compiler takes one.
+    """Build the mapping to abstract states, as a refinement so that it can be compiled.
 
-    Booleans, enumerations and small ints stay; of an option stays whether there is something; of a
-    collection its size; of a map, how many keys have which of a few values, or the total size.
+    Booleans, enumerations and small integers are kept. An option becomes its presence, a collection
+    its size, and a map its counts per value or its total size.
     """
     parts = [part for v in ir.variables for part in _parts(Var(v.type, v.name))]
     variables = tuple(

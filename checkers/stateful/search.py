@@ -29,19 +29,19 @@ from ..result import (
 from .atlas import Atlas
 from .code import Valueless
 from .findings import ENGINE, Against, Findings
-from .stepper import BOUNDS, WITNESSES, Finding, Stepper
+from .stepper import BOUNDS, WITNESSES, Observation, Stepper
 from .walk import Walk, Walker
 
 RUNS = 10_000
 RUNS_AGAINST = 500
-"""With an implementation, each run of which takes longer."""
+"""The default with an implementation, whose runs are slower."""
 LENGTH = 50
 _SAY_EVERY = 100
 
 
 @dataclass(frozen=True)
 class Budget:
-    """How much to try. None is the usual number; `length` is that of a run, in states."""
+    """Limits of a search; None selects the default. `length` is in states per run."""
 
     runs: int | None = None
     length: int | None = None
@@ -58,13 +58,13 @@ def search(
     against: Against | None = None,
     progress: Callable[[str], None] | None = None,
 ) -> CheckResult:
-    """Take random runs of an instance until one violates something, or there were enough.
+    """Take random runs of an instance until one fails or the budget is spent.
 
-    `properties` are those to check (None: all); of the ones in `named`, none may be of a kind that
-    a run cannot show. With `against`, an implementation takes every run too, and has to be in the
-    spec's state after each step. The same seed gives the same runs.
+    `properties` selects the properties (None: all). Those in `named` were requested explicitly and
+    must be checkable on a single run. With `against`, an implementation must match the spec's state
+    after each step. The same seed gives the same runs.
 
-    Raises UsageError, SpecErrors, InternalDisagreement where the reference sees a run otherwise.
+    Raises UsageError, SpecErrors, and InternalDisagreement if the reference rejects a run.
     """
     return RandomSearch(instance, properties, named, budget or Budget(), against, progress).run()
 
@@ -93,7 +93,7 @@ class RandomSearch:
         self.walker = Walker(self.stepper, budget.length or LENGTH)
         self.atlas = Atlas(self.stepper)
         self.findings = Findings(instance, self.ir, self.walker, against, self.engine)
-        self.witnesses: dict[Finding, int] = {}
+        self.witnesses: dict[Observation, int] = {}
         self.longest = 0
         self.violations: list[Violation] = []
         self.chance = random.Random(budget.seed)
@@ -108,7 +108,7 @@ class RandomSearch:
         return self._result(reason)
 
     def _search(self) -> str:
-        """Why the search ended, as far as nothing is violated."""
+        """Draw runs, and return the reason for stopping; empty if the question is settled."""
         if not self._starts():
             return NO_START
         limit = self.budget.time_limit
@@ -133,11 +133,11 @@ class RandomSearch:
         self.atlas.note(walk, known)
         return walk
 
-    def _violation(self, walk: Walk, finding: Finding) -> Violation:
+    def _violation(self, walk: Walk, finding: Observation) -> Violation:
         return self.findings.violated(walk, finding)
 
     def _starts(self) -> bool:
-        """Whether there is an initial state, and each has a value."""
+        """Return True if there are initial states and none of them traps."""
         try:
             return bool(self.stepper.initial)
         except Valueless:
@@ -157,7 +157,7 @@ class RandomSearch:
             self.progress(f"{runs}, {steps}, {seconds:.0f} s")
 
     def _all_shown(self) -> bool:
-        """Whether there is nothing but witnesses to look for, and all were met."""
+        """Return True if only witnesses were requested and all have been reached."""
         wanted = self.ir.properties
         if self.against is not None or self.ir.refinements or not wanted:
             return False
@@ -166,7 +166,7 @@ class RandomSearch:
         )
 
     def _compared(self, walk: Walk) -> str:
-        """Have the implementation take a run; why no verdict is possible, else empty."""
+        """Replay a run on the implementation. Return the reason if that is inconclusive."""
         result = self.findings.followed(walk)
         if result.outcome is Outcome.INCONCLUSIVE:
             return f"the implementation at step {result.step}: {result.reason}"
@@ -177,7 +177,7 @@ class RandomSearch:
     def _result(self, reason: str) -> CheckResult:
         answers = self._verdicts()
         asked = list(answers.values())
-        if self.left or self.against is not None:  # what stays possible, and what the code does
+        if self.left or self.against is not None:  # random runs cannot prove these
             asked.append(PropertyVerdict.INCONCLUSIVE)
         verdict, reason = of_random_runs(asked, self._explained(reason))
         if self.violations:

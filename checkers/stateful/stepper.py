@@ -1,7 +1,7 @@
-"""A spec one state at a time, at native speed: its steps by action, and what is wrong with them.
+"""Steps and checks a compiled spec, one state at a time.
 
-The compiled spec notes in variables of its own what a step does (`notes.py`). These bits are taken
-out of a state when a run arrives there, so that equal states are equal numbers.
+Successors carry notes about the step that produced them (`notes.py`). The notes are cleared when a
+run moves to a state, so equal states are equal integers.
 """
 
 from __future__ import annotations
@@ -10,8 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ...language.diagnostics import Code as ErrorCode
-from ...language.diagnostics import Diagnostic, SpecErrors
+from ...language.diagnostics import Code, Diagnostic, SpecErrors
 from ...language.instance import Instance
 from ...language.ir.nodes import Property, PropertyKind, SpecIR
 from ...language.labels import Label
@@ -20,7 +19,7 @@ from ..explorer.codec import Codec
 from ..explorer.layout import LayoutError, Part
 from ..explorer.lowering.functions import chooses
 from ..explorer.native import compile_quickly
-from .code import Code
+from .code import NativeCalls
 from .notes import Branch, noted
 from .projection import projection
 
@@ -29,11 +28,11 @@ BOUNDS = "bounds"
 
 
 @dataclass(frozen=True)
-class Finding:
-    """What a state or the last step of a run violates: a property, a refinement, or `bounds`.
+class Observation:
+    """A violated property or refinement, a reached witness, or a trap (`bounds`).
 
-    Of `bounds`, `of_step` says that a step out of the run's last state has no next state; else a
-    property, the constraint or a mapping has no value there, or on a step from there.
+    For a trap, `of_step` means that an action trapped in the run's last state. Otherwise a
+    property, the constraint or a mapping did, in that state or on a step from it.
     """
 
     name: str
@@ -41,7 +40,7 @@ class Finding:
     of_step: bool = False
 
 
-Observed = tuple[tuple[Finding, bool], ...]
+Observed = tuple[tuple[Observation, bool], ...]
 """Violated properties (False) and reached witnesses (True)."""
 
 
@@ -54,7 +53,7 @@ class _Signals(dict[int, Observed]):
     def __missing__(self, bits: int) -> Observed:
         # A reached state witness is a 1. A violation and a reached step witness are a 0.
         self[bits] = found = tuple(
-            (Finding(item.name, item.kind.value), item.kind in WITNESSES)
+            (Observation(item.name, item.kind.value), item.kind in WITNESSES)
             for number, item in enumerate(self.properties)
             if bits >> number & 1 == (item.kind is PropertyKind.SOMETIMES)
             and item.kind is not PropertyKind.ALWAYS_POSSIBLE
@@ -78,9 +77,9 @@ class Stepper:
             abstract = [compile_quickly(one.abstract, abstract=True) for one in marked.refinements]
         except LayoutError as error:
             advice = "give it tighter bounds: between(...), at_most(...)"
-            raise SpecErrors([Diagnostic(ErrorCode.SIZE, str(error), error.span, advice)]) from None
-        self._native, self._code = native, Code(native)
-        self._refined = [Code(one) for one in abstract]
+            raise SpecErrors([Diagnostic(Code.SIZE, str(error), error.span, advice)]) from None
+        self._native, self._code = native, NativeCalls(native)
+        self._refined = [NativeCalls(one) for one in abstract]
         self._names = [f"expand_by_{number}" for number in range(len(subsets))]
         named = {item.name: item for item in ir.properties}
         self._states = _Signals([named[name] for name in native.predicate_names])
@@ -99,7 +98,7 @@ class Stepper:
         return Codec(variables, self._native.codec.layout, universe)
 
     def _masks(self) -> list[int]:
-        """The bits of a packed state by what they are for: the spec, its steps, each branch."""
+        """Return the bit masks of the spec's variables, of step arguments, and of each branch."""
         parts = self._native.codec.layout.parts
         own = [variable.name for variable in self.ir.variables]
         given = list(self.noted.given)
@@ -119,7 +118,7 @@ class Stepper:
         return Label(chosen.name, chosen.kind, tuple(zip(names, values, strict=True)))
 
     def chooses(self, action: int) -> bool:
-        """Whether a label of an action has choices."""
+        """Return True if the action makes nondeterministic choices."""
         return chooses(self.ir.actions[action].body)
 
     def _words(self, state: int) -> list[int]:
@@ -146,11 +145,11 @@ class Stepper:
         return noted_state & self._plain
 
     def moves(self, state: int, noted_state: int) -> bool:
-        """Whether a step leads to another state."""
+        """Return True if the step changes the state."""
         return state != noted_state & self._plain
 
     def given(self, noted_state: int) -> int:
-        """The parameters and choices of a step, as a number: that of the step, in any state."""
+        """Pack a step's parameters and choices into a number that is independent of the state."""
         return noted_state & self._given
 
     def branches_left(self) -> list[Branch]:
@@ -161,7 +160,7 @@ class Stepper:
     # Judgement
 
     def allowed(self, state: int) -> bool:
-        """Whether the constraint lets a run go on from a state. Raises Valueless."""
+        """Return True if the state satisfies the constraint. Raises Valueless."""
         return self.ir.constraint is None or bool(self._code.judged("constraint", state))
 
     def abstract(self, state: int, refinement: int = -1) -> int:
@@ -182,17 +181,17 @@ class Stepper:
             found = self._steps[self._code.judged("steps", state, after)]
         return (*found, *self._unrefined(state, after)) if self.ir.refinements else found
 
-    def _unrefined(self, state: int, after: int) -> Iterator[tuple[Finding, bool]]:
+    def _unrefined(self, state: int, after: int) -> Iterator[tuple[Observation, bool]]:
         for number, refinement in enumerate(self.ir.refinements):
             before, then = self.abstract(state, number), self.abstract(after, number)
             if before != then and then not in self._refined[number].expand(before):
-                yield Finding(refinement.name, "refinement"), False
+                yield Observation(refinement.name, "refinement"), False
 
-    def at_start(self, state: int) -> Iterator[Finding]:
+    def at_start(self, state: int) -> Iterator[Observation]:
         """The refinements whose abstract spec does not start as this initial state does."""
         for number, refinement in enumerate(self.ir.refinements):
             if self.abstract(state, number) not in self._refined[number].initial():
-                yield Finding(refinement.name, "refinement")
+                yield Observation(refinement.name, "refinement")
 
 
 def _bits(part: Part) -> int:

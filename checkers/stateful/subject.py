@@ -1,4 +1,4 @@
-"""What a test of a spec is about, and what it tells when it fails."""
+"""The spec and implementation under a Hypothesis test, and the test's failure reports."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ from .walk import Walk, Walker
 
 
 class Violated(AssertionError):
-    """A run of the spec violates a property; the message tells how, as code."""
+    """A run violates a property. The message shows the run as Python code."""
 
 
 class Diverged(AssertionError):
-    """The implementation does not do what the spec does; the message tells when, as code."""
+    """The implementation diverges from the spec. The message shows the run as Python code."""
 
 
 class Found(BaseException):
-    """Carries what was found past Hypothesis, and so ends the test.
+    """Carries a failure past Hypothesis, bypassing its shrinker.
 
-    A run is cut down here (`walk.shortened`) in less than a second. Hypothesis, which would run the
-    test some hundred times to do so, mostly leaves more steps.
+    `walk.shortened` takes under a second. Hypothesis would rerun the test hundreds of times and
+    usually leave a longer run.
     """
 
     def __init__(self, failure: Violated | Diverged) -> None:
@@ -41,13 +41,13 @@ class Found(BaseException):
 
 
 class PoorReach(UserWarning):
-    """A test has passed, but has seen little."""
+    """A test passed with poor coverage."""
 
 
 class Subject:
-    """An instance that is tested by runs that somebody else draws, and perhaps an implementation.
+    """An instance, and optionally an implementation, tested with runs that Hypothesis draws.
 
-    Counterexamples are saved in `folder`; None: they are not. Raises SpecErrors.
+    Counterexamples are saved in `folder` unless it is None. Raises SpecErrors.
     """
 
     def __init__(self, instance: Instance, against: Against | None, folder: Path | None) -> None:
@@ -67,9 +67,9 @@ class Subject:
             raise Found(Violated(self._told(self._findings.violated(walk, walk.finding))))
 
     def finish(self, walk: Walk) -> None:
-        """Take in a run that violates nothing, and have the implementation take it.
+        """Record a passing run and replay it on the implementation.
 
-        Raises Found where that does otherwise, UsageError for a wrong adapter.
+        Raises Found on a divergence, and UsageError if the adapter fails.
         """
         self.atlas.note(walk, 0)
         if self._against is None:
@@ -81,7 +81,7 @@ class Subject:
             raise Found(Diverged(self._told(self._findings.parted(walk, result))))
 
     def reach(self) -> Reach:
-        """How far the runs got; that more runs would see more is no news in a test."""
+        """Summarise the coverage, without the advice to take more runs."""
         reach = self.atlas.reach()
         names = [action.name for action in self.instance.ir.actions]
         idle = [name for number, name in enumerate(names) if not self.atlas.taken[number]]
@@ -93,7 +93,7 @@ class Subject:
         return dataclasses.replace(reach, warnings=(*self._findings.unseen(), *told))
 
     def _told(self, found: Violation) -> str:
-        """What went wrong, as code, and as a command."""
+        """Format a failure as Python code and a replay command."""
         assert found.trace is not None, "a walk is one"
         lines = [found.message, "", as_code(found.trace, self.instance)]
         path = self._saved(found, found.trace)
@@ -103,7 +103,7 @@ class Subject:
         return "\n".join(lines)
 
     def _saved(self, found: Violation, trace: Trace) -> Path | None:
-        """Where the trace is; None where it is not wanted, or nobody else could find its spec."""
+        """Save the trace and return its path; None if saving is off or the spec is local."""
         name = _place(self.instance.spec)
         if self._folder is None or name is None:
             return None
@@ -117,7 +117,7 @@ class Subject:
 
 
 def _place(spec: type | None) -> str | None:
-    """What a spec is called on the command line: `file.py:Class` below here, else a module."""
+    """Name a spec for the command line: by file under the working directory, else by module."""
     if spec is None or "." in spec.__qualname__:
         return None
     file = Path(inspect.getfile(spec)).resolve()

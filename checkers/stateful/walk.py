@@ -1,7 +1,7 @@
-"""Random runs of a spec, judged as they go, and cut down to what matters.
+"""Draws, checks and shrinks random runs of a spec.
 
-They are drawn here, and not by Hypothesis: it needed twice as many runs for the same flaws of Raft,
-Paxos and two-phase commit, and three to nine times as long. Test suites have it in `machine.py`.
+The engines do not draw with Hypothesis: it needed twice the runs and three to nine times as long
+for the same flaws of Raft, Paxos and two-phase commit. `machine.py` offers it for test suites.
 """
 
 from __future__ import annotations
@@ -11,23 +11,23 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from .code import Valueless
-from .stepper import BOUNDS, Finding, Observed, Stepper
+from .stepper import BOUNDS, Observation, Observed, Stepper
 
 Step = tuple[int, int]
-"""The number of an action, and what it was given (`Stepper.given`)."""
+"""An action's number and its packed arguments (`Stepper.given`)."""
 
 
 @dataclass
 class Walk:
-    """A run: packed states and the steps between them, up to what it violates.
+    """A run of packed states and steps, ending at its first violation.
 
-    `witnesses` are those it came by, with the length in states of the run up to there.
+    `witnesses` maps each reached witness to the run's length in states at that point.
     """
 
     states: list[int]
     steps: list[Step] = field(default_factory=list)
-    finding: Finding | None = None
-    witnesses: dict[Finding, int] = field(default_factory=dict)
+    finding: Observation | None = None
+    witnesses: dict[Observation, int] = field(default_factory=dict)
     observed: Observed = ()
     """The result for the last state. Most steps repeat it, and it need not be recorded again."""
 
@@ -67,11 +67,11 @@ class Walker:
                     return False
                 self.take(walk, step[0], step[1])
         except Valueless as valueless:
-            walk.finding = Finding(BOUNDS, BOUNDS, valueless.of_step)
+            walk.finding = Observation(BOUNDS, BOUNDS, valueless.of_step)
         return walk.finding is None
 
     def follow(self, initial: int, steps: Sequence[Step]) -> Walk:
-        """The run of these steps, without those that are not possible when their turn comes."""
+        """Replay steps from an initial state, skipping those that are disabled."""
         walk = self.begin(initial)
         for action, given in steps:
             for target in self._successors(walk, action):
@@ -87,7 +87,7 @@ class Walker:
             walk.finding = next(self.stepper.at_start(initial), None)
             self._judge(walk, self.stepper.in_state(initial), 1)
         except Valueless:
-            walk.finding = Finding(BOUNDS, BOUNDS)
+            walk.finding = Observation(BOUNDS, BOUNDS)
         return walk
 
     def take(self, walk: Walk, action: int, target: int) -> None:
@@ -103,13 +103,13 @@ class Walker:
                 walk.observed = found
                 self._judge(walk, found, len(walk.states))
         except Valueless:
-            walk.finding = Finding(BOUNDS, BOUNDS)
+            walk.finding = Observation(BOUNDS, BOUNDS)
 
     def moves(self, walk: Walk, action: int) -> list[int]:
-        """Where an action can lead next, with notes: states other than the run's last.
+        """Return an action's successors, with notes, excluding the current state.
 
-        There are none where the run has ended: something is violated, or the constraint lets it go
-        no further. Where the action fails, that is what is violated.
+        There are none after a violation or outside the constraint. A trap in the action becomes the
+        run's finding.
         """
         targets = self._successors(walk, action)
         return targets and [one for one in targets if self.stepper.moves(walk.states[-1], one)]
@@ -121,7 +121,7 @@ class Walker:
                 return []
             return self.stepper.expand(state, action)
         except Valueless as valueless:
-            walk.finding = Finding(BOUNDS, BOUNDS, valueless.of_step)
+            walk.finding = Observation(BOUNDS, BOUNDS, valueless.of_step)
             return []
 
     def _judge(self, walk: Walk, found: Observed, length: int) -> None:
@@ -132,10 +132,10 @@ class Walker:
                 walk.finding = finding
 
     def _left_out(self, chance: random.Random) -> frozenset[int]:
-        """The actions that this run does without where it can: from none to half of them.
+        """Choose actions for this run to avoid, each with a probability of up to one half.
 
-        Runs that leave actions out find what runs of all actions hardly ever do, because some
-        actions undo what others need (Groce et al., 'Swarm testing', ISSTA 2012).
+        Some actions undo the progress of others, so omitting them exposes more bugs (Groce et al.,
+        'Swarm testing', ISSTA 2012).
         """
         share = chance.random() / 2
         return frozenset(action for action in self._actions if chance.random() < share)
@@ -143,9 +143,9 @@ class Walker:
     def _choice(
         self, walk: Walk, chance: random.Random, left_out: frozenset[int]
     ) -> tuple[int, int] | None:
-        """A step: any action that is possible, then any of its parameters; None: there is none.
+        """Draw an enabled action, then its arguments; None if no action is enabled.
 
-        Actions first, so that rare ones are not drowned by those with many parameters.
+        Drawing the action first keeps actions with many arguments from dominating.
         """
         order = chance.sample(self._actions, len(self._actions))
         for action in sorted(order, key=left_out.__contains__):
@@ -156,10 +156,10 @@ class Walker:
 
 
 def shortened(walk: Walk, walker: Walker, fails: Callable[[Walk], bool]) -> Walk:
-    """A run that still fails, and does not when any one of its steps is left out.
+    """Shrink a failing run until no single step can be deleted.
 
-    Steps that are not possible any more go by themselves: who is not sent a message receives none.
-    For most known flaws of the suite this leaves a run as short as the explorer's, in a few
+    Steps that a deletion disables are dropped too, such as receiving a message that is no longer
+    sent. For most known flaws the result is as short as the explorer's, and takes a few
     milliseconds (`quorate.benchmarks.random_runs`).
     """
     size = len(walk.steps) // 2

@@ -1,4 +1,4 @@
-"""Which lines ran: counted by compiled code, and by following every step through the evaluator."""
+"""Line coverage from compiled code agrees with coverage from the evaluator."""
 
 from __future__ import annotations
 

@@ -12,7 +12,7 @@ from quorate.traces import Control, Setting
 
 
 class Speed(IntEnum):
-    """How fast it turns."""
+    """The speed of rotation."""
 
     SLOW = 10
     FAST = 20

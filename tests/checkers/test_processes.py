@@ -54,7 +54,7 @@ def until(so: Callable[[], bool], seconds: float = 60.0) -> bool:
 
 
 def ended(file: Path) -> bool:
-    """Whether the process that has locked a file has ended."""
+    """Return True if the process that locked the file has ended."""
     with open(file) as other:
         try:
             fcntl.flock(other, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -1,8 +1,7 @@
-"""What Python makes of a small, misleading spec is what every engine says of it, in every size.
+"""Every engine agrees with CPython on small, tricky generated specs of any size.
 
-The states are those that stepping the class under CPython comes to. What an engine cannot
-translate, it refuses with a line or a reason. `QUORATE_SPECS=1000` in the environment sets the
-number of specs.
+An engine that cannot translate a spec must refuse it with a line or a reason. Set
+`QUORATE_SPECS=1000` to change the number of specs.
 """
 
 from __future__ import annotations

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.mutation.judging import Judged
-from quorate.checkers.mutation.places import Place
+from quorate.checkers.mutation.places import MutationSite
 from quorate.checkers.mutation.places import functions as functions_of
 from quorate.cli import mutation_table, registry
 from quorate.cli.code_mutation import code_of
@@ -20,7 +20,9 @@ from quorate.cli.status import Status
 from quorate.cli.survivors import score
 from quorate.language.failures import UsageError
 
-PLACE = Place("spec.py", 7, "Ballot.count", "not self.passed", "require(not self.passed and True)")
+PLACE = MutationSite(
+    "spec.py", 7, "Ballot.count", "not self.passed", "require(not self.passed and True)"
+)
 SURVIVOR = Judged("a guard is missing", PLACE, (), hint="changes nothing")
 REASON = SurvivorEntry("Ballot.count", "not self.passed", "it is so", "a guard is missing")
 

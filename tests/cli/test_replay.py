@@ -79,7 +79,9 @@ def test_the_last_line_says_what_is_wrong_with_the_code(
     """The same word, "reproduced", stands for a flaw that is switched on and for a mistake."""
     switched = "reproduced, as it should be: the code has the flaw switched on"
     mistake = "the code has this mistake: it follows the flawed design to where exclusive fails"
-    none = "the code does not have this mistake: it parts from the flawed design at step 2, take("
+    none = (
+        "the code does not have this mistake: it diverges from the flawed design at step 2, take("
+    )
     always = ADAPTER.replace('"steal" in flaws', "True")
     for name, code, with_flaw, without in (
         ("lock_adapter.py", ADAPTER, switched, none),

@@ -85,7 +85,7 @@ def test_what_is_wrong_with_code_is_red_and_what_is_not_is_green(tmp_path: Path)
     right = render(contents(lock(tmp_path / "right")))
     good = '<b class="good">✓</b>'
     assert f"{good} reproduced, as it should be: the code has the flaw switched on" in right
-    assert f"{good} the code does not have this mistake: it parts from the flawed" in right
+    assert f"{good} the code does not have this mistake: it diverges from the flawed" in right
     assert "✓ real conforms" in text_of(right)
 
     steals = ADAPTER.replace('"steal" in flaws', "True")

@@ -85,7 +85,7 @@ def const(kind: Type, value: Any) -> Expr:
 
 
 def is_phase(rm: Expr, name: str, line: int) -> Expr:
-    """Whether a node is in a phase."""
+    """Build the test that a node is in a phase."""
     there = Apply(PHASE, Op.GET, (_phase, rm))
     return Apply(BOOL, Op.EQ, (there, const(PHASE, name)), span=at(line))
 

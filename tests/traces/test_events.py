@@ -1,4 +1,4 @@
-"""Who sends a message to whom, as far as the message says it."""
+"""Senders and receivers are inferred from a message's fields."""
 
 from __future__ import annotations
 

@@ -188,7 +188,7 @@ def changed(tmp_path: Path, file: str, *change: tuple[str, str]) -> Path:
         (
             '"tmState": "init"',
             '"tmState": "aborted"',
-            r"first state is no initial state.*\n.*tm_st",
+            r"first state is not an initial state.*\n.*tm_st",
         ),
         ('"tmState": "init"', '"tmState": "unsure"', "state 0, tm_state: .*INIT, COMMITTED"),
         ('"messages"', '"mail"', "state 0: no value for messages"),

@@ -62,7 +62,7 @@ META = TraceMeta("panel", property="lamps", property_kind="refinement")
 
 
 def outcome(*actions: str) -> Outcome:
-    """How the replay of a path that claims to break the refinement ends."""
+    """Replay a path that claims to violate the refinement."""
     semantics = INSTANCE.reference()
     trace: Trace = walk(semantics, INSTANCE.ir, META, steps=0, seed=0)
     for name in actions:

@@ -1,4 +1,4 @@
-"""Why a step is not possible, told in the words of a spec's author."""
+"""Disabled steps are explained in terms of the spec's source."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Traces in the forms of other tools: TLC's JSON and ShiViz, written; ITF and TLC's JSON, read."""
+"""Writes TLC's JSON and ShiViz logs; reads other tools' ITF and TLC's JSON."""

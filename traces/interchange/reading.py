@@ -16,7 +16,7 @@ from ..itf_values import Json, fail
 
 @dataclass(frozen=True)
 class Arrival:
-    """What a file says of how a state was reached: an action, and values for its parameters."""
+    """The action and arguments that a file records for the step to a state."""
 
     action: str = ""
     given: Mapping[str, Json] = field(default_factory=dict)
@@ -58,13 +58,13 @@ def read_foreign(path: Path) -> Foreign:
 
 
 def _short(names: Sequence[str]) -> dict[str, str]:
-    """Names of variables without the module instances that Quint has before them, where clear."""
+    """Strip Quint's module prefixes from variable names, where unambiguous."""
     ends = [name.rpartition("::")[2] for name in names]
     return {n: n if ends.count(end) > 1 else end for n, end in zip(names, ends, strict=True)}
 
 
 def _arrival(state: Mapping[str, Json], about: Mapping[str, Json]) -> Arrival:
-    """What Quint says in variables of its own, and Quorate beside the state."""
+    """Read the step from Quint's extra variables or from Quorate's state metadata."""
     action = state.get(QUINT_ACTION, about.get("action"))
     picks = state.get(QUINT_PICKS, about.get("parameters"))
     given = picks if isinstance(picks, dict) else {}

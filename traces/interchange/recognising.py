@@ -1,7 +1,7 @@
-"""A trace of another tool as a trace of a spec: its states by type, its steps by what they do.
+"""Matches another tool's trace to a spec: states by their types, steps by their effects.
 
-A step is any that the spec has from one state to the next; what the file calls it decides where
-there are several. Where there is none, the message says what comes nearest, and why it is not that.
+Any step of the spec between two consecutive states matches; the file's action name breaks ties. If
+none matches, the error describes the nearest step and the difference.
 """
 
 from __future__ import annotations
@@ -23,14 +23,14 @@ from .values import Reader, plain
 
 _WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 _MOST_BINDINGS = 200
-"""Of an action that a file names and is not enabled: so many are looked at for a reason."""
+"""The number of argument combinations examined to explain a disabled action."""
 
 
 def recognised(foreign: Foreign, instance: Instance, meta: TraceMeta) -> Trace:
-    """The run of the instance that a trace shows; `meta` says where it is from.
+    """Convert a foreign trace to a run of the instance, with `meta` as its origin.
 
-    States that repeat the one before, where no step does that, are left out: TLA+ allows them
-    anywhere. Raises TraceError where a state or a step is none of the spec.
+    Stuttering, which TLA+ allows anywhere, is dropped unless the spec has such a step. Raises
+    TraceError if a state or step does not belong to the spec.
     """
     return _Recognition(foreign, instance).trace(meta)
 
@@ -93,7 +93,7 @@ class _Recognition:
         )
 
     def _likeness(self, label: Label, arrival: Arrival) -> int:
-        """How much of what a file says of a step is true of a label."""
+        """Score a label against the step recorded in the file."""
         if plain(label.action) != plain(arrival.action):
             return 0
         given = {plain(name): item for name, item in arrival.given.items()}
@@ -113,7 +113,7 @@ class _Recognition:
     def _reasons(
         self, before: State, after: State, steps: Sequence[Transition], arrival: Arrival
     ) -> list[str]:
-        """Why there is no such step: the guards of the action that is named, or what comes near."""
+        """Explain a missing step by the named action's guards, or by the nearest step."""
         named = [step for step in steps if plain(step.label.action) == plain(arrival.action)]
         reasons = [] if named else self._false_guards(before, arrival)
         possible = [step for step in named or steps if not isinstance(step.target, Trap)]
@@ -135,7 +135,7 @@ class _Recognition:
         ]
 
     def _false_guards(self, state: State, arrival: Arrival) -> list[str]:
-        """What keeps an action from happening, for the parameters for which least does."""
+        """List an action's false guards, for the arguments that have the fewest."""
         ir, universe = self.instance.ir, self.instance.universe
         action = next((a for a in ir.actions if plain(a.name) == plain(arrival.action)), None)
         if action is None:
@@ -163,7 +163,7 @@ class _Recognition:
                 told += self._differences(nearest, state)
             lines = "\n  ".join(told)
             raise TraceError(
-                f"{self.foreign.path}: its first state is no initial state of "
+                f"{self.foreign.path}: its first state is not an initial state of "
                 f"{self.instance.name}, in which{lines}"
             )
 

@@ -17,7 +17,7 @@ Clock = dict[str, int]
 
 
 def shiviz(trace: Trace, *, participants: Participants | None = None) -> str:
-    """The log. What a step takes out of a message happened after what sent it, and no earlier."""
+    """Write the ShiViz log, ordering each receipt after the step that sent the message."""
     clocks: list[Clock] = []
     latest: dict[str, Clock] = {}
     lines: list[str] = []
@@ -34,7 +34,7 @@ def shiviz(trace: Trace, *, participants: Participants | None = None) -> str:
 
 
 def _cause(trace: Trace, index: int, clocks: list[Clock]) -> Clock:
-    """The clock of the step that sent the message of this one; empty where there is none."""
+    """Return the clock of the step that sent this step's message; empty if there is none."""
     message = _message(trace.labels[index])
     if message is not None:
         for earlier in reversed(range(index)):
@@ -49,7 +49,7 @@ def _message(label: Label) -> Value | None:
 
 
 def _holds(value: State | Value, part: Value) -> bool:
-    """Whether a value has a part, or is it."""
+    """Return True if a value equals or contains the part."""
     if value == part:
         return True
     if isinstance(value, FrozenMap):

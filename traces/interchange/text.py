@@ -1,4 +1,4 @@
-"""TLA+ values as TLC prints them, read into what its JSON would have for them.
+"""Parses TLA+ values as TLC prints them into their JSON form.
 
 TLC's JSON needs that for the keys of functions: `{"<<1, 2>>": ..., "[ballot |-> 0]": ...}`.
 """
@@ -13,7 +13,7 @@ _TOKEN = re.compile(r'\s*(<<|>>|\|->|:>|@@|[\[\]{}(),]|-?[0-9]+|"(?:[^"\\]|\\.)*
 
 
 def parsed(text: str) -> Json:
-    """The value in a text; the text itself where it is none, as for a plain string.
+    """Parse a value. Unparsable text, such as a plain string, is returned unchanged.
 
     Sets are `{"#set": [...]}` and functions `{"#map": [...]}`, as in ITF.
     """
@@ -33,7 +33,7 @@ def parsed(text: str) -> Json:
 
 
 class _Reader:
-    """Takes values off a list of tokens; IndexError or ValueError where there is none."""
+    """Parses values from tokens. Raises IndexError or ValueError on malformed input."""
 
     def __init__(self, tokens: list[str]) -> None:
         self.tokens = tokens

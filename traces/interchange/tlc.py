@@ -58,7 +58,7 @@ class Writer:
         return dict(zip(self.variables, values, strict=True))
 
     def action(self, name: str, given: dict[str, Value]) -> dict[str, Json]:
-        """What is said of a step."""
+        """Describe a step in TLC's format."""
         action = next(one for one in self._ir.actions if one.name == name)
         context = {one.name: self.value(given[one.name], one.type) for one in action.parameters}
         about: dict[str, Json] = {"name": name}

@@ -1,4 +1,4 @@
-"""Values of other tools, read as values of a spec: the type says what an array or an object is.
+"""Decodes values from other tools, guided by the types of the spec.
 
 | type | what is read, besides what Quorate writes |
 | --- | --- |
@@ -12,7 +12,7 @@
 | set, sequence | an array, `#set` or `#tup`; a sequence also as a function from 1 on |
 | map, bag | `#map`, an object whose keys are values as TLC prints them, or an array: keys from 1 |
 
-What a partial map leaves out has nothing: None, or an empty collection.
+Keys missing from a partial map get None or an empty collection.
 """
 
 from __future__ import annotations
@@ -51,10 +51,10 @@ _NOTHING = {
     *("no", "not", "none", "noone", "nobody", "nothing", "noval", "novalue", "nil", "null"),
     *("undefined", "bottom", "default"),
 }
-"""How names of what is not there begin: `None`, `NoVal`, `NO_LEADER`, `NotAnRM`."""
+"""Prefixes of names that mean "no value": `None`, `NoVal`, `NO_LEADER`, `NotAnRM`."""
 
 _OPTIONS = ("None", "Nothing")
-"""What options without a value are called here and in Quint, whatever else has such a name."""
+"""Tags of the empty option in Quint and Quorate. They take precedence over other names."""
 
 _WORDS = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|[0-9]+")
 _OF_SORT = re.compile(r"_OF_[A-Z_][A-Z0-9_]*$")  # the end of Apalache's model values
@@ -72,7 +72,7 @@ class Reader:
         self._collecting = False  # names of nodes, whatever their order
 
     def order_nodes(self, states: Iterable[Mapping[str, Json]]) -> None:
-        """Match the names of ordered nodes before reading: only all names together tell how."""
+        """Match the names of ordered nodes before decoding; this needs all names at once."""
         ordered = [sort.name for sort in self._ir.sorts if sort.ordered]
         if not ordered:
             return
@@ -87,7 +87,7 @@ class Reader:
             self.renamed[sort] = _by_number(scout.renamed[sort], self._universe.nodes[sort])
 
     def variable(self, name: str, given: Collection[str]) -> str | None:
-        """What a state calls a variable: as the exported module does, or much as the spec."""
+        """Find a variable's key in a state: its exported name, or a variant of the spec's name."""
         exported = self._words.variables
         if all(one in given for one in exported.values()):
             return exported[name]
@@ -180,7 +180,7 @@ class Reader:
         return self.value(item, inner, where)
 
     def _optional(self, tag: Json, inside: Json, inner: Type, where: str) -> Value:
-        """The value of a variant that is an option, or what an option is of."""
+        """Decode an option, written as a variant or as its bare content."""
         is_nothing = _is_nothing(tag) and (tag in _OPTIONS or not self._is_name(tag, inner))
         if is_nothing and without_payload(inside):
             return None
@@ -199,7 +199,7 @@ class Reader:
             return self.value(inside[0], inner, where)
 
     def _is_name(self, item: Json, kind: Type) -> bool:
-        """Whether a name that sounds like nothing is something's: a vote of `No`, a `NoOp`."""
+        """Return True if a null-like name denotes a real value, such as a vote `No` or a `NoOp`."""
         match kind:
             case EnumType(_, members):
                 names = set(members)
@@ -241,7 +241,7 @@ class Reader:
     def _recognised(
         self, item: Mapping[str, Json], variants: tuple[RecordType, ...], where: str
     ) -> RecordType:
-        """The type of a record: what is in it besides the fields says its name."""
+        """Identify a record's type by the name stored beside its fields."""
         found = []
         for variant in variants:
             fields = {self._written(name, variant, item) for name, _ in variant.fields}
@@ -280,7 +280,7 @@ class Reader:
         return all(self._written(name, kind, item) for name, _ in kind.fields)
 
     def _written(self, name: str, kind: RecordType, item: Mapping[str, Json]) -> str | None:
-        """What a field is called in an object; None where it is not there."""
+        """Find a field's key in an object; None if it is absent."""
         exported = self._words.field(kind, name)
         others = {other for other, _ in kind.fields} - {name}
         return exported if exported in item else meant(name, item.keys() - others)
@@ -307,7 +307,7 @@ class Reader:
         return _map(entries)
 
     def _nothing(self, kind: Type) -> Value:
-        """What is at a key that a partial map leaves out; TypeError where something has to be."""
+        """Return the default for a key missing from a partial map, or raise TypeError."""
         match kind:
             case OptionType():
                 return None
@@ -347,7 +347,7 @@ def plain(name: str) -> str:
 
 
 def meant(name: str, names: Iterable[str]) -> str | None:
-    """The one of some names that another stands for: itself, or the only one with its letters."""
+    """Find the matching name: exactly, or uniquely when case and underscores are ignored."""
     alike = [one for one in names if plain(one) == plain(name)]
     if name in alike:
         return name
@@ -355,7 +355,7 @@ def meant(name: str, names: Iterable[str]) -> str | None:
 
 
 def _by_number(names: Collection[str], nodes: Sequence[Node]) -> dict[str, Node]:
-    """The ordered nodes that numbered names stand for; empty where the numbers do not tell."""
+    """Map numbered names to ordered nodes; empty if the numbering is ambiguous."""
     numbered = {}
     for name in names:
         if numbers := re.findall(r"(?:^-)?[0-9]{1,30}", _OF_SORT.sub("", name)):
@@ -369,7 +369,7 @@ def _by_number(names: Collection[str], nodes: Sequence[Node]) -> dict[str, Node]
 
 
 def _is_nothing(item: Json) -> bool:
-    """Whether a name says that nothing is there."""
+    """Return True if a name means "no value"."""
     if not isinstance(item, str):
         return False
     words = _WORDS.findall(_OF_SORT.sub("", item))

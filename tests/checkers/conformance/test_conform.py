@@ -110,7 +110,7 @@ def test_all_is_driven_and_every_session_is_closed(
 
 
 class Found(Lift):
-    """Where the lift is at first is not known, and it may be where it never moves from."""
+    """A lift that starts on any floor, including one that it never leaves."""
 
     stuck: bool = False
 
@@ -344,7 +344,7 @@ def test_a_step_that_only_a_bound_forbids_is_no_divergence() -> None:
 
 
 class Kettle(Spec):
-    """Who listens switches it off when it boils; or a timer does, before."""
+    """A kettle that is switched off when it boils, or earlier by a timer."""
 
     on: bool = True
     boils: bool = False

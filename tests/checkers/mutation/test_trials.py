@@ -13,7 +13,7 @@ from quorate.checkers.mutation.course import RUNS, Part, Stretch, select, turns
 from quorate.checkers.mutation.judging import Judged
 from quorate.checkers.mutation.sources import source_mutants
 from quorate.checkers.mutation.testing import Suite
-from quorate.checkers.mutation.trials import Code, trials, with_importers
+from quorate.checkers.mutation.trials import MutationTarget, trials, with_importers
 from quorate.language import instantiate
 from quorate.tests.checkers.mutation.test_mutation import Ballot
 
@@ -60,17 +60,17 @@ class Adapter:
 
 
 @pytest.fixture
-def code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Code:
+def code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> MutationTarget:
     (tmp_path / "ballot_box.py").write_text(BOX)
     monkeypatch.syspath_prepend(str(tmp_path))
     monkeypatch.delitem(sys.modules, "ballot_box", raising=False)
     importlib.import_module("ballot_box")
     instance = instantiate(Ballot, {"voters": 4})
     stretch = Stretch("four", lambda: importlib.import_module("ballot_box").Adapter(), instance)
-    return Code(("ballot_box",), (stretch,))
+    return MutationTarget(("ballot_box",), (stretch,))
 
 
-def test_who_notices_a_mistake_in_code(code: Code) -> None:
+def test_who_notices_a_mistake_in_code(code: MutationTarget) -> None:
     found: dict[tuple[str, str], Judged] = {
         (one.place.text, one.mistake): one for one in trials(code)
     }
@@ -93,7 +93,7 @@ def test_a_box_can_be_closed():
 """
 
 
-def test_the_codes_own_tests_notice_a_mistake(code: Code, tmp_path: Path) -> None:
+def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Path) -> None:
     file = tmp_path / "test_box.py"
     file.write_text(TESTS)
     tests = Suite.of((str(file),), patience=10)
@@ -110,18 +110,20 @@ def test_the_codes_own_tests_notice_a_mistake(code: Code, tmp_path: Path) -> Non
 
 def test_tests_that_fail_by_themselves_are_refused(tmp_path: Path) -> None:
     (tmp_path / "test_box.py").write_text("def test_nothing():\n    assert False\n")
-    with pytest.raises(ValueError, match="tests fail on the code as it is: 1 failed"):
+    with pytest.raises(ValueError, match="tests fail on the unmutated code: 1 failed"):
         Suite.of((str(tmp_path),), patience=10)
 
 
-def test_tests_are_asked_where_no_run_notices(code: Code, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tests_are_asked_where_no_run_notices(
+    code: MutationTarget, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(Suite, "notice", lambda *_: "tests in some")
     found = {one.place.text: one.noticed for one in trials(code)}
     assert found["self.closed = True"] == ("tests in some",)
     assert found["self.passed = True"] == ("four",)
 
 
-def test_several_processes_find_what_one_finds(code: Code) -> None:
+def test_several_processes_find_what_one_finds(code: MutationTarget) -> None:
     (stretch,) = code.course
     assert isinstance(stretch, Stretch)
     anew = replace(code, course=(replace(stretch),))
@@ -131,7 +133,7 @@ def test_several_processes_find_what_one_finds(code: Code) -> None:
 
 
 def test_code_that_has_something_of_a_mistaken_module_is_imported_anew(
-    code: Code, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    code: MutationTarget, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "keeper.py").write_text("from ballot_box import Box\n")
     (tmp_path / "stranger.py").write_text("Box = None\n")
@@ -174,16 +176,16 @@ def test_where_too_many_runs_reach_a_line_each_spec_has_its_turn() -> None:
     assert left_out == [course[RUNS]]  # the narrowest of a
 
 
-def test_code_that_does_not_follow_its_spec_is_refused(code: Code) -> None:
+def test_code_that_does_not_follow_its_spec_is_refused(code: MutationTarget) -> None:
     three = instantiate(Ballot, {"voters": 3})
     box = importlib.import_module("ballot_box")
     box.Box.count = lambda self: None
     stretch = Stretch("three", box.Adapter, three)
     with pytest.raises(ValueError, match="does not follow three"):
-        list(trials(Code(code.modules, (stretch,))))
+        list(trials(MutationTarget(code.modules, (stretch,))))
 
 
-def test_sessions_that_cannot_be_copied_are_not_asked_for_more(code: Code) -> None:
+def test_sessions_that_cannot_be_copied_are_not_asked_for_more(code: MutationTarget) -> None:
     box = importlib.import_module("ballot_box")
     del box.Box.fork
     (stretch,) = code.course

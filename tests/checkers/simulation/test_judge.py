@@ -100,7 +100,7 @@ def test_the_judge_agrees_with_the_evaluator(name: str) -> None:
 
 
 def of_step(instance: Instance, item: Property, before: State, after: State) -> bool:
-    """What the evaluator says of a state, or of the step to it."""
+    """Evaluate a property on a state, or on the step to it."""
     states = (before, after) if item.kind.of_steps else (after,)
     return instance.evaluator().holds(item.name, *states)
 
