@@ -14,6 +14,7 @@ The package's `__init__` imports `flaws.py`; the core does not.
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
+from dataclasses import is_dataclass
 from functools import cache
 from types import new_class
 from typing import Any
@@ -28,12 +29,13 @@ class Flawed:
     """
 
     _flaws: frozenset[Hashable] = frozenset()
+    _correct: type
 
     def __init_subclass__(cls, of: Any = None, **options: Any) -> None:
         """Register the class as the flawed variant of `of`."""
         super().__init_subclass__(**options)
         if of is not None:
-            of._flawed_variant = cls
+            of._flawed_variant, cls._correct = cls, of
 
     def has(self, flaw: Hashable) -> bool:
         """True if a flaw is switched on."""
@@ -47,10 +49,13 @@ def hand_over(core: object, flaws: Iterable[Hashable]) -> None:
     constructors. A subclass keeps its overrides, and their `super()` reaches the flawed methods.
     Raises LocalError if the class has no flawed variant.
     """
+    kind: type = type(core)
     if chosen := frozenset(flaws):
-        kind: type = type(core)
         object.__setattr__(core, "__class__", _variant(kind))
         object.__setattr__(core, "_flaws", chosen)
+    elif "_correct" in vars(kind) and is_dataclass(core) and isinstance(core, Hashable):
+        # `replace(options, flaws=frozenset())` must equal options that never had flaws.
+        object.__setattr__(core, "__class__", vars(kind)["_correct"])
 
 
 @cache
@@ -71,6 +76,7 @@ def _variant(kind: type) -> type:
 def _combined(kind: type, *bases: type) -> type:
     # Pickle cannot find a generated class by name, so instances refer to `kind` instead.
     body = {
+        "_correct": kind,
         "__module__": kind.__module__,
         "__reduce__": lambda self: (_blank, (kind,), self.__getstate__()),
     }

@@ -19,20 +19,22 @@ whoever is ahead, and a client's command is executed once, however often it is s
 processes are members does not change.
 """
 
-from ..paxos.errors import DamagedRecordError, LocalError, ProtocolError, RemoteError
-from ..paxos.messages import Ballot
-from .effects import (
+from ..contract import (
+    DamagedRecordError,
     Discard,
-    Effect,
-    Execute,
+    LocalError,
     Persist,
-    Repeated,
-    Restore,
+    ProtocolError,
+    Received,
+    RemoteError,
     Send,
     SetTimer,
-    Unavailable,
+    TimedOut,
 )
-from .events import Checkpoint, Event, Received, Submit, TakeOver, TimedOut, Timer
+from ..paxos.messages import Ballot
+from . import flaws as flaws  # registers the flawed variants
+from .effects import Effect, Execute, Repeated, Restore, Unavailable
+from .events import Checkpoint, Event, Submit, TakeOver, Timer
 from .leadership import Leadership
 from .ledger import Ledger
 from .messages import (
@@ -53,7 +55,6 @@ from .messages import (
     Vote,
 )
 from .options import Flaw, Options
-from .persistence import load, persist
 from .records import (
     CheckpointRecord,
     ChosenRecord,
@@ -63,6 +64,8 @@ from .records import (
     VotingRecord,
     decode,
     encode,
+    load,
+    persist,
 )
 from .replica import Replica, Role
 

@@ -5,39 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from ..contract import Discard, Persist, Send, SetTimer
 from .events import Timer
 from .messages import Command, Message
 from .records import Record
-
-
-@dataclass(frozen=True)
-class Send:
-    """Send a message. It may be lost, delayed, duplicated and overtaken."""
-
-    to: str
-    message: Message
-
-
-@dataclass(frozen=True)
-class Persist:
-    """Append a record to the log; if `forced`, later effects wait until it is durable."""
-
-    record: Record
-    forced: bool
-
-
-@dataclass(frozen=True)
-class Discard:
-    """Drop the entries of these keys from the log; a record before this has what they held."""
-
-    keys: tuple[str, ...]
-
-
-@dataclass(frozen=True)
-class SetTimer:
-    """Set the replica's timer, in place of the one that is running."""
-
-    timer: Timer
 
 
 @dataclass(frozen=True)
@@ -73,4 +44,13 @@ class Restore:
     state: str
 
 
-Effect: TypeAlias = Send | Persist | Discard | SetTimer | Execute | Repeated | Unavailable | Restore
+Effect: TypeAlias = (
+    Send[Message]
+    | Persist[Record]
+    | Discard
+    | SetTimer[Timer]
+    | Execute
+    | Repeated
+    | Unavailable
+    | Restore
+)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TypeAlias
 
+from ..contract import Received, TimedOut
 from .messages import Command, Message
 
 
@@ -29,21 +30,6 @@ class Submit:
 
 
 @dataclass(frozen=True)
-class Received:
-    """A message arrived from `sender`. May happen any number of times for one sending."""
-
-    sender: str
-    message: Message
-
-
-@dataclass(frozen=True)
-class TimedOut:
-    """The timer that `SetTimer` set ran out."""
-
-    timer: Timer
-
-
-@dataclass(frozen=True)
 class TakeOver:
     """Become the leader if a majority agrees: the operator wants it, or knows the old one is down.
 
@@ -61,4 +47,4 @@ class Checkpoint:
     state: str
 
 
-Event: TypeAlias = Submit | Received | TimedOut | TakeOver | Checkpoint
+Event: TypeAlias = Submit | Received[Message] | TimedOut[Timer] | TakeOver | Checkpoint

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import assert_never
 
-from ..paxos.errors import LocalError, RemoteError
+from ..contract import LocalError, Received, RemoteError, TimedOut
 from ..paxos.messages import Ballot, is_above
-from .events import Checkpoint, Event, Received, Submit, TakeOver, TimedOut, Timer
+from .events import Checkpoint, Event, Submit, TakeOver, Timer
 from .ledger import Ledger
 from .messages import (
     Accept,
@@ -18,6 +18,7 @@ from .messages import (
     Command,
     Forward,
     Heartbeat,
+    Message,
     Prepare,
     Promise,
     Refused,
@@ -61,7 +62,7 @@ class Gate:
             case _:
                 assert_never(event)
 
-    def _check_message(self, event: Received, ledger: Ledger) -> None:
+    def _check_message(self, event: Received[Message], ledger: Ledger) -> None:
         sender = event.sender
         if sender not in self.members or sender == self.name:
             raise RemoteError(f"{sender!r} is not another member")

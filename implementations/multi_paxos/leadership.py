@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
 
+from ..contract import hand_over
 from ..paxos.messages import Ballot
 from .ledger import Ledger
 from .messages import Noop, Promise, Value, Vote
@@ -48,21 +49,20 @@ class Leadership:
 
         Section 3: the leader proposes what the promises report, and no-ops in the gaps below.
         """
+        hand_over(self, flaws)
         floor = max(ledger.prefix, self.checkpoint)
         top = max(floor, max(self.reported, default=0), max(ledger.chosen, default=0))
         self.next_slot = top + 1
-        found: dict[int, Value] = {}
-        for slot in range(floor + 1, top + 1):
-            if slot in ledger.chosen:
-                continue
-            vote = self.reported.get(slot)
-            if Flaw.MULTI_REPROPOSE_HIGHEST_ONLY in flaws and slot < max(self.reported, default=0):
-                vote = None
-            if vote is not None:
-                found[slot] = vote.value
-            elif Flaw.MULTI_GAP_NEVER_FILLED not in flaws:
-                found[slot] = Noop()
-        return found
+        slots = [slot for slot in range(floor + 1, top + 1) if slot not in ledger.chosen]
+        return self._no_ops(slots) | self._reproposals(slots)
+
+    def _reproposals(self, slots: list[int]) -> dict[int, Value]:
+        """P2c in every slot: a reported value may already be chosen."""
+        return {slot: self.reported[slot].value for slot in slots if slot in self.reported}
+
+    def _no_ops(self, slots: list[int]) -> dict[int, Value]:
+        """Fill the gaps, which would block the execution of all later slots."""
+        return dict.fromkeys(slots, Noop())
 
     def chosen_ahead(self, ledger: Ledger) -> Iterator[Value]:
         """What is chosen and waits for earlier slots."""

@@ -6,9 +6,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TypeVar, assert_never
 
+from ..contract import Discard, Persist, hand_over
 from ..paxos.messages import Ballot, is_above
-from .effects import Discard, Effect, Execute, Persist, Repeated, Restore
+from .effects import Effect, Execute, Repeated, Restore
 from .messages import Command, Snapshot, Value, Vote
+from .options import Flaw
 from .records import (
     CheckpointRecord,
     ChosenRecord,
@@ -27,7 +29,7 @@ class Ledger:
 
     Invariants: 1. No vote is above `max_bal`. 2. `votes` and `chosen` are of slots above the
     checkpoint. 3. All slots up to `prefix` are chosen, the next one is not, as far as this replica
-    knows. 4. `executed` is `prefix` (but with the flaw `multi_gap_skip`).
+    knows. 4. `executed` is `prefix`.
     """
 
     max_bal: Ballot | None = None
@@ -41,12 +43,14 @@ class Ledger:
     voting: bool = True
     """False once a disk was lost, and the promises with it: it may neither vote nor lead."""
     horizon: int | None = None
-    """For the flaw `mark_nonvoting_rejoin`: the last slot that was begun when it first heard from a
-    leader after the loss."""
+    """The last slot in use, according to the first heartbeat after the disk was lost."""
+
+    # Used by flaws.py only
     heard: Ballot | None = None
-    """For the same flaw: the ballot of the leader that it has heard from last."""
     skips_gaps: bool = False
-    """Only with the flaw `multi_gap_skip`."""
+
+    def __post_init__(self) -> None:
+        hand_over(self, [Flaw.MULTI_GAP_SKIP] if self.skips_gaps else [])
 
     @property
     def discarded(self) -> int:
@@ -112,16 +116,16 @@ class Ledger:
         record = CheckpointRecord(snapshot.slot, snapshot.state, snapshot.sessions, self.max_bal)
         return (Persist(record, forced=True), Discard(tuple(keys)))
 
+    def _executable(self) -> Iterable[int]:
+        """Section 3: a slot is executed only when all earlier slots are chosen."""
+        return range(self.executed + 1, self.prefix + 1)
+
     def _advance(self) -> tuple[Effect, ...]:
-        """Execute in the order of slots, each once all before it are chosen (section 3)."""
+        """Extend the chosen prefix and execute its new commands."""
         while self.prefix + 1 in self.chosen:
             self.prefix += 1
-        if self.skips_gaps:
-            due = sorted(slot for slot in self.chosen if slot > self.executed)
-        else:
-            due = list(range(self.executed + 1, self.prefix + 1))
         effects: list[Effect] = []
-        for slot in due:
+        for slot in self._executable():
             self.executed = slot
             value = self.chosen[slot]
             if isinstance(value, Command):

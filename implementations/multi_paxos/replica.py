@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from enum import Enum
 from typing import assert_never
 
-from ..paxos.errors import LocalError
+from ..contract import LocalError, Persist, Received, Send, SetTimer, TimedOut, hand_over
 from ..paxos.messages import Ballot, is_above
-from .effects import Effect, Persist, Repeated, Send, SetTimer, Unavailable
-from .events import Checkpoint, Event, Received, Submit, TakeOver, TimedOut, Timer
+from .effects import Effect, Repeated, Unavailable
+from .events import Checkpoint, Event, Submit, TakeOver, Timer
 from .gate import Gate
 from .leadership import Leadership
 from .ledger import Ledger
@@ -29,7 +29,7 @@ from .messages import (
     Value,
     Vote,
 )
-from .options import Flaw, Options
+from .options import Options
 from .records import Record, VotingRecord
 
 
@@ -67,10 +67,10 @@ class Replica:
         if not set(self._acceptors) <= known:
             raise LocalError(f"acceptors must be members: {self._acceptors!r}")
         self._options = options or Options()
+        hand_over(self, self._options.flaws)
         self._others = tuple(member for member in self._members if member != name)
         self._gate = Gate(name, frozenset(known), frozenset(self._acceptors))
-        skips = Flaw.MULTI_GAP_SKIP in self._options.flaws
-        self._ledger = Ledger(skips_gaps=skips)
+        self._ledger = self._empty_ledger()
         self._leadership: Leadership | None = None
         self._leader: str | None = None
         self._above: Ballot | None = None  # the highest ballot heard of
@@ -151,7 +151,7 @@ class Replica:
             case TimedOut():
                 return self._time_out()
             case TakeOver(number):
-                return self._campaign(number)
+                return self._phase_1a(number)
             case Checkpoint(slot, state):
                 return self._ledger.truncate(slot, state)
             case _:
@@ -160,11 +160,11 @@ class Replica:
     def _receive(self, sender: str, message: Message) -> tuple[Effect, ...]:
         match message:
             case Prepare():
-                return self._prepare(sender, message)
+                return self._phase_1b(sender, message)
             case Promise():
                 return self._promised(sender, message)
             case Accept():
-                return self._accept(sender, message)
+                return self._phase_2b(sender, message)
             case Accepted(ballot, slot):
                 return self._accepted(sender, ballot, slot)
             case Refused(ballot, max_bal):
@@ -174,7 +174,7 @@ class Replica:
             case Heartbeat():
                 return self._heartbeat(sender, message)
             case Behind(prefix):
-                return self._help(sender, prefix)
+                return self._send_chosen(sender, prefix)
             case Snapshot():
                 return self._install(message)
             case Forward(command):
@@ -212,12 +212,12 @@ class Replica:
         while self._waiting and leading.next_slot <= self._ledger.prefix + self._options.window:
             slot = leading.next_slot
             leading.next_slot += 1
-            effects += self._propose(leading, slot, self._waiting.pop(0))
+            effects += self._phase_2a(leading, slot, self._waiting.pop(0))
         return tuple(effects)
 
     # Phase 1, once for all slots
 
-    def _campaign(self, number: int | None = None) -> tuple[Effect, ...]:
+    def _phase_1a(self, number: int | None = None) -> tuple[Effect, ...]:
         """A candidate promises its own ballot first, so a crash does not free the number."""
         if number is None:
             known = [b.round for b in (self._ledger.max_bal, self._above) if b is not None]
@@ -233,7 +233,7 @@ class Replica:
         effects.append(self._set_timer(Timer.ELECTION))
         return (*effects, *self._lead_with_majority(leadership))
 
-    def _prepare(self, sender: str, message: Prepare) -> tuple[Effect, ...]:
+    def _phase_1b(self, sender: str, message: Prepare) -> tuple[Effect, ...]:
         if not self._votes:
             return ()
         if self._has_promised_above(message.ballot):
@@ -259,13 +259,13 @@ class Replica:
         effects: list[Effect] = []
         inherited = leadership.inherited(self._ledger, self._options.flaws)
         for slot, value in inherited.items():
-            effects += self._propose(leadership, slot, value)
+            effects += self._phase_2a(leadership, slot, value)
         effects += self._propose_waiting()
-        return (*effects, *self._show_up(leadership))
+        return (*effects, *self._send_heartbeats(leadership))
 
     # Phase 2, slot by slot
 
-    def _propose(self, leading: Leadership, slot: int, value: Value) -> tuple[Effect, ...]:
+    def _phase_2a(self, leading: Leadership, slot: int, value: Value) -> tuple[Effect, ...]:
         leading.proposals[slot] = value
         leading.acks[slot] = set()
         effects: list[Effect] = []
@@ -276,7 +276,7 @@ class Replica:
         effects += self._to_acceptors(Accept(leading.ballot, slot, value))
         return (*effects, *self._choose_with_majority(leading, slot))
 
-    def _accept(self, sender: str, message: Accept) -> tuple[Effect, ...]:
+    def _phase_2b(self, sender: str, message: Accept) -> tuple[Effect, ...]:
         if self._has_promised_above(message.ballot):
             return self._refusal(sender, message.ballot)
         effects = self._follow(sender, message.ballot)
@@ -305,7 +305,7 @@ class Replica:
         effects = self._ledger.choose(slot, value)
         if self._leadership is not None:
             self._leadership.settle(slot)
-        return (*effects, *self._rejoin(), *self._propose_waiting())
+        return (*effects, *self._propose_waiting())
 
     # Leaders come and go
 
@@ -313,13 +313,14 @@ class Replica:
         self._timer = None
         leadership = self._leadership
         if leadership is None:
-            return self._campaign()
-        again = Flaw.LOSSY_PHASE1_NO_RETRY not in self._options.flaws
+            return self._phase_1a()
+        resent = self._resend(leadership)
+        return (*resent, *self._send_heartbeats(leadership)) if leadership.leads else resent
+
+    def _resend(self, leadership: Leadership) -> tuple[Effect, ...]:
+        """Repeat the requests of the current phase that have no answer yet."""
         if leadership.leads:
-            effects = self._missing_votes(leadership) if again else ()
-            return (*effects, *self._show_up(leadership))
-        if not again:
-            return ()
+            return self._missing_votes(leadership)
         request = Prepare(leadership.ballot, leadership.first)
         missing = self._to_acceptors(request, leadership.promised_by)
         return (*missing, self._set_timer(Timer.ELECTION))
@@ -331,7 +332,7 @@ class Replica:
             effects += self._to_acceptors(request, leading.acks[slot])
         return tuple(effects)
 
-    def _show_up(self, leading: Leadership) -> tuple[Effect, ...]:
+    def _send_heartbeats(self, leading: Leadership) -> tuple[Effect, ...]:
         prefix = self._ledger.prefix
         say: list[Message] = [Heartbeat(leading.ballot, prefix, leading.next_slot - 1)]
         if leading.checkpoint > prefix:
@@ -344,12 +345,14 @@ class Replica:
             return self._refusal(sender, message.ballot)
         effects = self._follow(sender, message.ballot)
         if not self._ledger.voting:
-            self._ledger.heard = message.ballot
-            if self._ledger.horizon is None:
-                self._ledger.horizon = max(message.prefix, message.last)
+            self._note_horizon(message)
         if message.prefix > self._ledger.prefix:
             return (*effects, Send(sender, Behind(self._ledger.prefix)))
         return effects
+
+    def _note_horizon(self, message: Heartbeat) -> None:
+        if self._ledger.horizon is None:
+            self._ledger.horizon = max(message.prefix, message.last)
 
     def _follow(self, leader: str, ballot: Ballot) -> tuple[Effect, ...]:
         effects = self._step_down(ballot)
@@ -381,7 +384,7 @@ class Replica:
 
     # Catching up
 
-    def _help(self, sender: str, prefix: int) -> tuple[Effect, ...]:
+    def _send_chosen(self, sender: str, prefix: int) -> tuple[Effect, ...]:
         """What is chosen above a prefix, some at a time; from the checkpoint on if it is below."""
         effects: list[Effect] = []
         if prefix < self._ledger.discarded and self._ledger.checkpoint is not None:
@@ -402,23 +405,10 @@ class Replica:
             self._leadership.settle(snapshot.slot)
         return (*effects, *self._propose_waiting())
 
-    def _rejoin(self) -> tuple[Effect, ...]:
-        """A replica without its disk stays out: an old promise of its may still be counted on."""
-        ledger = self._ledger
-        if ledger.voting or Flaw.MARK_NONVOTING_REJOIN not in self._options.flaws:
-            return ()
-        if ledger.horizon is None or ledger.heard is None or ledger.prefix <= ledger.horizon:
-            return ()
-        # Chandra, Griesemer, Redstone, "Paxos Made Live" (2007), section 5.1: it has seen a slot
-        # through that began after the loss, so it votes again, as if it had voted for the chosen.
-        effects: list[Effect] = []
-        for slot in range(ledger.discarded + 1, ledger.prefix + 1):
-            effects += ledger.vote(slot, Vote(ledger.heard, ledger.chosen[slot]))
-        ledger.voting = True
-        effects.append(Persist(VotingRecord(voting=True), forced=True))
-        return (*effects, *self._wait_for_leader())
+    # Helpers
 
-    # What the steps are made of
+    def _empty_ledger(self) -> Ledger:
+        return Ledger()
 
     @property
     def _votes(self) -> bool:

@@ -17,9 +17,10 @@ The protocol is that of Lamport, "Paxos Made Simple" (2001), section 2. Progress
 2.4 says: that one proposer at last is left alone by the others for long enough.
 """
 
+from ..contract import DamagedRecordError, LocalError, Persist, ProtocolError, RemoteError, Send
+from . import flaws as flaws  # registers the flawed variants
 from .acceptor import Acceptor, AcceptorInstance
-from .effects import CancelTimer, Effect, Learned, Persist, Send, SetTimer, Wait
-from .errors import DamagedRecordError, LocalError, ProtocolError, RemoteError
+from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
 from .events import (
     Abandon,
     AcceptorEvent,
@@ -44,9 +45,8 @@ from .messages import (
     Vote,
 )
 from .options import Flaw, Options
-from .persistence import load, persist
 from .proposer import Phase, Proposer, ProposerInstance
-from .records import AcceptorRecord, BallotRecord, Record, decode, encode
+from .records import AcceptorRecord, BallotRecord, Record, decode, encode, load, persist
 
 __all__ = [
     # cores

@@ -7,22 +7,23 @@ from dataclasses import dataclass, replace
 from types import MappingProxyType
 from typing import assert_never
 
-from .effects import Effect, Persist, Send
-from .errors import LocalError, RemoteError
-from .events import AcceptorEvent, Received
+from ..contract import LocalError, Persist, Received, RemoteError, Send, hand_over
+from .effects import Effect
+from .events import AcceptorEvent, instance_of
 from .messages import (
     Accept,
     Accepted,
     Ballot,
     Chosen,
     Inquiry,
+    Message,
     Prepare,
     Promise,
     Refused,
     Vote,
     is_above,
 )
-from .options import Flaw, Options
+from .options import Options
 from .records import AcceptorRecord, BallotRecord, Record
 
 
@@ -53,6 +54,7 @@ class Acceptor:
         self._name = name
         self._learners = tuple(learners)
         self._options = options or Options()
+        hand_over(self, self._options.flaws)
         self._instances: dict[str, AcceptorInstance] = {}
 
     @classmethod
@@ -70,21 +72,17 @@ class Acceptor:
         core = cls(name, learners, options)
         for record in records:
             match record:
-                case AcceptorRecord(instance, max_bal, vote):
-                    core._instances[instance] = core._remembered(max_bal, vote)
+                case AcceptorRecord():
+                    core._restore(record)
                 case BallotRecord(instance):
                     raise LocalError(f"the log of {instance!r} is a proposer's")
                 case _:
                     assert_never(record)
         return core
 
-    def _remembered(self, max_bal: Ballot | None, vote: Vote | None) -> AcceptorInstance:
-        flaws = self._options.flaws
-        if Flaw.FORGET_PROMISE in flaws or Flaw.DISK_LOSS in flaws:
-            max_bal = None
-        if Flaw.FORGET_ACCEPTED in flaws or Flaw.DISK_LOSS in flaws:
-            vote = None
-        return AcceptorInstance(max_bal, vote)
+    def _restore(self, record: AcceptorRecord) -> None:
+        """Section 2.5: the promise and the vote both survive a crash."""
+        self._instances[record.instance] = AcceptorInstance(record.max_bal, record.vote)
 
     @property
     def name(self) -> str:
@@ -102,7 +100,7 @@ class Acceptor:
 
     def handle(self, event: AcceptorEvent) -> tuple[Effect, ...]:
         """Take a step. Raises RemoteError, with nothing changed."""
-        name = event.instance
+        name = instance_of(event)
         before = self.instance(name)
         after, effects = self._receive(before, event)
         if after == before:
@@ -111,12 +109,12 @@ class Acceptor:
         # Stable storage first: who gets the answer relies on it (section 2.5).
         return (Persist(AcceptorRecord(name, after.max_bal, after.vote), forced=True), *effects)
 
-    def _receive(self, state: AcceptorInstance, event: Received) -> _Step:
+    def _receive(self, state: AcceptorInstance, event: Received[Message]) -> _Step:
         match event.message:
             case Prepare():
-                return self._prepare(state, event.sender, event.message)
+                return self._phase_1b(state, event.sender, event.message)
             case Accept():
-                return self._accept(state, event.sender, event.message)
+                return self._phase_2b(state, event.sender, event.message)
             case Inquiry(instance):
                 if state.vote is None:
                     return state, ()
@@ -128,40 +126,40 @@ class Acceptor:
             case _:
                 assert_never(event.message)
 
-    def _prepare(self, state: AcceptorInstance, sender: str, message: Prepare) -> _Step:
+    def _phase_1b(self, state: AcceptorInstance, sender: str, message: Prepare) -> _Step:
         """Section 2.2, phase 1 (b)."""
         self._expect_owner(sender, message.ballot)
         again = self._options.promises_again and message.ballot == state.max_bal
         if not again and not is_above(message.ballot, state.max_bal):
             return state, self._refusal(state, sender, message)
         promise = Send(sender, Promise(message.instance, message.ballot, state.vote))
-        if Flaw.PROMISE_NOT_RECORDED in self._options.flaws:
-            return state, (promise,)
-        return replace(state, max_bal=message.ballot), (promise,)
+        return self._promise(state, message.ballot), (promise,)
 
-    def _accept(self, state: AcceptorInstance, sender: str, message: Accept) -> _Step:
+    def _promise(self, state: AcceptorInstance, ballot: Ballot) -> AcceptorInstance:
+        """Remember the highest prepare request answered."""
+        return replace(state, max_bal=ballot)
+
+    def _phase_2b(self, state: AcceptorInstance, sender: str, message: Accept) -> _Step:
         """Section 2.2, phase 2 (b)."""
         self._expect_owner(sender, message.ballot)
         vote = Vote(message.ballot, message.value)
         if not self._may_vote(state, message.ballot):
             return state, self._refusal(state, sender, message)
-        last = state.vote
-        parted = last is not None and last.ballot == vote.ballot and last != vote
-        if parted and not self._options.shares_ballots:
-            raise RemoteError(f"{sender!r} proposes two values in {vote.ballot}")
-        if Flaw.ACCEPT_KEEPS_MAXBAL not in self._options.flaws:
-            state = replace(state, max_bal=vote.ballot)
-        if last is None or Flaw.REPORT_FIRST_ACCEPTED not in self._options.flaws:
-            state = replace(state, vote=vote)
+        self._expect_one_value(sender, vote, state.vote)
         told = Accepted(message.instance, vote.ballot, vote.value)
-        return state, tuple(Send(learner, told) for learner in self._learners)
+        return self._vote(state, vote), tuple(Send(learner, told) for learner in self._learners)
 
     def _may_vote(self, state: AcceptorInstance, ballot: Ballot) -> bool:
-        if Flaw.ACCEPT_GT in self._options.flaws:
-            return is_above(ballot, state.max_bal)
-        if Flaw.ACCEPT_WITHOUT_CHECK in self._options.flaws:
-            return True
+        """P1a: accept a proposal unless a higher ballot has been promised."""
         return state.max_bal is None or ballot >= state.max_bal
+
+    def _vote(self, state: AcceptorInstance, vote: Vote) -> AcceptorInstance:
+        """A vote replaces the previous one, and is also a promise."""
+        return replace(state, max_bal=vote.ballot, vote=vote)
+
+    def _expect_one_value(self, sender: str, vote: Vote, last: Vote | None) -> None:
+        if last is not None and last.ballot == vote.ballot and last != vote:
+            raise RemoteError(f"{sender!r} proposes two values in {vote.ballot}")
 
     def _refusal(
         self, state: AcceptorInstance, sender: str, request: Prepare | Accept
@@ -173,5 +171,5 @@ class Acceptor:
         return (Send(sender, Refused(request.instance, request.ballot, max_bal)),)
 
     def _expect_owner(self, sender: str, ballot: Ballot) -> None:
-        if ballot.proposer != sender and Flaw.BALLOT_REUSE not in self._options.flaws:
+        if ballot.proposer != sender:
             raise RemoteError(f"{sender!r} uses {ballot}, a number of {ballot.proposer!r}")

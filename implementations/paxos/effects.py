@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TypeAlias
 
+from .. import contract
 from .messages import Message
 from .records import Record
 
@@ -23,23 +24,7 @@ class Wait(Enum):
 
 
 @dataclass(frozen=True)
-class Send:
-    """Send a message. It may be lost, delayed, duplicated and overtaken."""
-
-    to: str
-    message: Message
-
-
-@dataclass(frozen=True)
-class Persist:
-    """Append a record to the log; if `forced`, later effects wait until it is durable."""
-
-    record: Record
-    forced: bool
-
-
-@dataclass(frozen=True)
-class SetTimer:
+class SetTimer(contract.NamedKey, contract.SetTimer[str]):
     """Set the instance's timer, in place of one that is running."""
 
     instance: str
@@ -47,7 +32,7 @@ class SetTimer:
 
 
 @dataclass(frozen=True)
-class CancelTimer:
+class CancelTimer(contract.NamedKey, contract.CancelTimer[str]):
     """Stop the instance's timer: `TimedOut` must not come any more."""
 
     instance: str
@@ -64,4 +49,6 @@ class Learned:
     value: str
 
 
-Effect: TypeAlias = Send | Persist | SetTimer | CancelTimer | Learned
+Effect: TypeAlias = (
+    contract.Send[Message] | contract.Persist[Record] | SetTimer | CancelTimer | Learned
+)

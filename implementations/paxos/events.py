@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from .. import contract
 from .messages import Message
 
 
@@ -34,12 +35,8 @@ class Ask:
     instance: str
 
 
-@dataclass(frozen=True)
-class Received:
-    """A message arrived from `sender`. May happen any number of times for one sending."""
-
-    sender: str
-    message: Message
+class Received(contract.Received[Message]):
+    """A message arrived. The cores accept the base class too."""
 
     @property
     def instance(self) -> str:
@@ -48,12 +45,20 @@ class Received:
 
 
 @dataclass(frozen=True)
-class TimedOut:
+class TimedOut(contract.NamedKey, contract.TimedOut[str]):
     """The timer that `SetTimer` set ran out."""
 
     instance: str
 
 
-ProposerEvent: TypeAlias = Propose | Abandon | Received | TimedOut
-AcceptorEvent: TypeAlias = Received
-LearnerEvent: TypeAlias = Ask | Received | TimedOut
+_Common: TypeAlias = contract.Received[Message] | contract.TimedOut[str]
+ProposerEvent: TypeAlias = Propose | Abandon | _Common
+AcceptorEvent: TypeAlias = contract.Received[Message]
+LearnerEvent: TypeAlias = Ask | _Common
+
+
+def instance_of(event: ProposerEvent | LearnerEvent) -> str:
+    """The instance that an event belongs to."""
+    if isinstance(event, contract.Received):
+        return event.message.instance
+    return event.timer if isinstance(event, contract.TimedOut) else event.instance

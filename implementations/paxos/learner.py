@@ -7,11 +7,22 @@ from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 from typing import assert_never
 
-from .effects import CancelTimer, Effect, Learned, Send, SetTimer, Wait
-from .errors import LocalError, RemoteError
-from .events import Ask, LearnerEvent, Received, TimedOut
-from .messages import Accept, Accepted, Chosen, Inquiry, Prepare, Promise, Refused, Vote, is_above
-from .options import Flaw, Options
+from ..contract import LocalError, Received, RemoteError, Send, TimedOut, hand_over
+from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
+from .events import Ask, LearnerEvent, instance_of
+from .messages import (
+    Accept,
+    Accepted,
+    Chosen,
+    Inquiry,
+    Message,
+    Prepare,
+    Promise,
+    Refused,
+    Vote,
+    is_above,
+)
+from .options import Options
 
 
 @dataclass(frozen=True)
@@ -52,6 +63,7 @@ class Learner:
         self._name = name
         self._acceptors = tuple(acceptors)
         self._options = options or Options()
+        hand_over(self, self._options.flaws)
         self._inform = tuple(inform)
         self._asked = (*self._acceptors, *ask)
         self._instances: dict[str, LearnerInstance] = {}
@@ -72,7 +84,7 @@ class Learner:
 
     def handle(self, event: LearnerEvent) -> tuple[Effect, ...]:
         """Take a step. Raises LocalError or RemoteError, with nothing changed."""
-        name = event.instance
+        name = instance_of(event)
         before = self.instance(name)
         after, effects = self._step(name, before, event)
         if after != before:
@@ -98,7 +110,7 @@ class Learner:
         sends = tuple(Send(other, Inquiry(name)) for other in self._asked)
         return (*sends, SetTimer(name, Wait.ANSWERS))
 
-    def _receive(self, name: str, state: LearnerInstance, event: Received) -> _Step:
+    def _receive(self, name: str, state: LearnerInstance, event: Received[Message]) -> _Step:
         match event.message:
             case Accepted(_, ballot, value):
                 return self._hear(name, state, event.sender, Vote(ballot, value))
@@ -117,16 +129,13 @@ class Learner:
         """Section 2.3: a value is chosen once a majority has accepted it, in one ballot."""
         if sender not in self._acceptors:
             raise RemoteError(f"{sender!r} is no acceptor, and votes on {name!r}")
-        if not self._options.shares_ballots:
-            for other in state.heard.values():
-                if other.ballot == vote.ballot and other.value != vote.value:
-                    raise RemoteError(f"two values are accepted in {vote.ballot} of {name!r}")
+        self._expect_one_value(name, state, vote)
         behind = self._tell_proposer(name, state, vote)
         last = state.heard.get(sender)
         if last is not None and not is_above(vote.ballot, last.ballot):
             return state, behind
         after = replace(state, heard={**state.heard, sender: vote})
-        agreeing = [one for one in after.heard.values() if self._agree(one, vote)]
+        agreeing = [one for one in after.heard.values() if self._same_proposal(one, vote)]
         if self._options.is_majority(len(agreeing), len(self._acceptors)):
             after, effects = self._learn(name, after, vote.value)
             return after, (*behind, *effects)
@@ -139,10 +148,14 @@ class Learner:
             return ()
         return (Send(proposer, Chosen(name, state.learned[0])),)
 
-    def _agree(self, one: Vote, other: Vote) -> bool:
-        if Flaw.LEARNER_CROSSES_BALLOTS in self._options.flaws:
-            return one.value == other.value
+    def _same_proposal(self, one: Vote, other: Vote) -> bool:
+        """Votes count together only if both ballot and value match."""
         return one == other
+
+    def _expect_one_value(self, name: str, state: LearnerInstance, vote: Vote) -> None:
+        for other in state.heard.values():
+            if other.ballot == vote.ballot and other.value != vote.value:
+                raise RemoteError(f"two values are accepted in {vote.ballot} of {name!r}")
 
     def _learn(self, name: str, state: LearnerInstance, value: str) -> _Step:
         if value in state.learned:

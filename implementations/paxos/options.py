@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
+from ..contract import hand_over
+
 
 class Flaw(Enum):
     """Known mistakes, for checking the checkers; the values are the names in specs and traces."""
@@ -48,20 +50,15 @@ class Options:
 
     def __post_init__(self) -> None:
         """Raises ValueError on a negative number of resends."""
+        hand_over(self, self.flaws)
         if self.resends is not None and self.resends < 0:
             raise ValueError(f"resends={self.resends}: a number of time-outs, or None")
 
     @property
     def shares_ballots(self) -> bool:
-        """Whether a flaw makes it possible that one ballot is used twice.
-
-        Correct processes refuse what can only come of that: two values in one ballot, answers to a
-        ballot that was never used. Those checks would hide that the first one is missing.
-        """
+        """True if one of the flaws lets a ballot be used twice."""
         return bool({Flaw.BALLOT_REUSE, Flaw.FORGET_BALLOT} & self.flaws)
 
     def is_majority(self, count: int, acceptors: int) -> bool:
         """Whether `count` acceptors are a quorum among `acceptors`."""
-        if Flaw.QUORUM_HALF in self.flaws:
-            return 2 * count >= acceptors
         return 2 * count > acceptors

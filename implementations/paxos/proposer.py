@@ -8,22 +8,23 @@ from enum import Enum
 from types import MappingProxyType
 from typing import assert_never
 
-from .effects import CancelTimer, Effect, Learned, Persist, Send, SetTimer, Wait
-from .errors import LocalError, RemoteError
-from .events import Abandon, Propose, ProposerEvent, Received, TimedOut
+from ..contract import LocalError, Persist, Received, RemoteError, Send, TimedOut, hand_over
+from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
+from .events import Abandon, Propose, ProposerEvent, instance_of
 from .messages import (
     Accept,
     Accepted,
     Ballot,
     Chosen,
     Inquiry,
+    Message,
     Prepare,
     Promise,
     Refused,
     Vote,
     is_above,
 )
-from .options import Flaw, Options
+from .options import Options
 from .records import AcceptorRecord, BallotRecord, Record
 
 
@@ -60,7 +61,7 @@ class ProposerInstance:
     silent: int = 0
     """How many time-outs in a row were answered with the same ballot."""
     counted: int = 0
-    """Only with the flaw `promises_counted_twice`: promises, where acceptors should count."""
+    """Used by `flaws.py` only."""
 
     @property
     def proposal(self) -> str | None:
@@ -79,6 +80,7 @@ class Proposer:
         self._name = name
         self._acceptors = tuple(acceptors)
         self._options = options or Options()
+        hand_over(self, self._options.flaws)
         self._instances: dict[str, ProposerInstance] = {}
         if not self._acceptors or len(set(self._acceptors)) < len(self._acceptors):
             raise LocalError(f"acceptors must be distinct and at least one: {self._acceptors!r}")
@@ -99,14 +101,17 @@ class Proposer:
         core = cls(name, acceptors, options)
         for record in records:
             match record:
-                case BallotRecord(instance, ballot):
-                    if Flaw.FORGET_BALLOT not in core._options.flaws:
-                        core._instances[instance] = ProposerInstance(tried=ballot)
+                case BallotRecord():
+                    core._restore(record)
                 case AcceptorRecord(instance):
                     raise LocalError(f"the log of {instance!r} is an acceptor's")
                 case _:
                     assert_never(record)
         return core
+
+    def _restore(self, record: BallotRecord) -> None:
+        """Section 2.5: the highest ballot tried survives a crash."""
+        self._instances[record.instance] = ProposerInstance(tried=record.ballot)
 
     @property
     def name(self) -> str:
@@ -124,7 +129,7 @@ class Proposer:
 
     def handle(self, event: ProposerEvent) -> tuple[Effect, ...]:
         """Take a step. Raises LocalError or RemoteError, with nothing changed."""
-        name = event.instance
+        name = instance_of(event)
         before = self.instance(name)
         after, effects = self._step(name, before, event)
         if after != before:
@@ -144,7 +149,7 @@ class Proposer:
             case _:
                 assert_never(event)
 
-    def _receive(self, name: str, state: ProposerInstance, event: Received) -> _Step:
+    def _receive(self, name: str, state: ProposerInstance, event: Received[Message]) -> _Step:
         match event.message:
             case Promise():
                 self._expect_answer(state, event.sender, event.message.ballot)
@@ -167,16 +172,17 @@ class Proposer:
     def _expect_answer(self, state: ProposerInstance, sender: str, ballot: Ballot) -> None:
         if sender not in self._acceptors:
             raise RemoteError(f"{sender!r} is no acceptor, and answers {ballot}")
-        if ballot.proposer != self._owner:
+        if ballot != self._own_ballot(ballot.round):
             raise RemoteError(f"{sender!r} answers {ballot}, a number of {ballot.proposer!r}")
-        # With flawed numbers it may be an answer to another, or to what is forgotten.
-        known = state.tried is not None and ballot <= state.tried
-        if not known and not self._options.shares_ballots:
+        self._expect_used(state, sender, ballot)
+
+    def _expect_used(self, state: ProposerInstance, sender: str, ballot: Ballot) -> None:
+        if is_above(ballot, state.tried):
             raise RemoteError(f"{sender!r} answers {ballot}, which was never used")
 
-    @property
-    def _owner(self) -> str:
-        return "" if Flaw.BALLOT_REUSE in self._options.flaws else self._name
+    def _own_ballot(self, number: int) -> Ballot:
+        """Section 2.5: different proposers take their numbers from disjoint sets."""
+        return Ballot(number, self._name)
 
     # Phase 1
 
@@ -187,14 +193,14 @@ class Proposer:
         if state.phase is Phase.DONE:
             assert state.value is not None
             return state, (Learned(name, state.value),)
-        return self._prepare(name, replace(state, wanted=value), number)
+        return self._phase_1a(name, replace(state, wanted=value), number)
 
-    def _prepare(self, name: str, state: ProposerInstance, number: int | None = None) -> _Step:
+    def _phase_1a(self, name: str, state: ProposerInstance, number: int | None = None) -> _Step:
         """Section 2.2, phase 1 (a), with a number above all used and all heard of (2.5)."""
         if number is None:
             known = [ballot.round for ballot in (state.tried, state.above) if ballot is not None]
             number = max(known, default=-1) + 1
-        ballot = Ballot(number, self._owner)
+        ballot = self._own_ballot(number)
         after = ProposerInstance(ballot, Phase.PREPARING, state.wanted, above=state.above)
         return after, (
             Persist(BallotRecord(name, ballot), forced=True),
@@ -203,38 +209,39 @@ class Proposer:
         )
 
     def _promise(self, name: str, state: ProposerInstance, sender: str, promise: Promise) -> _Step:
-        """Section 2.2, phase 2 (a): a majority's answers to this very ballot."""
-        if state.phase is not Phase.PREPARING:
+        """Collect promises, and begin phase 2 once a majority has answered."""
+        if state.phase is not Phase.PREPARING or not self._is_current(state, promise):
             return state, ()
-        other = promise.ballot != state.tried
-        if other and Flaw.PROMISE_OF_OTHER_BALLOT not in self._options.flaws:
-            return state, ()
-        after = replace(state, promised_by=state.promised_by | {sender})
-        count = len(after.promised_by)
-        if Flaw.PROMISES_COUNTED_TWICE in self._options.flaws:
-            count = state.counted + 1
-            after = replace(after, counted=count)
-        if promise.vote is not None and self._prefers(promise.vote, state.latest):
-            after = replace(after, latest=promise.vote)
+        after, count = self._count(state, sender)
+        vote = promise.vote
+        if vote is not None and (state.latest is None or self._supersedes(vote, state.latest)):
+            after = replace(after, latest=vote)
         if self._options.is_majority(count, len(self._acceptors)):
-            return self._ask_for_votes(name, after)
+            return self._phase_2a(name, after)
         return after, ()
 
-    def _prefers(self, vote: Vote, latest: Vote | None) -> bool:
-        if latest is None:
-            return True
-        if Flaw.ADOPT_ANY in self._options.flaws:
-            return False
-        if Flaw.ADOPT_LOWEST in self._options.flaws:
-            return vote.ballot < latest.ballot
+    def _is_current(self, state: ProposerInstance, promise: Promise) -> bool:
+        """A promise counts only for the ballot that it answers."""
+        return promise.ballot == state.tried
+
+    def _count(self, state: ProposerInstance, sender: str) -> tuple[ProposerInstance, int]:
+        """Count acceptors, not messages: a promise may arrive twice."""
+        promised_by = state.promised_by | {sender}
+        return replace(state, promised_by=promised_by), len(promised_by)
+
+    def _supersedes(self, vote: Vote, latest: Vote) -> bool:
+        """Only the highest-numbered of the reported proposals matters."""
         return vote.ballot > latest.ballot
 
     # Phase 2
 
-    def _ask_for_votes(self, name: str, state: ProposerInstance) -> _Step:
-        """The value of the highest reported vote, or any value if none is reported (P2c)."""
-        free = state.latest is None or Flaw.IGNORE_REPORTED in self._options.flaws
-        value = state.wanted if free or state.latest is None else state.latest.value
+    def _safe_value(self, state: ProposerInstance) -> str | None:
+        """P2c: the value of the highest reported vote, or any value if none was reported."""
+        return state.wanted if state.latest is None else state.latest.value
+
+    def _phase_2a(self, name: str, state: ProposerInstance) -> _Step:
+        """Section 2.2, phase 2 (a): ask the acceptors to vote."""
+        value = self._safe_value(state)
         after = ProposerInstance(
             state.tried, Phase.PROPOSING, state.wanted, value, above=state.above
         )
@@ -250,15 +257,16 @@ class Proposer:
     # Loss, and other proposers
 
     def _time_out(self, name: str, state: ProposerInstance) -> _Step:
-        """Send again what may be lost; after enough silence, and after a refusal, go higher."""
         if state.phase in (Phase.IDLE, Phase.DONE):
             raise LocalError(f"no timer is set for {name!r}")
         if state.phase is Phase.BACKING_OFF:
-            return self._prepare(name, state)
-        if Flaw.LOSSY_PHASE1_NO_RETRY in self._options.flaws:
-            return state, ()
+            return self._phase_1a(name, state)
+        return self._retry(name, state)
+
+    def _retry(self, name: str, state: ProposerInstance) -> _Step:
+        """Resend unanswered requests; after `Options.resends` tries, take a higher ballot."""
         if self._options.resends is not None and state.silent >= self._options.resends:
-            return self._prepare(name, state)
+            return self._phase_1a(name, state)
         after = replace(state, silent=state.silent + 1)
         if state.phase is Phase.PROPOSING:
             return after, self._accept_requests(name, state)

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
-from dataclasses import asdict, dataclass
-from typing import Any, TypeAlias
+from dataclasses import dataclass
+from typing import TypeAlias
 
-from .errors import DamagedRecordError
+from ..contract import JsonCodec
 from .messages import Ballot, Vote
 
 
@@ -29,46 +28,10 @@ class AcceptorRecord:
 
 Record: TypeAlias = BallotRecord | AcceptorRecord
 
-_KINDS: dict[str, type[BallotRecord | AcceptorRecord]] = {
+_KINDS: dict[str, type[Record]] = {
     "ballot": BallotRecord,
     "acceptor": AcceptorRecord,
 }
-_NAMES = {kind: name for name, kind in _KINDS.items()}
-
-
-def encode(record: Record) -> bytes:
-    """The record as canonical JSON in UTF-8."""
-    fields = {"record": _NAMES[type(record)], **asdict(record)}
-    return json.dumps(fields, sort_keys=True, separators=(",", ":")).encode()
-
-
-def decode(entry: bytes) -> Record:
-    """The record that `encode` made this entry of. Raises DamagedRecordError."""
-    try:
-        fields: dict[str, Any] = json.loads(entry)
-        kind = _KINDS[fields.pop("record")]
-        if not isinstance(fields["instance"], str):
-            raise TypeError("an instance is not a string")
-        if kind is BallotRecord:
-            fields["ballot"] = _ballot(fields["ballot"])
-        else:
-            for name, read in (("max_bal", _ballot), ("vote", _vote)):
-                fields[name] = None if fields[name] is None else read(fields[name])
-        return kind(**fields)
-    except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise DamagedRecordError(f"not a record: {entry[:80]!r} ({error})") from error
-
-
-def _ballot(fields: dict[str, Any]) -> Ballot:
-    ballot = Ballot(**fields)
-    # bool is an int to Python, and no round.
-    if type(ballot.round) is not int or not isinstance(ballot.proposer, str):
-        raise TypeError("a ballot is not a round and a name")
-    return ballot
-
-
-def _vote(fields: dict[str, Any]) -> Vote:
-    vote = Vote(**fields)
-    if not isinstance(vote.value, str):
-        raise TypeError("a value is not a string")
-    return Vote(_ballot(fields["ballot"]), vote.value)
+_CODEC = JsonCodec(_KINDS, key=lambda record: record.instance)
+encode, decode = _CODEC.encode, _CODEC.decode
+persist, load = _CODEC.persist, _CODEC.load

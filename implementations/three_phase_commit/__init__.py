@@ -13,6 +13,9 @@ bound on delays, and a follower must wait longer than its leader needs with all 
 Sites that never crashed decide without the others. The rest decide once all sites are up again.
 """
 
+from ..contract import LocalError, Received, RecordLog, RemoteError, Send
+from ..contract import ProtocolError as CommitError
+from . import flaws as flaws  # registers the flawed variants
 from .coordinator import Coordination, Coordinator
 from .messages import (
     FLAWS,
@@ -20,7 +23,6 @@ from .messages import (
     AskVote,
     Begin,
     CancelTimer,
-    CommitError,
     Decide,
     Decision,
     DecisionRequest,
@@ -28,14 +30,10 @@ from .messages import (
     Entered,
     Event,
     GiveUp,
-    LocalError,
     Message,
     Notify,
     Persist,
     PreCommit,
-    Received,
-    RemoteError,
-    Send,
     SetTimer,
     SiteDown,
     State,
@@ -55,7 +53,7 @@ from .participant import (
     Preparing,
     Recovering,
 )
-from .records import RecordLog, load, persist
+from .records import load, persist
 
 __all__ = [
     # the cores, what they know of a transaction, and its states

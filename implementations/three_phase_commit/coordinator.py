@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from typing import assert_never
 
+from ..contract import LocalError, Received, RemoteError, Send, TimedOut
 from .messages import (
     Acknowledge,
     Begin,
@@ -21,21 +22,16 @@ from .messages import (
     Entered,
     Event,
     GiveUp,
-    LocalError,
     Message,
     Notify,
     Persist,
     PreCommit,
-    Received,
-    RemoteError,
-    Send,
     SetTimer,
     SiteDown,
     State,
     StateReport,
     StateRequest,
     TakeOver,
-    TimedOut,
     Vote,
     VoteCast,
     VoteRequest,

@@ -7,8 +7,15 @@ takes over, then the next (BHG 1987, section 7.5: the election protocol's linear
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum
+from typing import ClassVar, TypeVar
+
+from .. import contract
+from ..contract import LocalError, Received, Send
+
+R_co = TypeVar("R_co", covariant=True)
 
 
 class State(Enum):
@@ -117,14 +124,6 @@ class Begin:
 
 
 @dataclass(frozen=True, slots=True)
-class Received:
-    """A message came in from a site (whose identity the transport vouches for)."""
-
-    sender: str
-    message: Message
-
-
-@dataclass(frozen=True, slots=True)
 class VoteCast:
     """The resource manager's answer to AskVote."""
 
@@ -140,7 +139,7 @@ class GiveUp:
 
 
 @dataclass(frozen=True, slots=True)
-class TimedOut:
+class TimedOut(contract.NamedKey, contract.TimedOut[str]):
     """The transaction's timer ran out: the sites it still waits for are taken to be down."""
 
     transaction: str
@@ -153,7 +152,7 @@ class SiteDown:
     site: str
 
 
-Event = Begin | Received | VoteCast | GiveUp | TimedOut | SiteDown
+Event = Begin | Received[Message] | VoteCast | GiveUp | contract.TimedOut[str] | SiteDown
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,19 +171,11 @@ class Entered:
     participants: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
-class Persist:
-    """Make a record durable before any effect after this one is carried out."""
+@dataclass(frozen=True)
+class Persist(contract.Persist[R_co]):
+    """Write a record. Three-phase commit forces every record."""
 
-    record: Entered
-
-
-@dataclass(frozen=True, slots=True)
-class Send:
-    """Send a message. What it relies on is persisted before it."""
-
-    to: str
-    message: Message
+    forced: ClassVar[bool] = True  # type: ignore[misc]
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,32 +194,20 @@ class Notify:
 
 
 @dataclass(frozen=True, slots=True)
-class SetTimer:
+class SetTimer(contract.NamedKey, contract.SetTimer[str]):
     """Start the transaction's timer anew, replacing one that runs."""
 
     transaction: str
 
 
 @dataclass(frozen=True, slots=True)
-class CancelTimer:
+class CancelTimer(contract.NamedKey, contract.CancelTimer[str]):
     """Stop the transaction's timer."""
 
     transaction: str
 
 
-Effect = Persist | Send | AskVote | Notify | SetTimer | CancelTimer
-
-
-class CommitError(Exception):
-    """An event that cannot be; the core is as it was before."""
-
-
-class LocalError(CommitError):
-    """The program around the core did something that makes no sense here."""
-
-
-class RemoteError(CommitError):
-    """A peer sent what no correct peer sends here."""
+Effect = Persist[Entered] | Send[Message] | AskVote | Notify | SetTimer | CancelTimer
 
 
 FLAWS = {
@@ -241,9 +220,9 @@ FLAWS = {
 """Departures from the protocol that can be switched on, to see what they break."""
 
 
-def check_flaws(flaws: frozenset[str]) -> frozenset[str]:
+def check_flaws(flaws: frozenset[str], known: Mapping[str, str] = FLAWS) -> frozenset[str]:
     """The flaws themselves; LocalError where one has no such name."""
-    unknown = sorted(flaws - FLAWS.keys())
+    unknown = sorted(flaws - known.keys())
     if unknown:
-        raise LocalError(f"unknown flaws {unknown}, the known ones are {sorted(FLAWS)}")
+        raise LocalError(f"unknown flaws {unknown}, the known ones are {sorted(known)}")
     return flaws

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import assert_never
 
+from ..contract import LocalError, Received, RemoteError, Send, TimedOut, hand_over
 from .coordinator import decision_of, settled_state
 from .messages import (
     Acknowledge,
@@ -25,27 +26,22 @@ from .messages import (
     Entered,
     Event,
     GiveUp,
-    LocalError,
     Message,
     Notify,
     Persist,
     PreCommit,
-    Received,
-    RemoteError,
-    Send,
     SetTimer,
     SiteDown,
     State,
     StateReport,
     StateRequest,
     TakeOver,
-    TimedOut,
     Vote,
     VoteCast,
     VoteRequest,
     check_flaws,
 )
-from .termination import Ruling, rule
+from .termination import Ruling, termination_rule
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +105,7 @@ class Participant:
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
         self.site = site
-        self._flaws = check_flaws(frozenset(flaws))
+        hand_over(self, check_flaws(frozenset(flaws)))
         self._transactions: dict[str, Participation] = {}
         self._timers: set[str] = set()
 
@@ -173,10 +169,10 @@ class Participant:
         made = decision_of(known.state)
         if made is not None:
             return known, (Notify(name, made),)
-        if known.state is State.PREPARED and "recover_p_commits" in self._flaws:
-            return self._settle(name, known, Decision.COMMIT)
-        if "recover_aborts" in self._flaws:
-            return self._settle(name, known, Decision.ABORT)
+        return self._recover_undecided(name, known)
+
+    def _recover_undecided(self, name: str, known: Participation) -> _Step:
+        """There is no independent recovery from w or p: ask the other sites."""
         return known, self._ask_all(name, known)
 
     def _enter(self, name: str, step: _Step, *, fired: bool = False) -> tuple[Effect, ...]:
@@ -379,7 +375,7 @@ class Participant:
 
     def _conclude(self, name: str, known: Participation, reports: Mapping[str, State]) -> _Step:
         """The termination rule, on the states of those that answered and its own."""
-        match rule((known.state, *reports.values()), self._flaws):
+        match self._termination_rule({known.state, *reports.values()}):
             case Ruling.ABORT:
                 return self._announce(name, known, Decision.ABORT)
             case Ruling.COMMIT:
@@ -390,6 +386,9 @@ class Participant:
                 known, effects = self._prepared(name, known, frozenset(uncertain))
                 requests = (Send(site, PreCommit(name)) for site in sorted(uncertain))
                 return known, (*requests, *effects)
+
+    def _termination_rule(self, states: set[State]) -> Ruling:
+        return termination_rule(states)
 
     def _prepared(self, name: str, known: Participation, awaited: frozenset[str]) -> _Step:
         if awaited:

@@ -18,16 +18,17 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import assert_never
 
+from ..contract import LocalError, Received, RemoteError, Send, hand_over
 from .messages import (
     AskVote,
     Decide,
     Decision,
-    LocalError,
     Notify,
-    RemoteError,
+    Persist,
     Vote,
     VoteCast,
     VoteRequest,
+    check_flaws,
 )
 from .quorum_messages import (
     Accept,
@@ -41,9 +42,6 @@ from .quorum_messages import (
     QuorumEntered,
     QuorumEvent,
     QuorumMessage,
-    QuorumPersist,
-    QuorumReceived,
-    QuorumSend,
     QuorumState,
     Report,
 )
@@ -129,13 +127,8 @@ class QuorumSite:
     """
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
-        chosen = frozenset(flaws)
-        unknown = sorted(chosen - QUORUM_FLAWS.keys())
-        if unknown:
-            raise LocalError(f"unknown flaws {unknown}, the known ones are {sorted(QUORUM_FLAWS)}")
+        hand_over(self, check_flaws(frozenset(flaws), QUORUM_FLAWS))
         self.site = site
-        self._counters = "quorum3pc_lost_quorum_blocks" not in chosen
-        self._counts_late = "late_report_counts" in chosen
         self._transactions: dict[str, QuorumParticipation] = {}
 
     @classmethod
@@ -168,7 +161,7 @@ class QuorumSite:
         match event:
             case QuorumBegin(name, sites):
                 return self._enter(name, self._begin(name, sites))
-            case QuorumReceived(sender, message):
+            case Received(sender, message):
                 name = message.transaction
                 known = self._transactions.get(name, _UNKNOWN)
                 if known.sites and sender not in known.sites:
@@ -192,7 +185,7 @@ class QuorumSite:
         self._transactions[name] = after
         if _durable(before) == _durable(after):
             return effects
-        return (QuorumPersist(QuorumEntered(name, after.sites, *_durable(after))), *effects)
+        return (Persist(QuorumEntered(name, after.sites, *_durable(after))), *effects)
 
     def _begin(self, name: str, sites: tuple[str, ...]) -> _Step:
         if name in self._transactions:
@@ -202,13 +195,13 @@ class QuorumSite:
         others = frozenset(sites) - {self.site}
         begun = QuorumParticipation(sites, QuorumState.UNCERTAIN, Counting(others))
         if not others:
-            return self._attempt(name, begun, QuorumState.PRE_COMMITTED, others, others)
+            return self._attempt(name, begun, QuorumState.PRE_COMMITTED, others)
         return begun, _to(others, VoteRequest(name, sites))
 
     def _vote(self, name: str, known: QuorumParticipation, yes: bool) -> _Step:
         answer: tuple[QuorumEffect, ...] = ()
         if isinstance(known.role, Follower) and known.role.leader is not None:
-            answer = (QuorumSend(known.role.leader, Vote(name, yes)),)
+            answer = (Send(known.role.leader, Vote(name, yes)),)
         if yes:
             return replace(known, state=QuorumState.UNCERTAIN), answer
         aborted, effects = _settle(name, known, Decision.ABORT)
@@ -255,7 +248,7 @@ class QuorumSite:
         missing = known.role.awaited - {sender}
         if missing:
             return replace(known, role=Counting(missing)), ()
-        return self._attempt(name, known, QuorumState.PRE_COMMITTED, others, frozenset())
+        return self._attempt(name, known, QuorumState.PRE_COMMITTED, others)
 
     def _elected(self, name: str, members: frozenset[str]) -> _Step:
         """Whoever has decided tells; whoever has not voted aborts; the others collect reports."""
@@ -280,7 +273,7 @@ class QuorumSite:
         effects: tuple[QuorumEffect, ...] = ()
         if known.state is QuorumState.INITIAL:
             known, effects = _settle(name, known, Decision.ABORT)
-        counter = QuorumSend(sender, Counter(name, known.last_elected))
+        counter = Send(sender, Counter(name, known.last_elected))
         return replace(known, role=Follower(sender)), (*effects, counter)
 
     def _highest(
@@ -315,13 +308,12 @@ class QuorumSite:
                 return known, ()
             known = replace(known, last_elected=number)
         report = Report(name, known.state, known.last_attempt, number)
-        return known, (QuorumSend(sender, report),)
+        return known, (Send(sender, report),)
 
     def _collect(self, name: str, known: QuorumParticipation, sender: str, report: Report) -> _Step:
         if known.state in DECIDED or not isinstance(known.role, Collecting):
             return known, ()
-        late = report.number not in (None, known.last_elected)
-        if sender not in known.role.awaited or (late and not self._counts_late):
+        if sender not in known.role.awaited or not self._is_current(known, report):
             return known, ()
         reports = {**known.role.reports, sender: report}
         missing = known.role.awaited - {sender}
@@ -329,44 +321,45 @@ class QuorumSite:
             return replace(known, role=Collecting(missing, reports)), ()
         return self._conclude(name, known, reports)
 
+    def _is_current(self, known: QuorumParticipation, report: Report) -> bool:
+        """A report counts only in the election that asked for it."""
+        return report.number in (None, known.last_elected)
+
     def _conclude(
         self, name: str, known: QuorumParticipation, reports: Mapping[str, Report]
     ) -> _Step:
-        """Decide, attempt or block. Skeen's rule moves only the uncertain, E3PC's everybody."""
-        everyone = {**reports, self.site: Report(name, known.state, known.last_attempt)}
-        rule = enhanced_rule if self._counters else plain_rule
-        target = rule(everyone.values(), len(known.sites))
-        others = frozenset(reports)
+        """Decide, make an attempt, or block, once all members have reported."""
+        everyone = [*reports.values(), Report(name, known.state, known.last_attempt)]
+        target = self._decision_rule(everyone, len(known.sites))
         if target in DECIDED:
             return self._announce(name, known, DECIDED[target])
         if target is None:
             return replace(known, role=Follower(self.site)), ()
-        if self._counters:
-            return self._attempt(name, known, target, others, frozenset())
-        there = frozenset(site for site, report in everyone.items() if report.state is target)
-        return self._attempt(name, known, target, others, there)
+        return self._recovery_attempt(name, known, target, reports)
 
-    def _attempt(
+    def _decision_rule(self, reports: Iterable[Report], sites: int) -> QuorumState | None:
+        return enhanced_rule(reports, sites)
+
+    def _recovery_attempt(
         self,
         name: str,
         known: QuorumParticipation,
         target: QuorumState,
-        others: frozenset[str],
-        there: frozenset[str],
+        reports: Mapping[str, Report],
     ) -> _Step:
-        """Move to the target and ask the others to; those in `there` are in it already."""
-        number = known.last_elected
-        if self._movable(known):
-            known = replace(known, state=target, last_attempt=number)
-            there |= {self.site}
-        requests = _to(others, Attempt(name, number, target))
-        after, effects = self._weigh(name, known, target, there)
+        """Every member must accept the new attempt, even one already in the target state."""
+        return self._attempt(name, known, target, frozenset(reports))
+
+    def _attempt(
+        self, name: str, known: QuorumParticipation, target: QuorumState, others: frozenset[str]
+    ) -> _Step:
+        """Move to the target state, and ask the others to follow."""
+        known = replace(known, state=target, last_attempt=known.last_elected)
+        requests = _to(others, Attempt(name, known.last_elected, target))
+        after, effects = self._decide_on_quorum(name, known, target, frozenset({self.site}))
         return after, (*requests, *effects)
 
-    def _movable(self, known: QuorumParticipation) -> bool:
-        return self._counters or known.state is QuorumState.UNCERTAIN
-
-    def _weigh(
+    def _decide_on_quorum(
         self, name: str, known: QuorumParticipation, target: QuorumState, accepted: frozenset[str]
     ) -> _Step:
         """A quorum in pc commits, a quorum in pa aborts."""
@@ -389,10 +382,12 @@ class QuorumSite:
             return known, ()
         if attempt.number != known.last_elected:
             return known, ()
-        if self._movable(known):
-            known = replace(known, state=attempt.target, last_attempt=attempt.number)
-        accept = (QuorumSend(sender, Accept(name, attempt.number)),)
-        return known, accept if known.state is attempt.target else ()
+        return self._accept(known, sender, attempt)
+
+    def _accept(self, known: QuorumParticipation, sender: str, attempt: Attempt) -> _Step:
+        """A later attempt overrides an earlier one: a site may move between pc and pa."""
+        moved = replace(known, state=attempt.target, last_attempt=attempt.number)
+        return moved, (Send(sender, Accept(attempt.transaction, attempt.number)),)
 
     def _accepted(self, name: str, known: QuorumParticipation, sender: str, number: int) -> _Step:
         role = known.role
@@ -400,7 +395,7 @@ class QuorumSite:
             return known, ()
         if known.state in DECIDED:
             return known, ()
-        return self._weigh(name, known, role.target, role.accepted | {sender})
+        return self._decide_on_quorum(name, known, role.target, role.accepted | {sender})
 
     def _told(
         self, name: str, known: QuorumParticipation, sender: str, decision: Decision
@@ -438,22 +433,6 @@ def enhanced_rule(reports: Iterable[Report], sites: int) -> QuorumState | None:
     return QuorumState.PRE_COMMITTED if committable else QuorumState.PRE_ABORTED
 
 
-def plain_rule(reports: Iterable[Report], sites: int) -> QuorumState | None:
-    """Skeen 1982: a quorum of pc and w pre-commits, one of pa and w pre-aborts, else it blocks."""
-    known = tuple(reports)
-    decided = _decided_among(known)
-    if decided is not None:
-        return decided
-    states = [report.state for report in known]
-    uncertain = states.count(QuorumState.UNCERTAIN)
-    pre_committed = states.count(QuorumState.PRE_COMMITTED)
-    if pre_committed and _is_quorum(pre_committed + uncertain, sites):
-        return QuorumState.PRE_COMMITTED
-    if _is_quorum(states.count(QuorumState.PRE_ABORTED) + uncertain, sites):
-        return QuorumState.PRE_ABORTED
-    return None
-
-
 def _decided_among(reports: tuple[Report, ...]) -> QuorumState | None:
     states = {report.state for report in reports}
     for decided in (QuorumState.ABORTED, QuorumState.COMMITTED):
@@ -477,4 +456,4 @@ def _is_quorum(count: int, sites: int) -> bool:
 
 
 def _to(sites: Iterable[str], message: QuorumMessage) -> tuple[QuorumEffect, ...]:
-    return tuple(QuorumSend(site, message) for site in sorted(sites))
+    return tuple(Send(site, message) for site in sorted(sites))

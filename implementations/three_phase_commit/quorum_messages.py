@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
 
-from .messages import AskVote, Decide, LocalError, Notify, Vote, VoteCast, VoteRequest
-from .records import RecordLog
+from ..contract import Codec, LocalError, Received, Send
+from .messages import AskVote, Decide, Notify, Persist, Vote, VoteCast, VoteRequest
 
 
 class QuorumState(Enum):
@@ -88,14 +87,6 @@ class QuorumBegin:
 
 
 @dataclass(frozen=True, slots=True)
-class QuorumReceived:
-    """A message came in."""
-
-    sender: str
-    message: QuorumMessage
-
-
-@dataclass(frozen=True, slots=True)
 class Elected:
     """The membership service: `members` are connected, and this site, one of them, leads."""
 
@@ -103,7 +94,7 @@ class Elected:
     members: frozenset[str]
 
 
-QuorumEvent = QuorumBegin | QuorumReceived | VoteCast | Elected
+QuorumEvent = QuorumBegin | Received[QuorumMessage] | VoteCast | Elected
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,51 +108,24 @@ class QuorumEntered:
     last_attempt: int
 
 
-@dataclass(frozen=True, slots=True)
-class QuorumPersist:
-    """Make a record durable before any effect after this one is carried out."""
-
-    record: QuorumEntered
+QuorumEffect = Persist[QuorumEntered] | Send[QuorumMessage] | AskVote | Notify
 
 
-@dataclass(frozen=True, slots=True)
-class QuorumSend:
-    """Send a message."""
+class _Codec(Codec[QuorumEntered]):
+    """The transaction is the key. A foreign entry raises LocalError."""
 
-    to: str
-    message: QuorumMessage
+    def to_entry(self, record: QuorumEntered) -> tuple[str, bytes]:
+        fields = (list(record.sites), record.state.value, record.last_elected, record.last_attempt)
+        return record.transaction, json.dumps(fields).encode()
 
-
-QuorumEffect = QuorumPersist | QuorumSend | AskVote | Notify
-
-
-def persist(effects: Iterable[QuorumEffect], log: RecordLog) -> tuple[QuorumEffect, ...]:
-    """Write every record among the effects, forcing at most once; returns the other effects."""
-    records = [effect.record for effect in effects if isinstance(effect, QuorumPersist)]
-    for record in records:
-        log.append(record.transaction, _encode(record), forced=False)
-    if records:
-        log.force()
-    return tuple(effect for effect in effects if not isinstance(effect, QuorumPersist))
+    def from_entry(self, key: str, entry: bytes) -> QuorumEntered:
+        try:
+            sites, state, elected, attempt = json.loads(entry)
+            if not all(isinstance(site, str) for site in sites):
+                raise TypeError("sites are strings")
+            return QuorumEntered(key, tuple(sites), QuorumState(state), int(elected), int(attempt))
+        except (ValueError, TypeError) as error:
+            raise LocalError(f"not a record of quorum commit: {entry!r}") from error
 
 
-def load(log: RecordLog) -> tuple[QuorumEntered, ...]:
-    """All records of a log, oldest first, for `recover`; LocalError at one that is not ours."""
-    return tuple(_decode(key, entry) for key, entry in log.entries())
-
-
-def _encode(record: QuorumEntered) -> bytes:
-    fields = (list(record.sites), record.state.value, record.last_elected, record.last_attempt)
-    return json.dumps(fields).encode()
-
-
-def _decode(transaction: str, entry: bytes) -> QuorumEntered:
-    try:
-        sites, state, elected, attempt = json.loads(entry)
-        if not all(isinstance(site, str) for site in sites):
-            raise TypeError("sites are strings")
-        return QuorumEntered(
-            transaction, tuple(sites), QuorumState(state), int(elected), int(attempt)
-        )
-    except (ValueError, TypeError) as error:
-        raise LocalError(f"not a record of quorum commit: {entry!r}") from error
+persist, load = _Codec().persist, _Codec().load

@@ -20,6 +20,8 @@ sites are up and messages arrive again. A transaction's name is used once. Two t
   and their copies. `Wait.DECISION` must outlast the coordinator's voting and all forwarding.
 """
 
+from ..contract import DamagedRecordError, LocalError, Persist, ProtocolError, RemoteError, Send
+from . import flaws as flaws  # registers the flawed variants
 from .backup import BackupCoordinator
 from .coordinator import Coordinator, CoordinatorTransaction
 from .effects import (
@@ -28,14 +30,11 @@ from .effects import (
     DecisionReady,
     Effect,
     Ended,
-    Persist,
     ProceedWhenSent,
-    Send,
     SetTimer,
     VoteRequested,
     Wait,
 )
-from .errors import DamagedRecordError, LocalError, ProtocolError, RemoteError
 from .events import (
     BackupEvent,
     CastVote,
@@ -63,8 +62,17 @@ from .messages import (
 )
 from .options import Flaw, Options, Presumption, Termination
 from .participant import Participant, ParticipantTransaction
-from .persistence import load, persist
-from .records import DecisionRecord, EndRecord, Record, StartRecord, YesRecord, decode, encode
+from .records import (
+    DecisionRecord,
+    EndRecord,
+    Record,
+    StartRecord,
+    YesRecord,
+    decode,
+    encode,
+    load,
+    persist,
+)
 
 __all__ = [
     # cores

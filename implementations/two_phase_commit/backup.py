@@ -13,19 +13,20 @@ from dataclasses import dataclass, replace
 from types import MappingProxyType
 from typing import assert_never
 
-from .effects import CancelTimer, Decided, Effect, Ended, Send, SetTimer, Wait
-from .errors import LocalError, RemoteError
-from .events import BackupEvent, Forget, Received, TakeOver, TimedOut
+from ..contract import LocalError, Received, RemoteError, Send, TimedOut, hand_over
+from .effects import CancelTimer, Decided, Effect, Ended, SetTimer, Wait
+from .events import BackupEvent, Forget, TakeOver, transaction_of
 from .messages import (
     Acknowledgement,
     Decision,
     DecisionNotice,
     DecisionRequest,
+    Message,
     Uncertain,
     VoteReply,
     VoteRequest,
 )
-from .options import Flaw, Options
+from .options import Options
 
 
 @dataclass(frozen=True)
@@ -45,6 +46,7 @@ class BackupCoordinator:
 
     def __init__(self, options: Options | None = None) -> None:
         self._options = options or Options()
+        hand_over(self, self._options.flaws)
         self._transactions: dict[str, BackupTransaction] = {}
 
     @property
@@ -54,12 +56,13 @@ class BackupCoordinator:
 
     def handle(self, event: BackupEvent) -> tuple[Effect, ...]:
         """Take a step. Raises LocalError or RemoteError, with nothing changed."""
-        state = self._transactions.get(event.transaction)
-        after, effects = self._step(event.transaction, state, event)
+        transaction = transaction_of(event)
+        state = self._transactions.get(transaction)
+        after, effects = self._step(transaction, state, event)
         if after is None:
-            self._transactions.pop(event.transaction, None)
+            self._transactions.pop(transaction, None)
         else:
-            self._transactions[event.transaction] = after
+            self._transactions[transaction] = after
         return effects
 
     def _step(self, transaction: str, state: BackupTransaction | None, event: BackupEvent) -> _Step:
@@ -82,14 +85,16 @@ class BackupCoordinator:
             case _:
                 assert_never(event)
 
-    def _receive(self, transaction: str, state: BackupTransaction | None, event: Received) -> _Step:
+    def _receive(
+        self, transaction: str, state: BackupTransaction | None, event: Received[Message]
+    ) -> _Step:
         match event.message:
             case DecisionNotice(decision=decision):
                 if state is None or state.decision is decision:
                     return state, ()
                 if state.decision is not None:
                     raise RemoteError(f"{event.sender!r} reverses the decision on {transaction!r}")
-                return _pass_on(transaction, state, decision)
+                return self._pass_on(transaction, state, decision)
             case Uncertain():
                 return self._report(transaction, state, event.sender)
             case DecisionRequest():
@@ -109,32 +114,32 @@ class BackupCoordinator:
             return state, ()
         if sender not in state.participants:
             raise RemoteError(f"{sender!r} is not a participant of {transaction!r}")
-        after = replace(state, uncertain=state.uncertain | {sender})
-        everybody = after.uncertain >= set(after.participants)
-        if everybody and Flaw.BACKUP_TM_READS_STATE in self._options.flaws:
-            return _pass_on(transaction, after, Decision.COMMIT)
-        return after, ()
+        return self._keep_waiting(transaction, replace(state, uncertain=state.uncertain | {sender}))
+
+    def _keep_waiting(self, transaction: str, state: BackupTransaction) -> _Step:
+        """Even if all participants are uncertain, the coordinator may have decided either way."""
+        return state, ()
 
     def _time_out(self, transaction: str, state: BackupTransaction | None) -> _Step:
         if state is None or state.decision is not None:
             raise LocalError(f"no timer is set for {transaction!r}")
-        if Flaw.BACKUP_TM_READS_STATE in self._options.flaws:
-            # Who does not answer counts as failed, and its commit is not seen.
-            return _pass_on(transaction, state, Decision.ABORT)
+        return self._ask_again(transaction, state)
+
+    def _ask_again(self, transaction: str, state: BackupTransaction) -> _Step:
+        """A silent participant may know the decision."""
         return state, _inquiries(transaction, state)
+
+    def _pass_on(self, transaction: str, state: BackupTransaction, decision: Decision) -> _Step:
+        notice = DecisionNotice(transaction, decision)
+        return replace(state, decision=decision), (
+            CancelTimer(transaction),
+            *(Send(participant, notice) for participant in state.participants),
+            Decided(transaction, decision),
+            Ended(transaction),
+        )
 
 
 def _inquiries(transaction: str, state: BackupTransaction) -> tuple[Effect, ...]:
     ask = DecisionRequest(transaction)
     sends = tuple(Send(participant, ask) for participant in state.participants)
     return (*sends, SetTimer(transaction, Wait.REPORTS))
-
-
-def _pass_on(transaction: str, state: BackupTransaction, decision: Decision) -> _Step:
-    notice = DecisionNotice(transaction, decision)
-    return replace(state, decision=decision), (
-        CancelTimer(transaction),
-        *(Send(participant, notice) for participant in state.participants),
-        Decided(transaction, decision),
-        Ended(transaction),
-    )

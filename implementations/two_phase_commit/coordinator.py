@@ -8,31 +8,30 @@ from enum import Enum
 from types import MappingProxyType
 from typing import assert_never
 
+from ..contract import LocalError, Persist, Received, RemoteError, Send, TimedOut, hand_over
 from .effects import (
     CancelTimer,
     Decided,
     DecisionReady,
     Effect,
     Ended,
-    Persist,
     ProceedWhenSent,
-    Send,
     SetTimer,
     Wait,
 )
-from .errors import LocalError, RemoteError
-from .events import CoordinatorEvent, Decide, Proceed, Received, Request, TimedOut
+from .events import CoordinatorEvent, Decide, Proceed, Request, transaction_of
 from .messages import (
     Acknowledgement,
     Decision,
     DecisionNotice,
     DecisionRequest,
+    Message,
     Uncertain,
     Vote,
     VoteReply,
     VoteRequest,
 )
-from .options import Flaw, Options, Termination
+from .options import Options, Termination
 from .records import DecisionRecord, EndRecord, Record, StartRecord, YesRecord
 
 
@@ -70,6 +69,7 @@ class Coordinator:
 
     def __init__(self, options: Options | None = None) -> None:
         self._options = options or Options()
+        hand_over(self, self._options.flaws)
         self._transactions: dict[str, CoordinatorTransaction] = {}
 
     @classmethod
@@ -99,9 +99,10 @@ class Coordinator:
 
     def handle(self, event: CoordinatorEvent) -> tuple[Effect, ...]:
         """Take a step. Raises LocalError or RemoteError, with nothing changed."""
-        state = self._transactions.get(event.transaction)
-        after, effects = self._step(event.transaction, state, event)
-        self._store(event.transaction, after)
+        transaction = transaction_of(event)
+        state = self._transactions.get(transaction)
+        after, effects = self._step(transaction, state, event)
+        self._store(transaction, after)
         return effects
 
     def _store(self, transaction: str, state: CoordinatorTransaction | None) -> None:
@@ -151,7 +152,7 @@ class Coordinator:
         transaction: str,
         state: CoordinatorTransaction | None,
         sender: str,
-        event: Received,
+        event: Received[Message],
     ) -> _Step:
         match event.message:
             case VoteReply(vote=vote):
@@ -188,14 +189,12 @@ class Coordinator:
             return after, (CancelTimer(transaction), DecisionReady(transaction))
         return after, ()
 
-    def _can_commit(self, state: CoordinatorTransaction) -> bool:
-        needed = len(state.participants)
-        if Flaw.MISSING_VOTE in self._options.flaws:
-            needed -= 1
-        return len(state.yes) >= needed
+    def _all_voted_yes(self, state: CoordinatorTransaction) -> bool:
+        """AC3: Commit requires a Yes from every participant."""
+        return len(state.yes) == len(state.participants)
 
     def _ready(self, state: CoordinatorTransaction) -> bool:
-        return self._can_commit(state) or bool(state.no)
+        return self._all_voted_yes(state) or bool(state.no)
 
     def _decide(self, transaction: str, state: CoordinatorTransaction | None) -> _Step:
         """BHG 7.4, third step: Commit if all votes are Yes, Abort if one is No."""
@@ -203,7 +202,7 @@ class Coordinator:
             raise LocalError(f"no votes are being collected for {transaction!r}")
         if not self._ready(state):
             raise LocalError(f"votes on {transaction!r} are missing: neither all Yes nor one No")
-        decision = Decision.COMMIT if self._can_commit(state) else Decision.ABORT
+        decision = Decision.COMMIT if self._all_voted_yes(state) else Decision.ABORT
         return self._conclude(transaction, state, decision)
 
     def _time_out(self, transaction: str, state: CoordinatorTransaction | None) -> _Step:
@@ -236,13 +235,15 @@ class Coordinator:
             after = replace(after, phase=CoordinatorPhase.FORWARDING)
             early = record if decision is Decision.ABORT else ()  # see NOTE(total-failure)
             return after, (*early, CancelTimer(transaction), *notices, ProceedWhenSent(transaction))
-        # The flaw sends first, and leaves the record to a later force that a crash may forestall.
-        if Flaw.DECISION_NOT_FORCED in self._options.flaws:
-            first: tuple[Effect, ...] = (*notices, *record)
-        else:
-            first = (*record, *notices)
+        first = self._write_ahead(record, notices)
         after_all, last = self._await_acknowledgements(transaction, after)
         return after_all, (*first, Decided(transaction, decision), *last)
+
+    def _write_ahead(
+        self, record: tuple[Effect, ...], notices: tuple[Effect, ...]
+    ) -> tuple[Effect, ...]:
+        """BHG 7.4: the decision is in the DT log before any participant hears of it."""
+        return (*record, *notices)
 
     def _proceed(self, transaction: str, state: CoordinatorTransaction | None) -> _Step:
         """FORWARDING: everybody is told, so the coordinator may decide itself."""
@@ -258,26 +259,25 @@ class Coordinator:
 
     def _decision_record(
         self, transaction: str, state: CoordinatorTransaction
-    ) -> tuple[Effect, ...]:
+    ) -> tuple[Persist[Record], ...]:
         assert state.decision is not None
         if not self._options.logs_decision(state.decision):
             return ()
-        forced = Flaw.DECISION_NOT_FORCED not in self._options.flaws
         record = DecisionRecord(transaction, state.decision, state.participants)
-        return (Persist(record, forced),)
+        return (Persist(record, forced=True),)
 
     def _await_acknowledgements(self, transaction: str, state: CoordinatorTransaction) -> _Step:
         """Remember a decision while somebody may ask whose answer presumption gets wrong."""
         assert state.decision is not None
         if not self._options.acknowledged(state.decision):
             return None, (CancelTimer(transaction), Ended(transaction))
-        hasty = (
-            Flaw.PRESUMED_ABORT_FORGETS_COMMIT in self._options.flaws
-            and state.decision is Decision.COMMIT
-        )
-        if hasty or state.acknowledged >= set(state.participants):
+        if self._may_forget(state):
             return None, self._ending(transaction)
         return state, (SetTimer(transaction, Wait.ACKNOWLEDGEMENTS),)
+
+    def _may_forget(self, state: CoordinatorTransaction) -> bool:
+        """A participant that has acknowledged the decision will not ask for it again."""
+        return state.acknowledged >= set(state.participants)
 
     def _ending(self, transaction: str) -> tuple[Effect, ...]:
         # Lazy: losing it costs another round of notices and acknowledgements, nothing else.
@@ -293,8 +293,7 @@ class Coordinator:
         if state.phase is CoordinatorPhase.COLLECTING:
             return state, ()  # a peer that had not voted told the sender Abort before we know
         after = replace(state, acknowledged=state.acknowledged | {sender})
-        everybody = after.acknowledged >= set(after.participants)
-        if everybody and after.phase is CoordinatorPhase.DECIDED:
+        if self._may_forget(after) and after.phase is CoordinatorPhase.DECIDED:
             return None, self._ending(transaction)
         return after, ()
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TypeAlias
 
+from .. import contract
 from .messages import Decision, Message
 from .records import Record
 
@@ -21,23 +22,7 @@ class Wait(Enum):
 
 
 @dataclass(frozen=True)
-class Send:
-    """Send a message. It may be lost, delayed, duplicated and overtaken."""
-
-    to: str
-    message: Message
-
-
-@dataclass(frozen=True)
-class Persist:
-    """Append a record to the log; if `forced`, later effects wait until it is durable."""
-
-    record: Record
-    forced: bool
-
-
-@dataclass(frozen=True)
-class SetTimer:
+class SetTimer(contract.NamedKey, contract.SetTimer[str]):
     """Set the transaction's timer, in place of one that is running."""
 
     transaction: str
@@ -45,7 +30,7 @@ class SetTimer:
 
 
 @dataclass(frozen=True)
-class CancelTimer:
+class CancelTimer(contract.NamedKey, contract.CancelTimer[str]):
     """Stop the transaction's timer: `TimedOut` must not come any more."""
 
     transaction: str
@@ -88,8 +73,8 @@ class Ended:
 
 
 Effect: TypeAlias = (
-    Send
-    | Persist
+    contract.Send[Message]
+    | contract.Persist[Record]
     | SetTimer
     | CancelTimer
     | VoteRequested

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from .. import contract
 from .messages import Message, Vote
 
 
@@ -16,12 +17,8 @@ class Request:
     participants: tuple[str, ...]
 
 
-@dataclass(frozen=True)
-class Received:
-    """A message arrived from `sender`. May happen any number of times for one sending."""
-
-    sender: str
-    message: Message
+class Received(contract.Received[Message]):
+    """A message arrived. The cores accept the base class too."""
 
     @property
     def transaction(self) -> str:
@@ -37,7 +34,7 @@ class Decide:
 
 
 @dataclass(frozen=True)
-class TimedOut:
+class TimedOut(contract.NamedKey, contract.TimedOut[str]):
     """The timer that `SetTimer` set ran out."""
 
     transaction: str
@@ -93,6 +90,14 @@ class TakeOver:
     participants: tuple[str, ...]
 
 
-CoordinatorEvent: TypeAlias = Request | Received | Decide | TimedOut | Proceed
-ParticipantEvent: TypeAlias = Enlist | Received | CastVote | TimedOut | Proceed | Forget
-BackupEvent: TypeAlias = TakeOver | Received | TimedOut | Forget
+_Common: TypeAlias = contract.Received[Message] | contract.TimedOut[str]
+CoordinatorEvent: TypeAlias = Request | _Common | Decide | Proceed
+ParticipantEvent: TypeAlias = Enlist | _Common | CastVote | Proceed | Forget
+BackupEvent: TypeAlias = TakeOver | _Common | Forget
+
+
+def transaction_of(event: CoordinatorEvent | ParticipantEvent | BackupEvent) -> str:
+    """The transaction that an event belongs to."""
+    if isinstance(event, contract.Received):
+        return event.message.transaction
+    return event.timer if isinstance(event, contract.TimedOut) else event.transaction

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
+from ..contract import hand_over
 from .messages import Decision
 
 
@@ -62,11 +63,12 @@ class Options:
     termination: Termination = Termination.COOPERATIVE
     flaws: frozenset[Flaw] = frozenset()
 
+    def __post_init__(self) -> None:
+        hand_over(self, self.flaws)
+
     @property
     def logs_start(self) -> bool:
         """Whether the coordinator forces a start record before it asks for votes."""
-        if Flaw.PRESUMED_COMMIT_NO_COLLECTING_RECORD in self.flaws:
-            return False
         return not self._saves_records
 
     def logs_decision(self, decision: Decision) -> bool:

@@ -8,31 +8,30 @@ from enum import Enum
 from types import MappingProxyType
 from typing import assert_never
 
+from ..contract import LocalError, Persist, Received, RemoteError, Send, TimedOut, hand_over
 from .effects import (
     CancelTimer,
     Decided,
     Effect,
     Ended,
-    Persist,
     ProceedWhenSent,
-    Send,
     SetTimer,
     VoteRequested,
     Wait,
 )
-from .errors import LocalError, RemoteError
-from .events import CastVote, Enlist, Forget, ParticipantEvent, Proceed, Received, TimedOut
+from .events import CastVote, Enlist, Forget, ParticipantEvent, Proceed, transaction_of
 from .messages import (
     Acknowledgement,
     Decision,
     DecisionNotice,
     DecisionRequest,
+    Message,
     Uncertain,
     Vote,
     VoteReply,
     VoteRequest,
 )
-from .options import Flaw, Options, Termination
+from .options import Options, Termination
 from .records import DecisionRecord, EndRecord, Record, StartRecord, YesRecord
 
 
@@ -63,7 +62,7 @@ class ParticipantTransaction:
     recovered: bool = False
     """Whether a crash lies behind: then a time-out says nothing about what others were told."""
     owes_forwarding: bool = False
-    """Only with the flaw `deliver_before_forward`: has decided, and told nobody."""
+    """Used by `flaws.py` only."""
 
 
 _Step = tuple[ParticipantTransaction | None, tuple[Effect, ...]]
@@ -75,6 +74,7 @@ class Participant:
     def __init__(self, name: str, options: Options | None = None) -> None:
         self._name = name
         self._options = options or Options()
+        hand_over(self, self._options.flaws)
         self._transactions: dict[str, ParticipantTransaction] = {}
         self._forgotten: dict[str, ParticipantTransaction] = {}
 
@@ -130,7 +130,7 @@ class Participant:
 
     def handle(self, event: ParticipantEvent) -> tuple[Effect, ...]:
         """Take a step. Raises LocalError or RemoteError, with nothing changed."""
-        transaction = event.transaction
+        transaction = transaction_of(event)
         table = self._forgotten if transaction in self._forgotten else self._transactions
         after, effects = self._step(transaction, table.get(transaction), event)
         if isinstance(event, Forget):
@@ -166,13 +166,12 @@ class Participant:
         if state is None or state.phase is not ParticipantPhase.DECIDED:
             raise LocalError(f"transaction {transaction!r} is not decided here")
         assert state.decision is not None
-        flaws = self._options.flaws
-        if not copies or Flaw.FORGET_DROPS_OUTCOME in flaws:
+        if not copies:
             return None, (Ended(transaction),)
         if transaction in self._forgotten:
             raise LocalError(f"transaction {transaction!r} is forgotten already")
         outcome = replace(state, participants=())
-        if self._forces(state, state.decision) or Flaw.FORGET_NOT_FORCED in flaws:
+        if self._forces(state, state.decision):
             return outcome, ()
         # A crash would make us uncertain again, and a peer that kept nothing would answer Abort.
         return outcome, (Persist(DecisionRecord(transaction, state.decision), forced=True),)
@@ -188,7 +187,7 @@ class Participant:
         raise LocalError(f"transaction {transaction!r} is known already")
 
     def _receive(
-        self, transaction: str, state: ParticipantTransaction | None, event: Received
+        self, transaction: str, state: ParticipantTransaction | None, event: Received[Message]
     ) -> _Step:
         match event.message:
             case VoteRequest(participants=participants):
@@ -253,10 +252,13 @@ class Participant:
             aborted, effects = self._abort_alone(transaction, state)
             return aborted, (effects[0], reply, *effects[1:])
         record = YesRecord(transaction, state.coordinator, state.participants)
-        forced = Flaw.YES_NOT_FORCED not in self._options.flaws
         after = replace(state, phase=ParticipantPhase.UNCERTAIN, vote=Vote.YES)
         wait = SetTimer(transaction, Wait.DECISION)
-        return after, (Persist(record, forced), reply, wait)
+        return after, (self._force_yes(record), reply, wait)
+
+    def _force_yes(self, record: Record) -> Effect:
+        """A Yes vote binds the participant across crashes."""
+        return Persist(record, forced=True)
 
     def _time_out(self, transaction: str, state: ParticipantTransaction | None) -> _Step:
         if state is None:
@@ -274,11 +276,6 @@ class Participant:
 
     def _time_out_uncertain(self, transaction: str, state: ParticipantTransaction) -> _Step:
         """Waiting for the decision: start the termination protocol, never decide alone."""
-        flaws = self._options.flaws
-        if Flaw.HEURISTIC_COMMIT in flaws:
-            return self._decided(transaction, state, Decision.COMMIT)
-        if Flaw.ABORT_AFTER_YES in flaws:
-            return self._decided(transaction, state, Decision.ABORT)
         if self._options.termination is Termination.FORWARDING and not state.recovered:
             # Whoever decided has told everybody first, and nothing has come: nobody decided.
             return self._decided(transaction, state, Decision.ABORT)
@@ -317,9 +314,6 @@ class Participant:
 
     def _uncertain_peer(self, transaction: str, state: ParticipantTransaction | None) -> _Step:
         """A peer cannot help. (It may be uncertain while others have committed.)"""
-        uncertain = state is not None and state.phase is ParticipantPhase.UNCERTAIN
-        if state is not None and uncertain and Flaw.PEER_READY_MEANS_ABORT in self._options.flaws:
-            return self._decided(transaction, state, Decision.ABORT)
         return state, ()
 
     def _notice(
@@ -339,7 +333,7 @@ class Participant:
                 return self._acknowledging(transaction, state, sender, decision)
             case ParticipantPhase.UNCERTAIN:
                 if self._options.termination is Termination.FORWARDING:
-                    return self._forward_and_decide(transaction, state, sender, decision)
+                    return self._forward(transaction, state, decision)
                 return self._acknowledging(transaction, state, sender, decision)
             case ParticipantPhase.FORWARDING:
                 if decision is not state.decision:
@@ -390,14 +384,10 @@ class Participant:
             return ()
         return (Send(state.coordinator or sender, Acknowledgement(transaction)),)
 
-    def _forward_and_decide(
-        self, transaction: str, state: ParticipantTransaction, sender: str, decision: Decision
+    def _forward(
+        self, transaction: str, state: ParticipantTransaction, decision: Decision
     ) -> _Step:
         """FORWARDING: everybody is told before anybody decides (Babaoglu and Toueg 1993)."""
-        if Flaw.DELIVER_BEFORE_FORWARD in self._options.flaws:
-            after, effects = self._acknowledging(transaction, state, sender, decision)
-            owing = replace(after, owes_forwarding=True)
-            return owing, (*effects, ProceedWhenSent(transaction))
         knowing = replace(state, phase=ParticipantPhase.FORWARDING, decision=decision)
         return knowing, (
             CancelTimer(transaction),
@@ -412,13 +402,12 @@ class Participant:
         return tuple(Send(peer, notice) for peer in self._peers(state))
 
     def _proceed(self, transaction: str, state: ParticipantTransaction | None) -> _Step:
-        if state is not None and state.coordinator is not None and state.decision is not None:
-            if state.phase is ParticipantPhase.FORWARDING:
-                return self._acknowledging(transaction, state, state.coordinator, state.decision)
-            if state.owes_forwarding:
-                sends = self._forwards(transaction, state, state.decision)
-                return replace(state, owes_forwarding=False), sends
-        raise LocalError(f"nothing is being forwarded for {transaction!r}")
+        """FORWARDING: the peers have been told, so this participant may decide."""
+        if state is None or state.phase is not ParticipantPhase.FORWARDING:
+            raise LocalError(f"nothing is being forwarded for {transaction!r}")
+        assert state.coordinator is not None
+        assert state.decision is not None
+        return self._acknowledging(transaction, state, state.coordinator, state.decision)
 
     def _abort_alone(
         self, transaction: str, state: ParticipantTransaction
@@ -466,6 +455,10 @@ class Participant:
                     assert_never(record)
         if state.decision is not None:
             return state, (Decided(transaction, state.decision),)
-        if Flaw.RECOVER_READY_ABORTS in self._options.flaws:
-            return self._decided(transaction, state, Decision.ABORT)
+        return self._recover_uncertain(transaction, state)
+
+    def _recover_uncertain(
+        self, transaction: str, state: ParticipantTransaction
+    ) -> tuple[ParticipantTransaction, tuple[Effect, ...]]:
+        """BHG 7.4: there is no independent recovery from the uncertainty period."""
         return state, self._inquiries(transaction, state)

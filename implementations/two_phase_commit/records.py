@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
-from dataclasses import asdict, dataclass
-from typing import Any, TypeAlias
+from dataclasses import dataclass
+from typing import TypeAlias
 
-from .errors import DamagedRecordError
+from ..contract import JsonCodec
 from .messages import Decision
 
 
@@ -45,43 +44,12 @@ class EndRecord:
 
 Record: TypeAlias = StartRecord | YesRecord | DecisionRecord | EndRecord
 
-_KINDS: dict[str, type[StartRecord | YesRecord | DecisionRecord | EndRecord]] = {
+_KINDS: dict[str, type[Record]] = {
     "start": StartRecord,
     "yes": YesRecord,
     "decision": DecisionRecord,
     "end": EndRecord,
 }
-_NAMES = {kind: name for name, kind in _KINDS.items()}
-
-
-def encode(record: Record) -> bytes:
-    """The record as canonical JSON in UTF-8."""
-    fields = {"record": _NAMES[type(record)], **asdict(record)}
-    if isinstance(record, DecisionRecord):
-        fields["decision"] = record.decision.value
-    return json.dumps(fields, sort_keys=True, separators=(",", ":")).encode()
-
-
-def decode(entry: bytes) -> Record:
-    """The record that `encode` made this entry of. Raises DamagedRecordError."""
-    try:
-        fields: dict[str, Any] = json.loads(entry)
-        kind = _KINDS[fields.pop("record")]
-        if "decision" in fields:
-            fields["decision"] = Decision(fields["decision"])
-        if "participants" in fields:
-            fields["participants"] = _names(fields["participants"])
-        if not all(isinstance(fields[name], str) for name in fields.keys() & _TEXTS):
-            raise TypeError("a name is not a string")
-        return kind(**fields)
-    except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise DamagedRecordError(f"not a record: {entry[:80]!r} ({error})") from error
-
-
-_TEXTS = {"transaction", "coordinator"}
-
-
-def _names(value: object) -> tuple[str, ...]:
-    if not isinstance(value, list) or not all(isinstance(name, str) for name in value):
-        raise TypeError("participants are not a list of strings")
-    return tuple(value)
+_CODEC = JsonCodec(_KINDS, key=lambda record: record.transaction)
+encode, decode = _CODEC.encode, _CODEC.decode
+persist, load = _CODEC.persist, _CODEC.load

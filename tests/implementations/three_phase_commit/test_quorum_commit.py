@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 
 from quorate.implementations.storage import MemoryLog, SqliteLog
+from quorate.implementations.three_phase_commit import Persist, Received, Send
+from quorate.implementations.three_phase_commit.flaws import plain_rule
 from quorate.implementations.three_phase_commit.messages import (
     AskVote,
     Decide,
@@ -23,7 +25,6 @@ from quorate.implementations.three_phase_commit.quorum import (
     Follower,
     QuorumSite,
     enhanced_rule,
-    plain_rule,
 )
 from quorate.implementations.three_phase_commit.quorum_messages import (
     Accept,
@@ -37,9 +38,6 @@ from quorate.implementations.three_phase_commit.quorum_messages import (
     QuorumEntered,
     QuorumEvent,
     QuorumMessage,
-    QuorumPersist,
-    QuorumReceived,
-    QuorumSend,
     QuorumState,
     Report,
     load,
@@ -54,11 +52,11 @@ SKEEN = "quorum3pc_lost_quorum_blocks"
 
 
 def received(core: QuorumSite, sender: str, message: QuorumMessage) -> tuple[QuorumEffect, ...]:
-    return core.handle(QuorumReceived(sender, message))
+    return core.handle(Received(sender, message))
 
 
 def sent(effects: tuple[QuorumEffect, ...]) -> set[tuple[str, QuorumMessage]]:
-    return {(effect.to, effect.message) for effect in effects if isinstance(effect, QuorumSend)}
+    return {(effect.to, effect.message) for effect in effects if isinstance(effect, Send)}
 
 
 def voter(site: str = "S2", *flaws: str) -> QuorumSite:
@@ -119,7 +117,7 @@ def test_the_coordinator_commits_once_a_quorum_has_pre_committed() -> None:
     assert sent(core.handle(QuorumBegin("t", SITES))) == {("S2", request), ("S3", request)}
     assert not sent(received(core, "S2", Vote("t", yes=True)))
     effects = received(core, "S3", Vote("t", yes=True))
-    assert effects[0] == QuorumPersist(QuorumEntered("t", SITES, PC, 1, 1))
+    assert effects[0] == Persist(QuorumEntered("t", SITES, PC, 1, 1))
     assert sent(effects) == {("S2", Attempt("t", 1, PC)), ("S3", Attempt("t", 1, PC))}
     effects = received(core, "S3", Accept("t", 1))
     assert sent(effects) == {("S2", Decide("t", COMMIT)), ("S3", Decide("t", COMMIT))}
@@ -147,7 +145,7 @@ def test_an_election_gets_a_number_that_all_members_store_before_anything_is_att
     assert sent(received(member, "S2", Inquire("t"))) == {("S2", Counter("t", 1))}
     assert sent(received(leader, "S3", Counter("t", 4))) == {("S3", Number("t", 5))}
     effects = received(member, "S2", Number("t", 5))
-    assert effects[0] == QuorumPersist(QuorumEntered("t", SITES, W, 5, 0))
+    assert effects[0] == Persist(QuorumEntered("t", SITES, W, 5, 0))
     assert sent(effects) == {("S2", Report("t", W, 0, number=5))}
     assert received(member, "S2", Number("t", 5)) == ()
     effects = received(leader, "S3", Report("t", W, 0, number=5))
@@ -313,12 +311,12 @@ def test_duplicates_change_nothing() -> None:
         (Elected("u", frozenset({"S2"})), LocalError),
         (Elected("t", frozenset({"S1"})), LocalError),
         (Elected("t", frozenset({"S2", "S9"})), LocalError),
-        (QuorumReceived("S9", Inquire("t")), RemoteError),
-        (QuorumReceived("S1", VoteRequest("u", ("S1", "S3"))), RemoteError),
-        (QuorumReceived("S1", Vote("u", yes=True)), RemoteError),
-        (QuorumReceived("S1", Number("u", 2)), RemoteError),
-        (QuorumReceived("S1", Attempt("u", 2, PC)), RemoteError),
-        (QuorumReceived("S1", Decide("u", COMMIT)), RemoteError),
+        (Received("S9", Inquire("t")), RemoteError),
+        (Received("S1", VoteRequest("u", ("S1", "S3"))), RemoteError),
+        (Received("S1", Vote("u", yes=True)), RemoteError),
+        (Received("S1", Number("u", 2)), RemoteError),
+        (Received("S1", Attempt("u", 2, PC)), RemoteError),
+        (Received("S1", Decide("u", COMMIT)), RemoteError),
     ],
 )
 def test_the_impossible_raises_and_changes_nothing(
@@ -342,7 +340,7 @@ def test_a_contradicting_decision_is_refused() -> None:
 def test_effects_without_a_record_force_nothing() -> None:
     log = MemoryLog()
     log.append("t", b"", forced=False)
-    persist((QuorumSend("S1", Inquire("t")),), log)
+    persist((Send("S1", Inquire("t")),), log)
     assert log.unforced() == 1
 
 

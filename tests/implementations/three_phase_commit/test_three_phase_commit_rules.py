@@ -43,7 +43,8 @@ from quorate.implementations.three_phase_commit import (
     load,
     persist,
 )
-from quorate.implementations.three_phase_commit.termination import Ruling, rule
+from quorate.implementations.three_phase_commit.flaws import rule
+from quorate.implementations.three_phase_commit.termination import Ruling
 
 COMMIT, ABORT = Decision.COMMIT, Decision.ABORT
 SITES = ("P1", "P2", "P3")

@@ -1,0 +1,71 @@
+"""Known mistakes in Multi-Paxos, each an override of one rule; see `Options.flaws`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from ..contract import Flawed, Persist
+from .effects import Effect
+from .leadership import Leadership
+from .ledger import Ledger
+from .messages import Heartbeat, Value, Vote
+from .options import Flaw
+from .records import VotingRecord
+from .replica import Replica
+
+
+class FlawedLedger(Ledger, Flawed, of=Ledger):
+    """The mistake in the order of execution."""
+
+    def _executable(self) -> Iterable[int]:
+        if self.has(Flaw.MULTI_GAP_SKIP):
+            return sorted(slot for slot in self.chosen if slot > self.executed)
+        return super()._executable()
+
+
+class FlawedLeadership(Leadership, Flawed, of=Leadership):
+    """Mistakes in a new leader's first proposals."""
+
+    def _reproposals(self, slots: list[int]) -> dict[int, Value]:
+        if self.has(Flaw.MULTI_REPROPOSE_HIGHEST_ONLY):
+            slots = [slot for slot in slots if slot == max(self.reported, default=0)]
+        return super()._reproposals(slots)
+
+    def _no_ops(self, slots: list[int]) -> dict[int, Value]:
+        return {} if self.has(Flaw.MULTI_GAP_NEVER_FILLED) else super()._no_ops(slots)
+
+
+class FlawedReplica(Replica, Flawed, of=Replica):
+    """Mistakes in retransmission, and after the loss of a disk."""
+
+    def _empty_ledger(self) -> Ledger:
+        return Ledger(skips_gaps=True) if self.has(Flaw.MULTI_GAP_SKIP) else super()._empty_ledger()
+
+    def _resend(self, leadership: Leadership) -> tuple[Effect, ...]:
+        return () if self.has(Flaw.LOSSY_PHASE1_NO_RETRY) else super()._resend(leadership)
+
+    def _note_horizon(self, message: Heartbeat) -> None:
+        self._ledger.heard = message.ballot
+        super()._note_horizon(message)
+
+    def _learn(self, slot: int, value: Value) -> tuple[Effect, ...]:
+        effects = super()._learn(slot, value)
+        if self.has(Flaw.MARK_NONVOTING_REJOIN) and not self._ledger.voting:
+            return (*effects, *self._rejoin())
+        return effects
+
+    def _rejoin(self) -> tuple[Effect, ...]:
+        """Vote again once a slot is chosen that began after the disk was lost.
+
+        Chandra, Griesemer, Redstone, "Paxos Made Live" (2007), section 5.1. It is unsafe here
+        because a candidate may still count on a promise from before the loss.
+        """
+        ledger = self._ledger
+        if ledger.horizon is None or ledger.heard is None or ledger.prefix <= ledger.horizon:
+            return ()
+        effects: list[Effect] = []
+        for slot in range(ledger.discarded + 1, ledger.prefix + 1):
+            effects += ledger.vote(slot, Vote(ledger.heard, ledger.chosen[slot]))
+        ledger.voting = True
+        effects.append(Persist(VotingRecord(voting=True), forced=True))
+        return (*effects, *self._wait_for_leader())
