@@ -46,6 +46,20 @@ implementations.adapters.two_phase_commit_backup = implementations.two_phase_com
 implementations.adapters.two_phase_commit_forgetting = implementations.two_phase_commit.adapters.forgetting
 implementations.adapters.two_phase_commit_forwarding = implementations.two_phase_commit.adapters.forwarding
 implementations.libraries.pysyncobj = implementations.pysyncobj.server
+implementations.multi_paxos.persistence > implementations.multi_paxos.records implementations.contract
+implementations.paxos.effects > implementations.contract
+implementations.paxos.errors = implementations.contract.errors
+implementations.paxos.persistence > implementations.paxos.records implementations.contract
+implementations.three_phase_commit.messages > implementations.three_phase_commit
+implementations.three_phase_commit.quorum:plain_rule = implementations.three_phase_commit.flaws:plain_rule
+implementations.three_phase_commit.quorum_messages:QuorumPersist = implementations.three_phase_commit:Persist
+implementations.three_phase_commit.quorum_messages:QuorumReceived = implementations.contract:Received
+implementations.three_phase_commit.quorum_messages:QuorumSend = implementations.contract:Send
+implementations.three_phase_commit.records > implementations.contract
+implementations.three_phase_commit.termination:rule = implementations.three_phase_commit.flaws:rule
+implementations.two_phase_commit.effects > implementations.contract
+implementations.two_phase_commit.errors = implementations.contract.errors
+implementations.two_phase_commit.persistence > implementations.two_phase_commit.records implementations.contract
 models.consensus.spec = models.paxos.consensus
 models.distributed_lock.spec = models.locks.distributed
 models.lock_service.spec = models.locks.service

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from types import CodeType, FrameType, ModuleType
+from types import CodeType, FrameType, MethodType, ModuleType
 from typing import Any
 
 from ..processes import Overdue, Pool, ProcessDied, shared
@@ -65,7 +65,10 @@ def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
 def _imported(name: str) -> Iterator[str]:
     """Yield the modules that a loaded module imports from."""
     for value in vars(sys.modules[name]).values():
-        if not isinstance(value, ModuleType):
+        if isinstance(value, MethodType):  # such as the `persist` of a codec
+            yield value.__module__
+            yield type(value.__self__).__module__
+        elif not isinstance(value, ModuleType):
             yield str(getattr(value, "__module__", None) or "")
         elif not value.__name__.startswith(f"{name}."):  # others may have imported the submodule
             yield value.__name__

@@ -51,7 +51,8 @@ class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
 
     def recover(self, name: str, log: Log, *, disk_lost: bool = False) -> Any:
         """A replica from its log. It votes if it is one of the acceptors."""
-        members, acceptors = (*LEADERS, *self.names), self.translation.names("acceptors")
+        members = (*LEADERS, *self.names)
+        acceptors = self.translation.names("acceptors")
         options = core.Options(flaws=frozenset(map(core.Flaw, self.flaws)))
         return core.Replica.recover(
             name, members, core.load(log), options, acceptors=acceptors, disk_lost=disk_lost

@@ -61,22 +61,25 @@ class LibrarySession(sessions.ConnectedSession):
     def state(self) -> Mapping[str, Any]:
         """The spec's variables."""
         return {
-            "current_term": self.each(lambda on: on.core.known("raftCurrentTerm")),
-            "voted_for": self.each(lambda on: on.core.known("votedForNodeId")),
-            "log": self.each(lambda on: IGNORE if on.core.log is None else wire.log(on.core.log)),
-            "commit_index": self.each(lambda on: on.core.known("raftCommitIndex") - 1),
-            "dumped": self.each(lambda on: on.core.dumped - 1 if on.core.dumped else 0),
-            "role": self.each(lambda on: on.core.role),
-            "votes": self.each(lambda on: on.core.known("votesCount", only="candidate") or 0),
-            "next_index": self.each(lambda on: of_others(on, "raftNextIndex", 1)),
-            "match_index": self.each(lambda on: of_others(on, "raftMatchIndex", 0)),
+            "current_term": self.each(lambda site: site.core.known("raftCurrentTerm")),
+            "voted_for": self.each(lambda site: site.core.known("votedForNodeId")),
+            "log": self.each(
+                lambda site: IGNORE if site.core.log is None else wire.log(site.core.log)
+            ),
+            "commit_index": self.each(lambda site: site.core.known("raftCommitIndex") - 1),
+            "dumped": self.each(lambda site: site.core.dumped - 1 if site.core.dumped else 0),
+            "role": self.each(lambda site: site.core.role),
+            "votes": self.each(lambda site: site.core.known("votesCount", only="candidate") or 0),
+            "next_index": self.each(lambda site: of_others(site, "raftNextIndex", 1)),
+            "match_index": self.each(lambda site: of_others(site, "raftMatchIndex", 0)),
             "elected": self.elected,
         }
 
 
 def of_others(site: sessions.Site, name: str, initially: int) -> dict[str, Any]:
     """What a leader knows of the others; what the spec has of itself, nobody reads."""
-    known, peers = site.core.known(name, only="leader") or {}, site.core.known("otherNodes")
+    known = site.core.known(name, only="leader") or {}
+    peers = site.core.known("otherNodes")
     return {p.id: max(known.get(p, 0) - 1, initially) for p in peers} | {site.name: IGNORE}
 
 

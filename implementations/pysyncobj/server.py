@@ -21,6 +21,8 @@ from pysyncobj import SyncObj, SyncObjConf, replicated, syncobj
 from pysyncobj.node import Node
 from pysyncobj.transport import Transport
 
+from ..contract import ProtocolError, Received
+
 # In seconds, and so far apart that no run of events reaches the next by adding up: the time between
 # two ticks, the period of AppendEntries, an election timeout, and what never ends. Once a second a
 # journal notes the commit index: at every tick here.
@@ -69,20 +71,19 @@ class Disconnected:
 
 
 @dataclass(frozen=True)
-class Received:
-    """A message arrives."""
-
-    sender: str
-    message: Mapping[str, Any]
-
-
-@dataclass(frozen=True)
 class Killed:
     """The process ends, a second after its last event; its files stay."""
 
 
 Event = (
-    ElectionTimeout | Replicate | Command | Compact | Connected | Disconnected | Received | Killed
+    ElectionTimeout
+    | Replicate
+    | Command
+    | Compact
+    | Connected
+    | Disconnected
+    | Received[Any]
+    | Killed
 )
 
 
@@ -91,10 +92,6 @@ class Send(NamedTuple):
 
     to: str
     message: Mapping[str, Any]
-
-
-class ProtocolError(Exception):
-    """An event that cannot be."""
 
 
 def persist(effects: tuple[Any, ...], log: object) -> tuple[Any, ...]:

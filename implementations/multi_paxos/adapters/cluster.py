@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from types import NoneType
 from typing import Any
 
 from ....models.paxos import multi as spec
@@ -28,9 +27,7 @@ class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
         spec=spec.MultiPaxos,
         network=sessions.GrowingNetwork,
         sites=("acceptors", "replicas"),
-        timers=sessions.TimerWords(
-            core.SetTimer, NoneType, core.TimedOut, lasts={core.Timer.HEARTBEAT: 40}
-        ),
+        timers=sessions.TimerWords(lasts={core.Timer.HEARTBEAT: 40}),
         actions={"propose": lambda self, given: self.submit(**given)},
     )
 

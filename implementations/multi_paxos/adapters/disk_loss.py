@@ -61,8 +61,7 @@ class DiskLossSession(MultiPaxosSession):
     def hear(self, name: str, leader: str) -> None:
         """A leader shows that it is there."""
         self.feed(leader, core.TimedOut(core.Timer.HEARTBEAT))
-        heartbeat = self.sites[leader].sent(core.Heartbeat)[-1]
-        self.feed(name, core.Received(leader, heartbeat))
+        self.pass_on(leader, name, core.Heartbeat)
 
     def last_asked(self, leader: str) -> int:
         """The last slot in which a leader has asked for votes."""

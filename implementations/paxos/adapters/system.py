@@ -27,7 +27,7 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         core,
         spec=spec.PaxosSystem,
         sites=("proposers", "acceptors", "learners"),
-        timers=sessions.TimerWords(core.SetTimer, core.CancelTimer, core.TimedOut),
+        timers=sessions.TimerWords(ran_out=core.TimedOut),
         number=lambda ballot: -1 if ballot is None else ballot.round,
         actions={
             "propose": lambda self, given: self.propose(**given),
@@ -38,9 +38,14 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def recover(self, name: str, log: Log) -> tuple[Any, tuple[core.Effect, ...]]:
         """The core of a site from its log: without refusals, and proposers that keep a number."""
-        again, flaws = self.parameters["promises_again"], frozenset(map(core.Flaw, self.flaws))
-        options = core.Options(False, again, None, flaws)
-        acceptors, learners = map(self.translation.names, ("acceptors", "learners"))
+        options = core.Options(
+            refusals=False,
+            promises_again=self.parameters["promises_again"],
+            resends=None,
+            flaws=frozenset(map(core.Flaw, self.flaws)),
+        )
+        acceptors = self.translation.names("acceptors")
+        learners = self.translation.names("learners")
         if name in learners:
             return core.Learner(name, acceptors, options), ()
         if name in acceptors:
@@ -91,7 +96,8 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             return None
         told = [(one.name, vote) for one in self.sites.values() for vote in one.sent(core.Accepted)]
         told.sort(key=lambda one: one[1].ballot)
-        learner, learned = self.translation.names("learners")[0], set()
+        learner = self.translation.names("learners")[0]
+        learned = set()
         for value in self.translation.names("values"):
             heard = (core.Received(sender, vote) for sender, vote in told if vote.value == value)
             learned.update(self.imagine(learner, heard).instance(T).learned)
@@ -113,8 +119,11 @@ class PaxosCluster(PaxosSession):
 
     def unsettled(self) -> str:
         """The highest ballot succeeds, unless a crash or the loss of a promise has ended it."""
-        name, _ = max(self.used(), key=lambda one: one[1].round, default=("", None))
-        phase = self.proposer(self.sites[name]).phase if name else None
+        used = self.used()
+        if not used:
+            return ""
+        name, _ = max(used, key=lambda one: one[1].round)
+        phase = self.proposer(self.sites[name]).phase
         asks_again = phase is core.Phase.PREPARING and self.parameters["promises_again"]
         if self.parameters["crash_stop"] or not (asks_again or phase is core.Phase.PROPOSING):
             return ""

@@ -10,7 +10,7 @@ from ....models.atomic_commit import three_phase_quorum as spec
 from ....traces.adapter import IGNORE, StepRefused
 from ... import sessions
 from ...storage import Log, MemoryLog
-from .. import AskVote, CommitError, Decide, Notify, RemoteError, Vote, VoteCast
+from .. import AskVote, Decide, Notify, Vote, VoteCast
 from .. import quorum as core
 from .. import quorum_messages as wire
 
@@ -26,11 +26,8 @@ class QuorumSites(sessions.CoreSession[N]):
     vocabulary = sessions.Vocabulary(
         spec=spec.QuorumThreePhaseCommit,
         network=sessions.FifoNetwork,
-        send=wire.QuorumSend,
-        received=wire.QuorumReceived,
         persist=wire.persist,
-        refusal=CommitError,
-        accusation=RemoteError,
+        timers=None,
         wire={
             Vote: lambda sender, to, vote: spec.VoteReply(VOTES[vote.yes]),
             wire.Inquire: spec.Inquiry,

@@ -24,14 +24,10 @@ class ThreePhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     vocabulary = sessions.Vocabulary(
         spec=spec.ThreePhaseCommitSystem,
         others=(C,),
-        send=core.Send,
-        received=core.Received,
         persist=core.persist,
-        refusal=core.CommitError,
-        accusation=core.RemoteError,
         needs=(sessions.Need.NO_LOSS,),
         unprompted=("give_up",),
-        timers=sessions.TimerWords(core.SetTimer, core.CancelTimer, core.TimedOut),
+        timers=sessions.TimerWords(ran_out=core.TimedOut),
         wire={
             core.Vote: lambda sender, _, vote: spec.VoteReply(sender, VOTES[vote.yes]),
             core.Acknowledge: spec.Acknowledgement,
@@ -87,9 +83,7 @@ class ThreePhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             "state": self.each(durable),
             "role": self.each(lambda site: type(role(site)).__name__.lower()),
             **self.each_field(role, leader=None, awaited=(), reports={}),
-            "vote": self.each(
-                lambda site: next((VOTES[vote.yes] for vote in site.sent(core.Vote)), None)
-            ),
+            "vote": self.each(first_vote),
             "failed_sites": {name for name in self.names if failed(self.sites[name])},
             "coordinator_has_failed": failed(coordinator),
             "network_has_failed": self.taken[Kind.DROP] + self.taken[Kind.PARTITION] > 0,
@@ -101,7 +95,8 @@ class SimulatedSession(ThreePhaseCommitSession):
 
     def run_out(self, name: str, key: Hashable = None) -> None:
         """A timer starts again while an awaited site may still answer."""
-        site, asked = self.sites[name], self.sites[name].core.state(T)
+        site = self.sites[name]
+        asked = site.core.state(T)
         if site.timers and not failed(site) and not self.parameters["partitions"]:
             own = asked if name == C else asked.role
             awaited = [own.leader] if isinstance(own, core.Following) else own.awaited
@@ -127,6 +122,12 @@ class SimulatedSession(ThreePhaseCommitSession):
             return ""
         waiting = (name for name, site in self.sites.items() if durable(site) in UNDECIDED)
         return next((f"{name} is undecided" for name in waiting), "")
+
+
+def first_vote(site: sessions.Site) -> spec.Vote | None:
+    """The first vote that a participant sent, if any."""
+    votes = site.sent(core.Vote)
+    return VOTES[votes[0].yes] if votes else None
 
 
 def failed(site: sessions.Site) -> bool:

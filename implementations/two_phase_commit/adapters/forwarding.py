@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Mapping
 from dataclasses import replace
-from itertools import takewhile
-from operator import attrgetter
 from typing import Any
 
 from ....models.atomic_commit import two_phase_forwarding as spec
@@ -15,6 +13,8 @@ from ... import sessions
 from ... import two_phase_commit as core
 from ...storage import Log
 from .system import VOCABULARY, C, T, TwoPhaseCommitSession
+
+AWAIT_DECISION = core.SetTimer(T, core.Wait.DECISION)
 
 
 def decision_image(sender: Any, to: Any, notice: core.DecisionNotice) -> Any:
@@ -48,7 +48,7 @@ class ForwardingSession(TwoPhaseCommitSession):
         coordinator = self.sites[C]
         own = coordinator.core.transactions.get(T)
         decided = coordinator.past(core.Decided)
-        decision = own.decision if own else next(map(attrgetter("decision"), decided), None)
+        decision = own.decision if own else next((one.decision for one in decided), None)
         return {
             "coordinator": "decided" if decided else own.phase if own else "idle",
             "yes_votes": own.yes if own else (),
@@ -66,18 +66,22 @@ class SimulatedSession(ForwardingSession):
 
     def run_out(self, name: str, key: Hashable = None) -> None:
         """An uncertain participant's timer starts again while a decision may still come."""
-        site, wait = self.sites[name], core.SetTimer(T, core.Wait.DECISION)
-        if site.timers and wait in site.history:
-            shown = self.state()
-            since = takewhile((name, wait).__ne__, reversed(self.chronicle))
-            if (
-                any(isinstance(getattr(e, "message", None), core.DecisionNotice) for _, e in since)
-                or (self.sites[C].up and shown["coordinator_decision"] is None)
-                or any(self.sites[one].up for one in shown["owing"])
-            ):
-                self.carry_out(site, (wait,))
-                return
-        super().run_out(name, key)
+        site = self.sites[name]
+        if site.timers and AWAIT_DECISION in site.history and self.may_still_hear(name):
+            self.carry_out(site, (AWAIT_DECISION,))
+        else:
+            super().run_out(name, key)
+
+    def may_still_hear(self, name: str) -> bool:
+        """True if a decision was sent since the site's timer started, or is yet to be sent."""
+        for entry in reversed(self.chronicle):
+            if entry == (name, AWAIT_DECISION):
+                break
+            if isinstance(getattr(entry[1], "message", None), core.DecisionNotice):
+                return True
+        shown = self.state()
+        collecting = self.sites[C].up and shown["coordinator_decision"] is None
+        return collecting or any(self.sites[one].up for one in shown["owing"])
 
     def unsettled(self) -> str:
         """A running participant without a decision. The coordinator may wait for a dead one."""

@@ -11,7 +11,8 @@ from ... import sessions
 from ... import two_phase_commit as core
 from ...storage import Log
 
-T, C = "t", "coordinator"
+T = "t"  # the only transaction
+C = "coordinator"
 CAST = {f"vote_{vote.value}": core.CastVote(T, vote) for vote in core.Vote}
 OUTCOMES = {core.Decision.COMMIT: "committed", core.Decision.ABORT: "aborted"}
 
@@ -20,7 +21,7 @@ VOCABULARY = sessions.Vocabulary.of(
     spec=spec.TwoPhaseCommitSystem,
     others=(C,),
     begin=core.Enlist(T, C),
-    timers=sessions.TimerWords(core.SetTimer, core.CancelTimer, core.TimedOut),
+    timers=sessions.TimerWords(ran_out=core.TimedOut),
     wire={core.DecisionRequest: (spec.PeerInquiry, spec.Inquiry)},
     actions={
         "request_commit": lambda self, _: self.feed(C, core.Request(T, self.names)),
@@ -105,9 +106,15 @@ def called(own: Any, unknown: str) -> str:
 
 def last_record(site: sessions.Site) -> Any:
     """The last forced record, as the spec's logs call it; the end record is none there."""
-    names = {core.StartRecord: "start", core.YesRecord: "yes"}
-    records = [one for one in site.surviving(core.load) if not isinstance(one, core.EndRecord)]
-    return ["none", *(getattr(one, "decision", None) or names[type(one)] for one in records)][-1]
+    for record in reversed(site.surviving(core.load)):
+        match record:
+            case core.StartRecord():
+                return "start"
+            case core.YesRecord():
+                return "yes"
+            case core.DecisionRecord():
+                return record.decision
+    return "none"
 
 
 adapter = sessions.InProcess(TwoPhaseCommitSession)

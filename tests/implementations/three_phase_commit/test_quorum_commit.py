@@ -7,19 +7,21 @@ from pathlib import Path
 import pytest
 
 from quorate.implementations.storage import MemoryLog, SqliteLog
-from quorate.implementations.three_phase_commit import Persist, Received, Send
-from quorate.implementations.three_phase_commit.flaws import plain_rule
-from quorate.implementations.three_phase_commit.messages import (
+from quorate.implementations.three_phase_commit import (
     AskVote,
     Decide,
     Decision,
     LocalError,
     Notify,
+    Persist,
+    Received,
     RemoteError,
+    Send,
     Vote,
     VoteCast,
     VoteRequest,
 )
+from quorate.implementations.three_phase_commit.flaws import plain_rule
 from quorate.implementations.three_phase_commit.quorum import (
     Attempting,
     Follower,
