@@ -22,6 +22,12 @@ checkers.mutation.trials:Code = checkers.mutation.trials:MutationTarget
 checkers.stateful.code:Code = checkers.stateful.code:NativeCalls
 checkers.stateful.stepper:Finding = checkers.stateful.stepper:Observation
 cli.apart > checkers.processes
+cli.check > cli.results cli.result_json cli.settings
+cli.check:Report = cli.results:CheckReport
+cli.commands > cli.options cli.check
+cli.conform:Report = cli.conform:ConformanceReport
+cli.saving > cli.outputs
+cli.validate:Report = cli.validate:ValidationReport
 implementations.adapters.multi_paxos = implementations.multi_paxos.adapter
 implementations.adapters.multi_paxos_cluster = implementations.multi_paxos.adapters.cluster
 implementations.adapters.multi_paxos_disk_loss = implementations.multi_paxos.adapters.disk_loss
@@ -88,6 +94,8 @@ models.two_phase_commit_forgetting.spec = models.atomic_commit.two_phase_forgett
 models.two_phase_commit_forwarding.spec = models.atomic_commit.two_phase_forwarding
 models.two_phase_commit_system.spec = models.atomic_commit.two_phase_system
 models.voting.spec = models.paxos.voting
+reports.findings:Finding = reports.findings:ReportedFinding
+reports.judged:Place = reports.judged:SourceLine
 """
 
 _ROWS = [line.split() for line in TABLE.strip().splitlines()]

@@ -13,12 +13,7 @@ from ..language.failures import UsageError
 from ..traces.replay import SPEC
 from ..traces.show import step_text
 from ..traces.trace import Outcome
-from .options import (
-    JsonOption,
-    TracedOption,
-    path_argument,
-    text_option,
-)
+from .options import JsonOption, TracedOption, path_argument, text_option
 from .outputs import JsonOutput
 from .packages import versions
 from .replay import Loaded, load, run

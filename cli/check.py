@@ -14,6 +14,7 @@ from ..language.failures import UsageError
 from ..language.instance import Instance
 from .engines import EXPLORE, Limits, answer, require_options
 from .instances import build
+from .layers import counterpart, select
 from .options import (
     FlawOption,
     InstanceOption,
@@ -33,7 +34,7 @@ from .registry import Model, find
 from .result_json import document, unanswered
 from .results import CheckReport, command_line, finished, status_of
 from .saving import say_unsaved
-from .settings import Settings, settle, stored
+from .settings import Settings, stored
 from .status import Status, guarded, unread
 
 _ENGINE_HELP = (
@@ -78,16 +79,9 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Check the properties of a model on a bounded instance."""
-    found = find(model)
-    settings = settle(
-        found,
-        instance=instance,
-        set_=set_ or (),
-        flaws=flaw or (),
-        properties=property_ or (),
-        symmetry=symmetry,
-        shown=True,
-    )
+    named = find(model)
+    found, settings = select(named, instance, set_, flaw, property_, symmetry=symmetry, shown=True)
+    against = against and counterpart(against, named, found)
     limits = Limits(workers, max_states, max_depth, time_limit, k, runs, seed, against)
     return check(found, settings, engine=engine, limits=limits, trace_dir=trace_dir, json=json)
 

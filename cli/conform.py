@@ -20,6 +20,7 @@ from ..traces.compared import unshown_lines
 from ..traces.show import step_text
 from ..traces.trace import Setting
 from .instances import CORRECT, build, implementation
+from .layers import counterpart, select
 from .manifest import ImplementationEntry
 from .named_code import replay_command
 from .options import (
@@ -45,7 +46,7 @@ from .progress import Progress
 from .registry import Model, find
 from .results import sign
 from .saving import file_name, save, say_unsaved
-from .settings import Settings, instance_options, numbers, settle, stored
+from .settings import Settings, instance_options, numbers, stored
 from .status import Status, guarded, unread
 from .suggest import unknown
 
@@ -125,11 +126,12 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Drive an implementation through a model's state graph and compare states after each step."""
-    found = find(model)
+    named = find(model)
     by_itself = not (instance or set_)
-    if by_itself:
-        instance = small_instance(found, against)
-    settings = settle(found, instance=instance, set_=set_ or (), flaws=flaw or ())
+    if by_itself and set(flaw or ()) <= set(named.flaws):  # a layer's flaw needs its option on
+        instance = small_instance(named, against)
+    found, settings = select(named, instance, set_, flaw)
+    against = counterpart(against, named, found)
     asked = Asked(against, cover, beyond, workers, max_states, time_limit, by_itself)
     return conform(found, settings, asked, trace_dir=trace_dir, json=json)
 

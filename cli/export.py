@@ -25,6 +25,7 @@ from ..traces.interchange.tlc import tlc_json
 from ..traces.mermaid import mermaid
 from ..traces.trace import Trace
 from .instances import build
+from .layers import select
 from .options import (
     FlawOption,
     InstanceOption,
@@ -37,7 +38,7 @@ from .options import (
 from .outputs import Output, require_writable
 from .registry import Model, find, manifest_of
 from .replay import load
-from .settings import Settings, instance_options, settle, stored
+from .settings import Settings, instance_options, stored
 from .status import Status, guarded, say, unread
 
 TLA = "tla"
@@ -70,10 +71,7 @@ def command(
     require_form(to, chosen=bool(instance or set_ or flaw or property_), typed=bool(model))
     if to != TLA:
         return export_trace(parse_path(what), to, out, model)
-    found = find(what)
-    settings = settle(
-        found, instance=instance, set_=set_ or (), flaws=flaw or (), properties=property_ or ()
-    )
+    found, settings = select(find(what), instance, set_, flaw, property_)
     return export_model(found, settings, out or Path())
 
 

@@ -16,20 +16,14 @@ from ..traces.interchange.reading import read_foreign
 from ..traces.interchange.recognising import broken_earlier, recognised
 from ..traces.trace import TraceMeta
 from .instances import build
+from .layers import select
 from .named_code import replay_command
-from .options import (
-    FlawOption,
-    InstanceOption,
-    ModelOption,
-    SetOption,
-    path_argument,
-    path_option,
-)
+from .options import FlawOption, InstanceOption, ModelOption, SetOption, path_argument, path_option
 from .outputs import DEFAULT_TRACE_DIR, Output, require_writable
 from .registry import Model, find
 from .results import sign
 from .saving import SUFFIX
-from .settings import Settings, instance_options, settle, stored
+from .settings import Settings, instance_options, stored
 from .status import Status, guarded, unread
 
 
@@ -43,8 +37,7 @@ def command(
     out: Annotated[Path | None, path_option("FILE", "Default: a file in quorate-traces.")] = None,
 ) -> Status:
     """Convert a trace from Apalache, Quint or TLC into a Quorate trace of the model."""
-    found = find(model)
-    settings = settle(found, instance=instance, set_=set_ or (), flaws=flaw or ())
+    found, settings = select(find(model), instance, set_, flaw)
     return import_trace(trace, found, settings, out)
 
 

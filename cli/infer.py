@@ -16,6 +16,7 @@ from ..language.plain import plain
 from ..traces.trace import Setting
 from .engines import Limits
 from .instances import build
+from .layers import select
 from .options import (
     InstanceOption,
     JsonOption,
@@ -33,7 +34,7 @@ from .registry import Model, find
 from .result_json import document
 from .results import CheckReport, finished, status_of
 from .saving import say_unsaved
-from .settings import Settings, settle
+from .settings import Settings, instance_options
 from .status import Status, guarded, say, unread
 
 if TYPE_CHECKING:
@@ -67,15 +68,7 @@ def command(
     """Find auxiliary invariants that make a property inductive."""
     from ..checkers.symbolic.infer.clauses import Template
 
-    found = find(model)
-    settings = settle(
-        found,
-        instance=instance,
-        set_=set_ or (),
-        flaws=(),
-        properties=property_ or (),
-        symmetry=None,
-    )
+    found, settings = select(find(model), instance, set_, (), property_)
     return infer(
         found,
         settings,
@@ -189,11 +182,7 @@ def _invariants(instance: Instance, settings: Settings) -> Sequence[str]:
 
 def _command(model: Model, settings: Settings, template: Template) -> str:
     """The command that repeats this run."""
-    words = ["quorate", "infer", model.name]
-    if settings.entry is not None:
-        words += ["--instance", settings.entry.name]
-    for name, value in settings.given.parameters.items():
-        words += ["--set", f"{name}={str(value).lower()}"]
+    words = ["quorate", "infer", model.name, *instance_options(settings, settings.parameters)]
     for name in settings.given.properties:
         words += ["--property", name]
     usual = type(template)()

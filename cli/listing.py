@@ -11,10 +11,7 @@ from ..language.counting import counted
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
 from .manifest import InstanceEntry
-from .options import (
-    MODEL_HELP,
-    JsonOption,
-)
+from .options import MODEL_HELP, JsonOption
 from .outputs import JsonOutput
 from .registry import Model, find, registered
 from .settings import assignments, stored

@@ -18,13 +18,7 @@ from ..language.flaws import manifest_beside
 from ..language.plain import plain
 from .instances import build
 from .manifest import InstanceEntry
-from .options import (
-    JobsOption,
-    JsonOption,
-    ModelArgument,
-    int_option,
-    text_option,
-)
+from .options import JobsOption, JsonOption, ModelArgument, int_option, text_option
 from .outputs import JsonOutput
 from .progress import Progress
 from .registry import Model, find

@@ -88,9 +88,10 @@ InstanceOption = Annotated[
     str | None,
     text_option("NAME", "Instance from the manifest. Default without --set and --flaw: the first."),
 ]
+_SET = "Set a parameter or the size of a node set. A layer's option selects that layer."
 SetOption = Annotated[
     list[str] | None,
-    text_option("NAME=VALUE", "Set a parameter, or the size of a node set.", "--set"),
+    text_option("NAME=VALUE", _SET, "--set"),
 ]
 FlawOption = Annotated[list[str] | None, text_option("NAME", "Switch on a known flaw.")]
 _PROPERTY = "Property to check, or `deadlock`. Default: the instance's, or all except witnesses."

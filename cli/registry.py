@@ -45,6 +45,7 @@ from .manifest import (
     load,
 )
 from .packages import installed
+from .projects import project_of
 from .remote import Remote
 from .status import say
 from .suggest import unknown
@@ -265,8 +266,6 @@ def registered() -> tuple[dict[str, Manifest], list[str]]:
 
     One that is called as a model of the suite goes by its file.
     """
-    from .projects import project_of
-
     known, project = manifests(), project_of(Path())
     own = {n: m for n, m in project.manifests.items() if not is_built_in(m.path)}
     named = {(spec_place(m) if n in known else n): m for n, m in own.items()}
@@ -279,8 +278,6 @@ def find(text: str, folder: Path = Path()) -> Model:
 
     Raises UsageError where there is none, SpecErrors where the file is not Python.
     """
-    from .projects import project_of
-
     if ":" in text:
         return _from_code(text)
     if text.endswith(".py"):

@@ -23,13 +23,7 @@ from ..traces.trace import Outcome, Trace, TraceError, TraceMeta
 from .doing import shown
 from .instances import CORRECT, build, implementation
 from .named_code import named
-from .options import (
-    AGAINST_HELP,
-    JsonOption,
-    TracedOption,
-    path_argument,
-    text_option,
-)
+from .options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
 from .outputs import JsonOutput, stdout_is_ours
 from .registry import Model, find
 from .saving import SUFFIX

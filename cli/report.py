@@ -27,14 +27,7 @@ from .configuration import Configuration, changed, manifests_of, read_configurat
 from .engines import PROVE
 from .judging import Case, cases_of
 from .manifest import MANIFEST, Manifest
-from .options import (
-    MODEL_HELP,
-    CacheOption,
-    ConfigOption,
-    JobsOption,
-    SlowOption,
-    path_option,
-)
+from .options import MODEL_HELP, CacheOption, ConfigOption, JobsOption, SlowOption, path_option
 from .outputs import Output
 from .places import relative
 from .progress import Progress

@@ -22,10 +22,11 @@ from .code_judging import differs
 from .engines import Limits
 from .instances import CORRECT
 from .judging import Case, judge
+from .layers import counterpart, select
 from .named_code import replay_command
-from .registry import Model, find, from_class
+from .registry import find, from_class
 from .results import CheckReport
-from .settings import Settings, assignments, settle
+from .settings import assignments
 from .status import Status
 
 
@@ -48,8 +49,8 @@ def checked(
 
     The other arguments are the options of `quorate check`. Raises UsageError, SpecErrors.
     """
-    model = find(spec) if isinstance(spec, str) else from_class(spec)
-    settings = _settled(model, instance, parameters, flaws, properties)
+    named = find(spec) if isinstance(spec, str) else from_class(spec)
+    model, settings = select(named, instance, assignments(parameters), flaws, properties)
     limits = Limits(time_limit=time_limit)
     report = run(model, settings, limits=limits, trace_dir=trace_dir, quiet=True)
     result = report.result
@@ -60,22 +61,6 @@ def checked(
     if not result.properties:
         warnings.warn(f"{model.name}: {result.covered}", stacklevel=2)
     return result
-
-
-def _settled(
-    model: Model,
-    instance: str | None,
-    parameters: Mapping[str, Setting],
-    flaws: Sequence[str],
-    properties: Sequence[str],
-) -> Settings:
-    return settle(
-        model,
-        instance=instance,
-        set_=assignments(parameters),
-        flaws=flaws,
-        properties=properties,
-    )
 
 
 def conformed(
@@ -93,9 +78,9 @@ def conformed(
     The other arguments are the options of `quorate conform`. Raises NotAsExpected where it differs,
     or not all was driven; UsageError, SpecErrors.
     """
-    model = find(spec) if isinstance(spec, str) else from_class(spec)
-    settings = _settled(model, instance, parameters, flaws, ())
-    asked = conform.Asked(against, time_limit=time_limit)
+    named = find(spec) if isinstance(spec, str) else from_class(spec)
+    model, settings = select(named, instance, assignments(parameters), flaws)
+    asked = conform.Asked(counterpart(against, named, model), time_limit=time_limit)
     report, _ = conform.run(model, settings, asked, trace_dir, quiet=True)
     if conform.status_of(report.result) is not Status.HOLDS:
         raise NotAsExpected("\n".join(_parted(report)))

@@ -28,6 +28,7 @@ from ..language.instance import Instance
 from ..traces.log_map import LogMap
 from ..traces.trace import Setting
 from .instances import build
+from .layers import select
 from .options import (
     FlawOption,
     InstanceOption,
@@ -40,7 +41,7 @@ from .options import (
 )
 from .outputs import JsonOutput, stdout_is_ours
 from .registry import Model, find
-from .settings import Settings, assignments, chosen, settle, stored
+from .settings import Settings, assignments, chosen, stored
 from .status import Status, guarded, tell, unread
 from .suggest import unknown
 
@@ -112,8 +113,7 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Check that an implementation's log corresponds to a run of the spec."""
-    found = find(model)
-    settings = settle(found, instance=instance, set_=set_ or (), flaws=flaw or ())
+    found, settings = select(find(model), instance, set_, flaw)
     limits = Limits(max_states, max_unlogged, window=window, seconds=time_limit)
     options = Options(map_, tuple(unlogged or ()), order_named(order), limits)
     return validate_log(log, found, settings, options=options, json=json)

@@ -12,7 +12,7 @@ from quorate.cli import registry
 from quorate.cli.check import build
 from quorate.cli.commands import load_command
 from quorate.cli.engines import ENGINES
-from quorate.cli.settings import settle
+from quorate.cli.layers import select
 
 ROOT = Path(__file__).parents[2]
 PAGES = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/*.md")]
@@ -49,13 +49,8 @@ def test_a_command_names_what_is_there(command: str) -> None:
         model = registry.find(given["model"])
         options = ("instance", "set_", "flaw", "property_")
         instance, set_, flaws, properties = (given.get(option) for option in options)
-        settings = settle(
-            model,
-            instance=instance if isinstance(instance, str) else None,
-            set_=set_ or (),
-            flaws=flaws or (),
-            properties=properties or (),
-        )
+        instance = instance if isinstance(instance, str) else None
+        model, settings = select(model, instance, set_, flaws, properties)
         if set_:  # instances are built where the manifests are tested
             assert build(model, settings.parameters, settings.flaws)
     if given.get("against"):
