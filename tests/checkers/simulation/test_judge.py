@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import cache, lru_cache
 from itertools import product
 from random import Random
 from typing import Annotated, Any
@@ -23,8 +24,6 @@ from quorate.language import (
     instantiate,
     step_property,
 )
-from quorate.language.instance import Instance
-from quorate.language.ir.nodes import Property
 from quorate.language.values import FrozenMap, State
 from quorate.traces.conformance import walk
 from quorate.traces.trace import TraceMeta
@@ -39,6 +38,11 @@ SPECS = {
     "raft-membership": {},
     "multi-paxos": {},
 }
+
+
+@lru_cache(maxsize=1000)
+def projected(state: State) -> tuple[Any, ...]:
+    return tuple(map(seen, state))
 
 
 class Kept:
@@ -57,8 +61,8 @@ class Kept:
 
     def step(self, before: State, after: State) -> list[tuple[str, int | None, int | None]]:
         changes: list[tuple[str, int | None, int | None]] = []
-        for name, old, new in zip(self.names, before, after, strict=True):
-            was, now = self.own(seen(old)), self.own(seen(new))
+        for name, old, new in zip(self.names, projected(before), projected(after), strict=True):
+            was, now = self.own(old), self.own(new)
             if not isinstance(now, list):
                 self.before[name], self.now[name] = was, now
                 changes += [(name, None, None)] if was != now else []
@@ -80,15 +84,17 @@ def test_the_judge_agrees_with_the_evaluator(name: str) -> None:
     ]
     every = Judge(instance.ir, instance.universe)
     judged = [item for item in instance.ir.properties if item.name not in every.not_judged]
+    evaluated = cache(instance.evaluator().holds)
     answers = Counter[tuple[str, bool]]()
+    judges = {item.name: Judge(instance.ir, instance.universe, [item.name]) for item in judged}
     for item, number in product(judged, range(15)):
-        judge = Judge(instance.ir, instance.universe, [item.name])
+        judge = judges[item.name]
         run = random.choice(runs)
         state, before = Kept(names, run[0]), run[0]
         assert judge.begin(state.now, state.before, instance.universe) is None
         for there in run[1:]:
             after = there if number % 5 == 0 else mixed(random, before, there, runs)
-            holds = of_step(instance, item, before, after)
+            holds = evaluated(item.name, *((before, after) if item.kind.of_steps else (after,)))
             changes = state.step(before, after)
             found = judge.judge(changes) if changes else None
             assert found == (None if holds else item.name), (item.name, number)
@@ -97,12 +103,6 @@ def test_the_judge_agrees_with_the_evaluator(name: str) -> None:
                 break
             before = after
     assert any(not holds for _, holds in answers), answers
-
-
-def of_step(instance: Instance, item: Property, before: State, after: State) -> bool:
-    """Evaluate a property on a state, or on the step to it."""
-    states = (before, after) if item.kind.of_steps else (after,)
-    return instance.evaluator().holds(item.name, *states)
 
 
 def mixed(random: Random, before: State, after: State, runs: list[tuple[State, ...]]) -> State:

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
+
 from quorate.checkers.result import PropertyVerdict, Verdict
-from quorate.checkers.simulation import walk
+from quorate.checkers.simulation import walk, walks
 from quorate.cli.check import build
 from quorate.cli.registry import find
+from quorate.language import Spec, action, instantiate, witness
 
 LARGE = {"servers": 5, "values": 2, "max_term": 4, "max_log": 4, "max_messages": 10}
 
@@ -32,7 +35,30 @@ def test_what_was_not_found_is_not_proved() -> None:
     assert "electable" in result.not_checked
 
 
-def test_the_same_seed_walks_the_same_way() -> None:
+def test_the_same_seed_walks_the_same_way(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(walks, "AGAIN", 0)
     instance = build(find("raft"), LARGE, ("no_uptodate_check",))
     first, second = (walk(instance, seed=5, time_limit=60).coverage for _ in range(2))
     assert first == second
+
+
+class Switch(Spec):
+    on: bool = False
+
+    @action
+    def press(self) -> None:
+        self.on = True
+
+    @witness
+    def lit(self) -> bool:
+        return self.on
+
+    @witness
+    def warm(self) -> bool:
+        return self.on
+
+
+def test_witnesses_of_the_same_state_are_all_reached() -> None:
+    result = walk(instantiate(Switch, {}), max_depth=7)
+    assert (result.verdict, result.witnesses) == (Verdict.HOLDS, {"lit": 2, "warm": 2})
+    assert (result.engine, result.events, result.reach) == ("simulate", 7, None)
