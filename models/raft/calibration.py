@@ -35,11 +35,11 @@ from ...language import (
 
 
 class Value(Node):
-    """What a client asks to have put into the log."""
+    """A client's command."""
 
 
 class Variant(Enum):
-    """Which faults there are: none, lost messages, restarts, or both and duplicated messages."""
+    """The faults: none, lost messages, restarts, or both and duplicated messages."""
 
     PROTO = "proto"
     LOSS = "loss"
@@ -48,14 +48,14 @@ class Variant(Enum):
 
 
 class Role(Enum):
-    """What a server takes itself for."""
+    """The three server states."""
 
     FOLLOWER = "follower"
     CANDIDATE = "candidate"
     LEADER = "leader"
 
 
-# What is within the bounds, and one step beyond: that step is taken, and what it leads to is cut.
+# The types allow one step beyond the bounds: the constraint then discards the resulting state.
 Term = Annotated[int, between(1, "max_term")]
 Index = Annotated[int, between(0, "max_log")]  # 0: before the first entry
 NextTerm = Annotated[int, between(1, "max_term + 1")]
@@ -107,7 +107,7 @@ class AppendEntriesRequest:
 
 @record
 class AppendEntriesResponse:
-    """Server to leader: up to where its log agrees, or that it does not."""
+    """Server to leader: the last matching index, or a rejection."""
 
     sender: Node
     to: Node
@@ -121,16 +121,16 @@ Message = RequestVoteRequest | RequestVoteResponse | AppendEntriesRequest | Appe
 
 
 class RaftCore(Spec):
-    """Raft, in the steps of its author's TLA+ module: small ones, so that counts can be compared.
+    """Raft in the small steps of its author's TLA+ module, so that state counts can be compared.
 
     Ongaro, github.com/ongardie/raft.tla (2014). Left out: the history variables (`elections`,
-    `allLogs`, `voterLog` and the log in each message), which no step reads. Only the bounds cut
-    anything off: they are a constraint, so that a step out of them is counted and goes nowhere.
+    `allLogs`, `voterLog` and the log in each message), which no step reads. The bounds are a state
+    constraint: a step beyond them is counted, but its target is not explored.
 
-    The module's granularity is kept, and is not what an implementation does in one step (the spec
-    `raft` is): a time-out does not vote for itself, a newer term is taken in a step that leaves
-    the message in the bag, so is the return to follower, a conflicting suffix is cut entry by
-    entry, an entry is appended before it is acknowledged, and commitIndex advances on its own.
+    The steps are finer than an implementation's, which the spec `raft` follows. A timeout casts no
+    vote; adopting a newer term and returning to follower leave the message in the bag; a
+    conflicting suffix is removed entry by entry; appending, acknowledging and advancing commitIndex
+    are separate steps.
     """
 
     servers: Nodes
@@ -152,11 +152,11 @@ class RaftCore(Spec):
     role: Map[Node, Role] = volatile(each(Role.FOLLOWER))
     commit_index: Map[Node, Index] = volatile(each(0))
 
-    # Candidates: who has answered, and who with a vote.
+    # Candidates: the servers that have responded, and those that granted a vote.
     votes_responded: Map[Node, Set[Node]] = volatile(each(empty()))
     votes_granted: Map[Node, Set[Node]] = volatile(each(empty()))
 
-    # Leaders, of each server: the next entry to send to it, and the last known to be there.
+    # Leaders: for each server, the next entry to send and the last known to be replicated.
     next_index: Map[Node, Map[Node, NextIndex]] = volatile(each(each(1)))
     match_index: Map[Node, Map[Node, Index]] = volatile(each(each(0)))
 
@@ -180,7 +180,7 @@ class RaftCore(Spec):
     def time_out(self, i: Node) -> None:
         """A follower or candidate becomes a candidate of the next term (Timeout).
 
-        It has not voted yet: it asks itself for its vote like everybody else.
+        It has not voted yet: it asks itself for its vote as it asks the others.
         """
         require(self.role[i] is not Role.LEADER)
         self.role[i] = Role.CANDIDATE
@@ -234,7 +234,7 @@ class RaftCore(Spec):
 
     @request
     def client_request(self, i: Node, value: Value) -> None:
-        """A leader appends what a client asks for to its log (ClientRequest)."""
+        """A leader appends a client's command to its log (ClientRequest)."""
         require(self.role[i] is Role.LEADER)
         self.log[i].append(Entry(self.current_term[i], value))
 
@@ -403,7 +403,7 @@ class RaftCore(Spec):
         require(self.variant is Variant.LOSS or self.variant is Variant.FULL)
         self.messages.remove(message)
 
-    # What the steps are made of
+    # Helpers
 
     def last_term(self, i: Node) -> int:
         """The term of the last entry of a log, 0 if it is empty (LastTerm)."""
@@ -414,7 +414,7 @@ class RaftCore(Spec):
         return {i} | {k for k in self.servers if self.match_index[i][k] >= index}
 
     def log_ok(self, message: AppendEntriesRequest) -> bool:
-        """Whether the receiver has the entry before those of the message (logOk)."""
+        """The receiver has the entry that precedes those of the message (logOk)."""
         prev = message.prev_log_index
         return prev == 0 or (
             prev <= len(self.log[message.to])
@@ -422,7 +422,7 @@ class RaftCore(Spec):
         )
 
     def acceptable(self, message: AppendEntriesRequest) -> bool:
-        """Whether the receiver follows the sender, and has what comes before."""
+        """The receiver is a follower in the sender's term, and has the preceding entry."""
         current = message.term == self.current_term[message.to]
         return current and self.role[message.to] is Role.FOLLOWER and self.log_ok(message)
 

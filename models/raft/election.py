@@ -15,7 +15,6 @@ from ...language import (
     durable,
     each,
     empty,
-    flaw,
     is_quorum,
     parameter,
     record,
@@ -48,25 +47,21 @@ class Leader:
 
 
 class RaftElection(Spec):
-    """Servers vote, once a term; who has the votes of a majority leads the term.
+    """Each server votes once per term; a candidate with a majority leads the term.
 
     Ongaro and Ousterhout, 'In Search of an Understandable Consensus Algorithm (Extended Version)'
-    (2014), sections 5.1 and 5.2; numbers are its sections. The paper increments currentTerm; of
-    terms, only the order is used here, so a candidate may leave some out. Left out: logs, so a vote
-    may be refused for no reason (5.4.1); roles, since whoever stops being a candidate just does not
-    count its votes; losing messages (one that is not received is as good as lost).
+    (2014), sections 5.1 and 5.2; numbers are its sections. The paper increments currentTerm. Only
+    the order of terms matters here, so a candidate may skip some.
+
+    Left out: logs, so a vote may be refused for no reason (5.4.1); roles, since a former candidate
+    simply never counts its votes; message loss, since a message need never be received.
     """
 
     servers: Nodes
     max_term: int = parameter(2, at_least=1, at_most=15)
 
-    vote_not_persisted: bool = flaw("R01: a restarted server may vote again")
-    vote_not_recorded: bool = flaw("R04: a vote for another is not recorded")
-    stale_vote_reply_accepted: bool = flaw("R07: a vote of an earlier term counts")
-    majority_half: bool = flaw("R09: half of the servers count as a majority")
-
     current_term: Map[Node, Term] = durable(each(0))  # the latest term that each has seen
-    has_voted: Map[Node, bool] = durable(each(False))  # votedFor: whether it has, in that term
+    has_voted: Map[Node, bool] = durable(each(False))  # votedFor is set in that term
     votes: Set[Vote] = empty()  # all that were ever sent
     leaders: Set[Leader] = empty()  # all that were ever elected
 
@@ -80,7 +75,7 @@ class RaftElection(Spec):
 
     @deliver
     def see_term(self, server: Node, term: Term) -> None:
-        """A server hears of a later term from whoever is in it (5.1). It has no vote there yet."""
+        """A server learns of a later term, in which it has not voted yet (5.1)."""
         require(term > self.current_term[server])
         require(any(self.current_term[other] >= term for other in self.servers))
         self.current_term[server] = term
@@ -95,7 +90,7 @@ class RaftElection(Spec):
             or (term == self.current_term[server] and not self.has_voted[server])
         )
         self.current_term[server] = term
-        self.has_voted[server] = not self.vote_not_recorded
+        self.has_voted[server] = True
         self.votes.add(Vote(term, server, candidate))
 
     @deliver
@@ -107,24 +102,16 @@ class RaftElection(Spec):
 
     @restart
     def restart_server(self, server: Node) -> None:
-        """A server crashes and starts again: currentTerm and votedFor are as they were (5.1)."""
-        if self.vote_not_persisted:
-            self.has_voted[server] = False
+        """A server crashes and restarts. Nothing changes: all its state is persistent (5.1)."""
 
     def voters_for(self, server: Node) -> Set[Node]:
-        """Whose votes count for a candidate."""
+        """The servers that voted for the candidate in its current term."""
         return {
             voter
             for voter in self.servers
             if Vote(self.current_term[server], voter, server) in self.votes
-            or (
-                self.stale_vote_reply_accepted
-                and any(vote.voter == voter and vote.candidate == server for vote in self.votes)
-            )
         }
 
     def is_majority(self, group: Set[Node]) -> bool:
-        """They are more than half of the servers; with R09, the others are not."""
-        if self.majority_half:
-            return not is_quorum(self.servers - group, self.servers)
+        """The group contains more than half of the servers."""
         return is_quorum(group, self.servers)

@@ -1,4 +1,4 @@
-"""Raft that remembers all votes, so that its elections can be held against raft-election."""
+"""Raft with a history of votes, which links it to the proof of raft-election by refinement."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from .spec import Raft, RequestVote
 
 
 class RaftVotes(Raft):
-    """Raft, and a history of the votes that were ever granted: it refines raft-election.
+    """Raft with a history of all votes granted. It refines raft-election.
 
-    A server keeps the vote of its current term only, and a leader forgets who voted for it; what
-    makes Election Safety true is in votes that nobody knows of any more. The history is written and
-    never read: taken away, what is left are the runs of Raft.
+    Election Safety depends on votes that Raft has forgotten: a server keeps only the vote of its
+    current term, and a leader discards its tally. No step reads the history, so this spec has the
+    same runs as Raft.
     """
 
-    votes_granted: Set[Vote] = empty()  # all of them, votes of candidates for themselves too
+    votes_granted: Set[Vote] = empty()  # including candidates' votes for themselves
 
     @timeout
     def time_out(self, server: Node) -> None:
@@ -25,7 +25,7 @@ class RaftVotes(Raft):
 
     @deliver
     def receive_request_vote(self, message: RequestVote) -> None:
-        """A vote is granted, or granted again, or not (5.2, 5.4.1)."""
+        """A server handles RequestVote, and a granted vote enters the history (5.2, 5.4.1)."""
         super().receive_request_vote(message)
         voter = message.to
         if (
@@ -37,7 +37,7 @@ class RaftVotes(Raft):
 
     @refines(RaftElection)
     def election(self) -> RaftElection:
-        """Terms, votes and who was elected; logs, messages and roles are left out."""
+        """Terms, votes and elected leaders; logs, messages and roles are left out."""
         return RaftElection(
             servers=self.servers,
             max_term=self.max_term,

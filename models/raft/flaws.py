@@ -73,7 +73,6 @@ class FlawedRaft(Raft):
 
     @timeout
     def step_down(self, server: Node) -> None:
-        """CheckQuorum: a leader has not heard from a majority for an election timeout (6.2)."""
         super().step_down(server)
         if self.stepdown_same_term_clears_vote:
             self.voted_for[server] = None

@@ -17,10 +17,8 @@ from ...language import (
     between,
     choose,
     crash,
-    deliver,
     each,
     empty,
-    flaw,
     invariant,
     is_quorum,
     parameter,
@@ -32,11 +30,11 @@ from ...language import (
     within,
     witness,
 )
-from .spec import AppendEntries, Entry, Raft, Value
+from .spec import Entry, Raft, Value
 
 
 class Membership(Enum):
-    """How members change; the values say how many majorities a decision may need then."""
+    """The method of change. Its value is the most majorities that a decision can need."""
 
     NONE = 0
     SINGLE_SERVER = 1
@@ -44,49 +42,30 @@ class Membership(Enum):
 
 
 Configuration = Annotated[Seq[Set[Node]], at_most("membership.value")]
-"""A decision needs a majority of each of these sets. None, or one; C_old and C_new while joint."""
+"""The sets that must each give a majority: one, or C_old and C_new during a joint change."""
 
 
 class RaftMembership(Raft):
-    """A leader changes who its cluster is by entries of the log, which count once they are there.
+    """A leader changes the members with log entries, which take effect as soon as they are stored.
 
     Ongaro, "Consensus: Bridging Theory and Practice" (2014), chapter 4: one server at a time (4.1),
-    or any set by joint consensus (4.3; section 6 of the paper). Off (`membership`), this is Raft.
-    An entry still holds a value; `configurations` says which values are configurations: a table
-    that could as well be fixed at the start, and is filled as it is first asked for.
+    or any set by joint consensus (4.3; section 6 of the paper). With `membership` off this is Raft.
+    An entry still holds a value, and the table `configurations` maps values to configurations. It
+    is filled on first use, which is equivalent to fixing it at the start.
 
-    Left out: rounds in which a new server catches up before it counts (4.2.1), for availability;
-    what keeps removed servers from disrupting the others (4.2.3), which is about time. A server
-    that was removed never comes back under its name.
+    Left out: the rounds in which a new server catches up (4.2.1), which affect availability only;
+    the protection against disruptive servers (4.2.3), which depends on time. A removed server never
+    rejoins under the same name.
     """
 
     membership: Membership = parameter(Membership.NONE)
     newcomers: int = parameter(0, at_least=0, at_most=8)  # servers that are to join later
-    max_applied: int = parameter(0, at_least=0, at_most=15)  # 0: configurations need not be applied
-    elects_by_log: bool = parameter(False)  # only the leader that appended one waits for that
-
-    config_before_own_term_commit: bool = flaw(
-        "R37: a leader changes the members before it has committed an entry of its term"
-    )
-    config_at_apply_time_without_guard: bool = flaw(
-        "R38: a server campaigns that knows a committed configuration, and has not applied it"
-    )
-    joint_quorum_over_union: bool = flaw(
-        "R39: one majority, of C_old and C_new together, counts as both"
-    )
-    identity_reused_after_wipe: bool = flaw(
-        "R40: a server that was removed joins again under its name, without what it had stored"
-    )
-    premature_retirement: bool = flaw(
-        "R41: a leader that is to leave does so before that is committed"
-    )
-    commit_index_written_apart: bool = flaw(
-        "a crash keeps a follower's new entries, and loses the commitIndex that came with them"
-    )
+    max_applied: int = parameter(0, at_least=0, at_most=15)  # 0: configurations count at append
+    elects_by_log: bool = parameter(False)  # only the appending leader waits until apply
 
     @assume
     def somebody_founds(self) -> bool:
-        """Changes of members need fewer newcomers than servers: the others are there at first."""
+        """Changes of members need fewer newcomers than servers: the others form the cluster."""
         return self.membership is Membership.NONE or self.newcomers < len(self.servers)
 
     @assume
@@ -98,17 +77,17 @@ class RaftMembership(Raft):
 
     @assume
     def only_changes_wait(self) -> bool:
-        """Configurations wait for being applied (max_applied) only where members change."""
+        """Applying configurations (max_applied) needs membership changes to be switched on."""
         return self.max_applied == 0 or self.membership is not Membership.NONE
 
-    # What values stand for: a configuration each, but one for a command
+    # The meaning of values: one is a client command, the others name configurations
     configurations: Map[Value, Configuration] = each(empty())
     command: Value | None = None
 
     # The first configuration
     first: Configuration = empty()
 
-    # Volatile state: lastApplied, where configurations wait for it
+    # Volatile state: lastApplied, if configurations take effect at apply
     applied: Map[Node, Annotated[int, between(0, "max_applied")]] = volatile(each(0))
 
     @start
@@ -128,11 +107,9 @@ class RaftMembership(Raft):
         """AddServer: a leader appends the configuration with one server more."""
         require(self.membership is Membership.SINGLE_SERVER)
         self.begin_change(server)
-        require(self.has_own_term_commit(server) or self.config_before_own_term_commit)
+        require(self.has_own_term_commit(server))
         require(peer not in self.members(server))
-        if peer in self.retired(server):
-            require(self.identity_reused_after_wipe)
-            self.wipe(peer)
+        self.admit(server, peer)
         self.change(server, value, [self.members(server) | {peer}])
 
     @request
@@ -140,7 +117,7 @@ class RaftMembership(Raft):
         """RemoveServer: a leader appends the configuration with one server less, maybe itself."""
         require(self.membership is Membership.SINGLE_SERVER)
         self.begin_change(server)
-        require(self.has_own_term_commit(server) or self.config_before_own_term_commit)
+        require(self.has_own_term_commit(server))
         require(peer in self.members(server))
         require(len(self.members(server)) > 1)
         self.change(server, value, [self.members(server) - {peer}])
@@ -158,7 +135,7 @@ class RaftMembership(Raft):
         self.name(new, [members])
         self.change(server, joint, [self.members(server), members])
 
-    # What configurations change in the base
+    # Changes to the rules of Figure 2
 
     @timeout
     def time_out(self, server: Node) -> None:
@@ -168,7 +145,7 @@ class RaftMembership(Raft):
 
     @request
     def client_request(self, server: Node, value: Value) -> None:
-        """A leader appends a command from a client to its log (5.3): where members change, one."""
+        """A leader appends a client's command (5.3). If members change, one value is a command."""
         if self.membership is not Membership.NONE:
             require(len(self.configurations[value]) == 0)
             require(self.command is None or self.command == value)
@@ -177,13 +154,13 @@ class RaftMembership(Raft):
 
     @timeout
     def step_down(self, server: Node) -> None:
-        """CheckQuorum: a leader has not heard from a majority (6.2); one by itself always has."""
+        """CheckQuorum: a leader steps down, unless it is a quorum by itself (6.2)."""
         require(self.membership is Membership.NONE or not self.has_quorum(server, {server}))
         super().step_down(server)
 
     @action
     def apply_committed(self, server: Node) -> None:
-        """A server applies an entry, where configurations count from then on."""
+        """A server applies an entry; a configuration in it takes effect (`max_applied`)."""
         require(self.up[server])
         require(self.applied[server] < min(self.commit_index[server], len(self.log[server])))
         within(self.applied[server] < self.max_applied, "more applied entries")
@@ -195,28 +172,10 @@ class RaftMembership(Raft):
 
     @crash
     def crash_node(self, node: Node) -> None:
-        """A server crashes. Where configurations wait, it has stored the last committed one."""
+        """A server crashes. With `max_applied`, it remembers the last committed configuration."""
         stored = self.last_change(node, self.commit_index[node]) if self.max_applied > 0 else 0
         super().crash_node(node)
         self.commit_index[node] = stored
-
-    @deliver
-    def crash_between_records(self, message: AppendEntries) -> None:
-        """A follower crashes after it has written new entries, before it writes commitIndex.
-
-        Without the flaw, the records of a step count together: the crash is one before the step.
-        """
-        self.receive(message)
-        require(self.commit_index_written_apart and self.max_applied > 0)
-        server = message.to
-        known = self.commit_index[server]
-        last_new = message.prev_log_index + len(message.entries)
-        old_term = self.term_at(server, last_new)
-        self.handle_append_entries(message)
-        require(self.term_at(server, last_new) != old_term)
-        require(self.last_change(server, self.commit_index[server]) > known)
-        self.commit_index[server] = known
-        self.crash_node(server)
 
     def peers(self, server: Node) -> Set[Node]:
         """The other servers in the configuration that it uses (4.1)."""
@@ -225,37 +184,34 @@ class RaftMembership(Raft):
         return self.members(server) - {server}
 
     def has_quorum(self, server: Node, group: Set[Node]) -> bool:
-        """Whether these are a majority of each set of its configuration (4.1, 4.3)."""
+        """The group has a majority in each set of the server's configuration (4.1, 4.3)."""
         if self.membership is Membership.NONE:
             return super().has_quorum(server, group)
-        members = self.members(server)
-        if self.joint_quorum_over_union:
-            return is_quorum(group & members, members)
         return all(is_quorum(group & part, part) for part in self.configuration(server))
 
     def lead_if_elected(self, server: Node) -> None:
-        """A leader knows of its peers only; what waits for a leader is done."""
+        """A new leader tracks its peers only, and continues an unfinished change."""
         super().lead_if_elected(server)
         if self.membership is not Membership.NONE and self.leads(server):
             self.keep_track(server, self.peers(server))
             self.settle(server)
 
     def advance_commit_index(self, server: Node) -> None:
-        """Commit; then do what waited for a configuration to be committed."""
+        """Commit, then continue a change that was waiting for the commit."""
         super().advance_commit_index(server)
         if self.membership is not Membership.NONE:
             self.settle(server)
 
-    # What the steps are made of
+    # Rules
 
     def configuration(self, server: Node) -> Configuration:
         """The configuration that a server uses: the latest in its log, committed or not (4.1).
 
-        Where configurations wait for being applied: the latest that it has applied. With
-        `elects_by_log`, only those wait that it has appended as the leader of its term.
+        With `max_applied`, it is the latest one applied. `elects_by_log` limits that delay to the
+        entries that the server has appended as leader of the current term.
         """
         reached = len(self.log[server]) if self.max_applied == 0 else self.applied[server]
-        if self.elects_by_log and not self.config_at_apply_time_without_guard:
+        if self.elects_by_log:
             inherited = sum(
                 1
                 for entry in self.log[server]
@@ -273,7 +229,7 @@ class RaftMembership(Raft):
         return used
 
     def last_change(self, server: Node, reached: int) -> int:
-        """The index of that configuration; 0 for the first."""
+        """The index of the latest configuration up to an index; 0 for the first configuration."""
         return max(
             (
                 position + 1
@@ -284,11 +240,11 @@ class RaftMembership(Raft):
         )
 
     def members(self, server: Node) -> Set[Node]:
-        """Everybody in the configuration that a server uses."""
+        """All servers in the configuration that a server uses."""
         return {member for part in self.configuration(server) for member in part}
 
     def retired(self, server: Node) -> Set[Node]:
-        """Who was in an earlier configuration of its log, and is no more."""
+        """The servers that were in an earlier configuration of its log, and have been removed."""
         earlier = {
             member
             for entry in self.log[server]
@@ -298,38 +254,45 @@ class RaftMembership(Raft):
         return (earlier | {member for part in self.first for member in part}) - self.members(server)
 
     def is_settled(self, server: Node, reached: int) -> bool:
-        """Whether no configuration in its log is beyond an index."""
+        """The server's log has no configuration after this index."""
         return all(
             len(self.configurations[entry.value]) == 0 for entry in self.log[server][reached:]
         )
 
     def done(self, server: Node) -> int:
-        """Up to where changes are over: what is committed, or applied where that counts."""
+        """Changes are complete up to this index: commitIndex, or lastApplied with `max_applied`."""
         return self.applied[server] if self.max_applied > 0 else self.commit_index[server]
 
     def has_own_term_commit(self, server: Node) -> bool:
-        """Whether it has committed an entry of its term, and so knows all that is committed.
+        """The leader has committed an entry of its term, and so knows all committed entries.
 
         Ongaro's correction of 4.1 (raft-dev, 10 July 2015); joint consensus does not need it.
         """
         return self.term_at(server, self.commit_index[server]) == self.current_term[server]
 
     def may_campaign(self, server: Node) -> bool:
-        """Whether a server may be needed as leader: until it is committed that it left (4.2.2).
+        """A server may be needed as leader until its removal is committed (4.2.2).
 
-        Nor may it campaign that knows a committed configuration and has not applied it.
+        With `max_applied`, it must first apply every configuration that it knows to be committed.
         """
         if self.membership is Membership.NONE:
             return True
+        if self.max_applied > 0 and self.has_unapplied_change(server):
+            return False
         committed = self.commit_index[server]
-        if self.max_applied > 0 and not self.config_at_apply_time_without_guard:
-            waiting = self.log[server][:committed][self.applied[server] :]
-            if any(len(self.configurations[entry.value]) > 0 for entry in waiting):
-                return False
         return server in self.members(server) or not self.is_settled(server, committed)
 
+    def has_unapplied_change(self, server: Node) -> bool:
+        """The server knows a configuration to be committed, and has not applied it."""
+        waiting = self.log[server][: self.commit_index[server]][self.applied[server] :]
+        return any(len(self.configurations[entry.value]) > 0 for entry in waiting)
+
+    def admit(self, server: Node, peer: Node) -> None:
+        """A joining server needs a new identity: a removed one may have lost its state."""
+        require(peer not in self.retired(server))
+
     def begin_change(self, server: Node) -> None:
-        """Guards of every change: it is the leader's to make, and there is no other (4.1, 4.3)."""
+        """Only a leader starts a change, and only after the previous one is complete (4.1, 4.3)."""
         require(self.leads(server))
         require(len(self.configuration(server)) == 1)
         require(self.is_settled(server, self.done(server)))
@@ -342,7 +305,7 @@ class RaftMembership(Raft):
         self.advance_commit_index(server)
 
     def name(self, value: Value, configuration: Configuration) -> None:
-        """Let a value stand for a configuration: the one that does, or one that nobody has used."""
+        """Bind a value to a configuration: the value that already names it, or an unused one."""
         if any(self.configurations[other] == configuration for other in self.values):
             require(self.configurations[value] == configuration)
         else:
@@ -376,9 +339,12 @@ class RaftMembership(Raft):
                 if self.configurations[value] == used[1:]:
                     self.append_configuration(server, value)
             super().advance_commit_index(server)
-        left = self.is_settled(server, self.commit_index[server]) or self.premature_retirement
-        if self.leads(server) and server not in self.members(server) and left:
+        if self.leads(server) and server not in self.members(server) and self.may_retire(server):
             self.become_follower(server)
+
+    def may_retire(self, server: Node) -> bool:
+        """A removed leader steps down only once C_new is committed (4.2.2)."""
+        return self.is_settled(server, self.commit_index[server])
 
     # Properties of this option
 
@@ -392,9 +358,9 @@ class RaftMembership(Raft):
         )
     )
     def change_can_end(self) -> bool:
-        """Who leads can commit the configurations in its log, unless a newer term begins (4.2.2).
+        """A leader can commit the configurations in its log, unless a newer term begins (4.2.2).
 
-        That is, who was elected in its term; of leaders that do not crash.
+        It covers any server elected in its current term, and assumes that leaders do not crash.
         """
         return all(
             server not in self.elected[self.current_term[server]]
@@ -406,8 +372,7 @@ class RaftMembership(Raft):
     def overtaken(self) -> bool:
         """Of two leaders, the earlier can commit nothing more: it lacks a quorum (5.4.3).
 
-        Those who have seen the later term are not with it. That is Leader Completeness, one entry
-        before it breaks.
+        Servers in a later term reject its entries. This fails one entry before Leader Completeness.
         """
         return all(
             self.current_term[old] >= self.current_term[new]
@@ -419,12 +384,12 @@ class RaftMembership(Raft):
         )
 
     def not_beyond(self, term: int) -> Set[Node]:
-        """Who has not seen a later term."""
+        """The servers that have not seen a later term."""
         return {server for server in self.servers if self.current_term[server] <= term}
 
     @invariant
     def one_change_pending(self) -> bool:
-        """Where configurations wait, a server knows all in its log but the last to be committed.
+        """With `max_applied`, a log has at most one configuration beyond commitIndex.
 
         A server two changes behind could be elected by a majority that the current one misses.
         """
@@ -457,7 +422,7 @@ class RaftMembership(Raft):
         return ever - {one for part in self.configuration_at(server, committed) for one in part}
 
     def can_elect(self, group: Set[Node]) -> bool:
-        """One of these would win with their votes, after it has applied what it can."""
+        """A server of the group would win with its votes, after applying all committed entries."""
         by_log = self.max_applied == 0 or self.elects_by_log
         return any(
             all(
@@ -499,7 +464,7 @@ class RaftMembership(Raft):
 
     @witness
     def led_from_outside(self) -> bool:
-        """A leader has committed a configuration without itself, and leads no more (4.2.2)."""
+        """A leader has committed a configuration without itself, and stepped down (4.2.2)."""
         return any(
             server in self.elected[self.current_term[server]]
             and not self.leads(server)

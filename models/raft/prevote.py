@@ -1,4 +1,4 @@
-"""Raft with PreVote: nobody begins a term in which it could not be elected."""
+"""Raft with PreVote: a server starts a new term only if it could win the election."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ from ...language import (
     drop,
     each,
     empty,
-    flaw,
     parameter,
     record,
     require,
@@ -32,14 +31,14 @@ from .spec import Message, Raft, RequestVote, Term
 
 @record
 class PreVote:
-    """Would the receiver grant this request, whose term its sender has not begun?"""
+    """Asks whether the receiver would grant this request. The sender has not yet begun its term."""
 
     request: RequestVote
 
 
 @record
 class PreVoteReply:
-    """It would, in `term`; or it would not, and its own term is `term`."""
+    """A grant for the proposed `term`, or a refusal with the voter's own `term`."""
 
     sender: Node
     to: Node
@@ -51,38 +50,30 @@ PreVoteMessage = PreVote | PreVoteReply
 
 
 def receiver(message: PreVoteMessage) -> Node:
-    """Whom a message goes to."""
+    """The destination of a message."""
     return message.request.to if isinstance(message, PreVote) else message.to
 
 
 class RaftPreVote(Raft):
     """A server asks whether it would be elected before it increments its term.
 
-    Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 9.6. Off (`pre_vote`), this
-    is Raft. On, `time_out` asks, and the answer of a majority does what `time_out` does there.
+    Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 9.6. With `pre_vote` off this
+    is Raft. With it on, `time_out` asks for pre-votes, and a majority of them starts the election.
 
     Left out: time. A server that has heard from a leader refuses pre-votes, whatever term it has
-    seen since, until its own election timeout, which may come at any moment. The new messages
-    travel in a set of their own, with a bound of their own: the order of messages means nothing.
+    seen since, until its own election timeout, which may come at any moment. The network is
+    unordered, so the new messages can travel in a separate set with its own bound.
     """
 
     pre_vote: bool = parameter(False)
     max_pre_votes: int = parameter(0, at_least=0, at_most=24)  # PreVote and replies in flight
 
-    prevote_reply_low_term_dropped: bool = flaw(
-        "R14: a granted pre-vote carries the voter's term, and is dropped where that is lower"
-    )
-    leader_grants_prevote: bool = flaw("R15: a leader grants pre-votes")
-    low_prevote_ignored: bool = flaw(
-        "etcd#8501: a pre-vote for a term that is not newer gets no answer"
-    )
-
     @assume
     def pre_votes_have_room(self) -> bool:
-        """PreVote needs max_pre_votes above 0: the questions and answers in flight."""
+        """PreVote needs max_pre_votes above 0, to hold the requests and replies in flight."""
         return not self.pre_vote or self.max_pre_votes > 0
 
-    # Volatile state: who would vote (empty: not asked), and whether there is a leader to keep
+    # Volatile state: the pre-votes received (empty unless asking), and contact with a leader
     pre_votes: Map[Node, Set[Node]] = volatile(each(empty()))
     hears_leader: Map[Node, bool] = volatile(each(False))
 
@@ -98,21 +89,18 @@ class RaftPreVote(Raft):
 
     @deliver
     def receive_pre_vote(self, message: PreVote) -> None:
-        """A server grants what it could vote for, if it hears from no leader (9.6)."""
+        """A server without a live leader grants a pre-vote if it could grant the vote (9.6)."""
         self.take_poll(message)
         request = message.request
         server = request.to
         require(self.up[server])
         newer = request.term > self.current_term[server]
         granted = newer and not self.has_leader(server) and self.up_to_date(server, request)
-        low = not granted or self.prevote_reply_low_term_dropped
-        term = self.current_term[server] if low else request.term
-        if newer or not self.low_prevote_ignored:
-            self.poll(PreVoteReply(server, request.sender, term, granted))
+        self.answer_pre_vote(request, granted)
 
     @deliver
     def receive_pre_vote_reply(self, message: PreVoteReply) -> None:
-        """With the pre-votes of a majority, an election starts (9.6); a refusal tells a term."""
+        """A server counts a pre-vote, or learns a newer term from a refusal (9.6)."""
         self.take_poll(message)
         server = message.to
         require(self.up[server])
@@ -124,7 +112,7 @@ class RaftPreVote(Raft):
 
     @crash
     def crash_node(self, node: Node) -> None:
-        """A server crashes; if for good, what is on its way to it is lost."""
+        """A server crashes. If it cannot restart, the messages to it are dropped."""
         super().crash_node(node)
         if self.is_gone(node):
             self.network = Set(m for m in self.network if m.to != node)
@@ -137,10 +125,10 @@ class RaftPreVote(Raft):
         require(self.lossy)
         self.polls.discard(message)
 
-    # What the steps are made of
+    # Rules
 
     def ask_for_pre_votes(self, server: Node) -> None:
-        """Ask all others about the next term; a candidate gives up, and no term or vote changes."""
+        """Return to follower and propose the next term, without changing term or vote."""
         require(self.up[server])
         require(not self.leads(server))
         within(self.current_term[server] < self.max_term, "higher terms")
@@ -161,36 +149,37 @@ class RaftPreVote(Raft):
             )
         self.campaign_if_electable(server)
 
+    def answer_pre_vote(self, request: RequestVote, granted: bool) -> None:
+        """A grant carries the proposed term; a refusal carries the voter's own."""
+        term = request.term if granted else self.current_term[request.to]
+        self.poll(PreVoteReply(request.to, request.sender, term, granted))
+
     def campaign_if_electable(self, server: Node) -> None:
-        """Start the election that a majority would grant."""
+        """Start the election once a quorum has granted pre-votes."""
         if self.has_quorum(server, self.pre_votes[server]):
             self.pre_votes[server] = empty()
             super().time_out(server)
 
     def has_leader(self, server: Node) -> bool:
-        """Whether there is a leader that the server wants to keep: it hears from it, or is it."""
-        if self.leads(server):
-            return not self.leader_grants_prevote
-        return self.hears_leader[server]
+        """The server leads, or has heard from a leader since its last election timeout."""
+        return self.leads(server) or self.hears_leader[server]
 
     def answers(self, server: Node, message: PreVoteReply) -> bool:
-        """Whether a granted pre-vote is for the term that the server would begin."""
-        if self.prevote_reply_low_term_dropped:
-            return message.term >= self.current_term[server]
+        """The granted pre-vote is for the term that the server would begin."""
         return message.term == self.current_term[server] + 1
 
     def follow(self, server: Node) -> None:
-        """Who accepts AppendEntries has a leader to keep."""
+        """A server that hears from the leader of its term has a live leader."""
         super().follow(server)
         self.hears_leader[server] = self.pre_vote
 
     def become_follower(self, server: Node) -> None:
-        """A follower asks nobody."""
+        """Abandon any round of pre-votes."""
         super().become_follower(server)
         self.pre_votes[server] = empty()
 
     def poll(self, message: PreVoteMessage) -> None:
-        """Put a message into the network; not possible without room."""
+        """Put a message into the network, which must have room for it."""
         if not self.is_gone(receiver(message)):
             within(
                 message in self.polls or len(self.polls) < self.max_pre_votes,
@@ -199,16 +188,16 @@ class RaftPreVote(Raft):
             self.polls.add(message)
 
     def send(self, message: Message) -> None:
-        """Put a message into the network; not possible without room."""
+        """Drop messages to a server that has crashed permanently."""
         if not self.is_gone(message.to):
             super().send(message)
 
     def is_gone(self, server: Node) -> bool:
-        """Whether a server will never receive: messages to it take no room in the network."""
+        """The server has crashed permanently, so messages to it need no room in the network."""
         return self.pre_vote and self.crash_stop and not self.up[server]
 
     def take_poll(self, message: PreVoteMessage) -> None:
-        """Take a message out of the network; not possible unless it is there."""
+        """Take a message out of the network; a duplicating network may keep a copy."""
         require(message in self.polls)
         if not self.duplicating:
             self.polls.discard(message)
@@ -221,7 +210,7 @@ class RaftPreVote(Raft):
 
     @step_property
     def leader_grants_none(self, after: RaftPreVote) -> bool:
-        """A leader grants no pre-vote: there is a leader, itself (9.6)."""
+        """A leader never grants a pre-vote (9.6)."""
         return all(
             message in self.polls
             or not isinstance(message, PreVoteReply)
@@ -232,7 +221,7 @@ class RaftPreVote(Raft):
 
     @step_witness
     def leader_is_kept(self, after: RaftPreVote) -> bool:
-        """A server with a leader refuses a pre-vote that a log would have deserved (9.6)."""
+        """A server refuses a pre-vote only because it has a live leader (9.6)."""
         return any(
             isinstance(message, PreVote)
             and (self.duplicating or message not in after.polls)
@@ -244,7 +233,7 @@ class RaftPreVote(Raft):
         )
 
     def refuses(self, request: RequestVote, after: RaftPreVote) -> bool:
-        """Whether a step answers a request for a pre-vote with a refusal."""
+        """The step sends a refusal of this request for a pre-vote."""
         server = request.to
         refusal = PreVoteReply(server, request.sender, self.current_term[server], False)
         return refusal in after.polls and refusal not in self.polls

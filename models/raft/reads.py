@@ -1,4 +1,4 @@
-"""Raft with reads that are not written to the log, and are linearizable all the same."""
+"""Raft with linearizable reads that bypass the log."""
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ from ...language import (
     drop,
     each,
     empty,
-    flaw,
     parameter,
     record,
     request,
@@ -37,7 +36,7 @@ Number = Annotated[int, between(0, "max_reads + max_time + election_timeout")]  
 
 
 class Reads(Enum):
-    """How a leader knows that no later leader has committed anything: it asks, or has a lease."""
+    """The leader's way to rule out a newer leader: a round of heartbeats, or a lease."""
 
     NONE = "none"
     READ_INDEX = "read_index"
@@ -46,7 +45,7 @@ class Reads(Enum):
 
 @record
 class Call:
-    """AppendEntries that calls for confirmation."""
+    """AppendEntries with a number for the reply to echo."""
 
     request: AppendEntries
     number: Number
@@ -54,7 +53,7 @@ class Call:
 
 @record
 class Confirmation:
-    """Its reply, with the call's number: at that call there was no later term; 0 if there was."""
+    """The reply to a call. It echoes the number, or has 0 if the call's term was stale."""
 
     reply: AppendEntriesReply
     number: Number
@@ -65,7 +64,7 @@ Exchange = Call | Confirmation
 
 @record
 class Waiting:
-    """A read, until calls with its number are confirmed; `known` is of when it came."""
+    """A pending read: its round, the servers that confirmed it, and `known` at its invocation."""
 
     number: Annotated[int, between(1, "max_reads + 1")]
     confirmed_by: Set[Node]
@@ -74,75 +73,64 @@ class Waiting:
 
 @record
 class Answer:
-    """To a read: the first `returned` entries, of which `known` had to be there."""
+    """The result of a read: the first `returned` entries. Linearizability requires `known`."""
 
     known: Index
     returned: Index
 
 
 class RaftReads(Raft):
-    """A leader answers reads from its state machine, once it is certain to lead still.
+    """A leader answers reads from its state machine once it has confirmed that it still leads.
 
     Ongaro, "Consensus: Bridging Theory and Practice" (2014), sections 6.4 (ReadIndex) and 6.4.1
-    (leases); section 8 of the paper. Off (`reads`), this is Raft.
+    (leases); section 8 of the paper. With `reads` off this is Raft.
 
-    The state machine is the log itself: a write is an entry, known to a client once the leader has
-    committed it; a read returns what the leader has committed. readIndex is nowhere noted: the
-    commitIndex of a leader never falls, and what is committed counts as applied, so its state
-    machine has come that far (6.4, steps 2 and 4). Nor is the empty entry at the start of a term:
-    a client's does as well. AppendEntries and replies travel, with a number, in a set of their own.
+    The state machine is the log itself: a write is an entry, acknowledged when the leader commits
+    it, and a read returns the leader's committed entries. AppendEntries and its replies carry a
+    number and travel in a separate set. Leases are measured in ticks; each clock may miss up to
+    `clock_drift` of them.
 
-    Leases count in ticks of clocks that run alike, but that each may miss `clock_drift` of them.
+    Left out: the variable readIndex (6.4, steps 2 and 4), because a leader's commitIndex never
+    decreases and committed entries count as applied; the no-op at the start of a term, for which a
+    client's entry stands in.
     """
 
     reads: Reads = parameter(Reads.NONE)
     max_calls: int = parameter(0, at_least=0, at_most=24)  # AppendEntries and replies in flight
-    max_reads: int = parameter(0, at_least=0, at_most=15)  # READ_INDEX: no more are asked for
+    max_reads: int = parameter(0, at_least=0, at_most=15)  # READ_INDEX: reads in a run
     election_timeout: int = parameter(0, at_least=0, at_most=15)  # LEASE: the shortest, in ticks
     clock_drift: int = parameter(0, at_least=0, at_most=15)  # LEASE: ticks that a clock may miss
-    max_time: int = parameter(0, at_least=0, at_most=15)  # LEASE: there is no later tick
-
-    local_read_at_leader: bool = flaw("R30: who takes itself for the leader answers at once")
-    readindex_without_current_term_commit: bool = flaw(
-        "R31: a leader answers before anything of its term is committed"
-    )
-    readindex_ack_reused: bool = flaw(
-        "R32: calls carry the number of the client, who uses it again, and not a new one"
-    )
-    read_before_quorum_ack: bool = flaw("R33: no majority is waited for")
-    lease_ignores_skew: bool = flaw("R34: a lease lasts a whole election timeout")
-    lease_from_ack_time: bool = flaw("R35: a lease runs from the answer to a call, not the call")
-    no_stickiness: bool = flaw("R36: who hears from a leader votes for another")
+    max_time: int = parameter(0, at_least=0, at_most=15)  # LEASE: ticks in a run
 
     @assume
     def reads_have_room(self) -> bool:
-        """Reads need max_calls above 0, to call, and max_log, for an entry of the leader's term."""
+        """Reads need max_calls above 0 for heartbeats, and max_log above 0 to commit an entry."""
         return self.reads is Reads.NONE or (self.max_calls > 0 and self.max_log > 0)
 
     @assume
     def reads_are_asked_for(self) -> bool:
-        """ReadIndex needs max_reads above 0: clients ask so often."""
+        """ReadIndex needs max_reads above 0, or no client could read."""
         return self.reads is not Reads.READ_INDEX or self.max_reads > 0
 
     @assume
     def leases_last(self) -> bool:
-        """A lease needs election_timeout above clock_drift, whose difference it lasts."""
+        """A lease needs election_timeout above clock_drift: it lasts for their difference."""
         return self.reads is not Reads.LEASE or self.election_timeout > self.clock_drift
 
     @assume
     def leases_end(self) -> bool:
-        """A lease needs max_time above 0: without time, none ends."""
+        """A lease needs max_time above 0, or it would never expire."""
         return self.reads is not Reads.LEASE or self.max_time > 0
 
-    # Volatile state on leaders: a read that waits; and until when, by the leader's clock, each
-    # server has promised to elect nobody
+    # Volatile state on leaders: the pending read, and the end of each server's promise by the
+    # leader's clock
     waiting: Map[Node, Waiting | None] = volatile(each(None))
     support: Map[Node, Map[Node, Time]] = volatile(each(each(0)))
 
-    # Volatile state on all servers: until when, by its own clock, a server elects nobody
+    # Volatile state on all servers: the end of the server's promise, by its own clock
     promised: Map[Node, Time] = volatile(each(0))
 
-    # The time, and the ticks of it that the clock of a server has missed
+    # Real time, and the ticks that each server's clock has missed
     now: Annotated[int, between(0, "max_time")] = 0
     missed: Map[Node, Annotated[int, between(0, "clock_drift")]] = each(0)
 
@@ -159,14 +147,13 @@ class RaftReads(Raft):
     def read(self, server: Node) -> None:
         """A client asks a leader, which begins a round of heartbeats (6.4, step 3).
 
-        If a read waits there already, its client has given up, and asks anew.
+        The read replaces a pending one, whose client has given up.
         """
         require(self.reads is Reads.READ_INDEX)
         require(self.role[server] is Role.LEADER)
         within(self.asked < self.max_reads, "more reads")
         self.asked += 1
-        number = 1 if self.readindex_ack_reused else self.asked
-        self.waiting[server] = Waiting(number, {server}, self.known)
+        self.begin_round(server, self.asked)
         self.answer_if_certain(server)
 
     @request
@@ -180,7 +167,7 @@ class RaftReads(Raft):
 
     @timeout
     def call(self, server: Node, peer: Node) -> None:
-        """A leader with a read that waits sends heartbeats (6.4, step 3)."""
+        """A leader with a pending read sends a heartbeat (6.4, step 3)."""
         require(self.waiting[server] is not None)
         require(peer in self.peers(server))
         self.send_append_entries(server, peer, 0)
@@ -196,7 +183,7 @@ class RaftReads(Raft):
 
     @deliver
     def receive_confirmation(self, message: Confirmation) -> None:
-        """A majority has confirmed that the leader was not deposed before its call (6.4, 3)."""
+        """A leader learns that a follower was still in its term at the call (6.4, step 3)."""
         self.take(message)
         server = message.reply.to
         peer = message.reply.sender
@@ -214,7 +201,7 @@ class RaftReads(Raft):
 
     @action
     def tick(self, slow: Node | None) -> None:
-        """A tick of time passes; one server may fail to notice. Only leases are about time."""
+        """One tick passes, and one server's clock may miss it. Only leases depend on time."""
         require(self.reads is Reads.LEASE)
         require(slow is None or self.missed[slow] < self.clock_drift)
         within(self.now < self.max_time, "more ticks of time")
@@ -223,17 +210,17 @@ class RaftReads(Raft):
             self.missed[slow] += 1
         self.forget_what_has_passed()
 
-    # A promise: who hears from a leader elects nobody for an election timeout (4.2.3)
+    # A server that hears from a leader promises not to vote for an election timeout (4.2.3)
 
     @timeout
     def time_out(self, server: Node) -> None:
-        """An election timer takes as long at least as what the server has promised."""
+        """A server starts an election, but not before its promise has expired."""
         require(self.promised[server] <= self.clock(server))
         super().time_out(server)
 
     @deliver
     def receive_request_vote(self, message: RequestVote) -> None:
-        """Who has a leader takes neither the term nor the vote of a candidate (4.2.3)."""
+        """A server with a live leader ignores RequestVote, including its term (4.2.3)."""
         if self.keeps_leader(message.to):
             require(self.up[message.to])
             self.receive(message)
@@ -241,90 +228,89 @@ class RaftReads(Raft):
             super().receive_request_vote(message)
 
     def follow(self, server: Node) -> None:
-        """Who hears from the leader of its term makes a promise."""
+        """Hearing from the leader renews the promise."""
         super().follow(server)
         self.promise(server)
 
     def recover(self, node: Node) -> None:
-        """A restart breaks no promise, so a server that may have made one makes another."""
+        """A restarted server may have forgotten a promise, so it makes a new one."""
         super().recover(node)
-        if self.current_term[node] > 0 and not self.no_stickiness:
+        if self.current_term[node] > 0:
             self.promise(node)
 
-    # What the steps are made of
+    # Rules
 
     def knows_what_is_committed(self, server: Node) -> bool:
-        """Whether an entry of the leader's term is committed, and so all before it (6.4, 1)."""
-        if self.readindex_without_current_term_commit:
-            return True
+        """The leader has committed an entry of its term, and so all earlier ones (6.4, step 1)."""
         return self.term_at(server, self.commit_index[server]) == self.current_term[server]
 
+    def begin_round(self, server: Node, number: int) -> None:
+        """Start a round of heartbeats. Its number is new, so earlier replies do not count."""
+        self.waiting[server] = Waiting(number, {server}, self.known)
+
     def note_confirmation(self, server: Node, peer: Node, number: int) -> None:
-        """For a read that waits, if the call was made since it came; and for the lease."""
+        """Count a reply toward the pending read of its round, or extend the lease."""
         read = self.waiting[server]
         if read is not None and number == read.number:
             self.waiting[server] = replace(read, confirmed_by=read.confirmed_by | {peer})
-        if self.reads is Reads.LEASE and number > 0:
-            until = number
-            if self.lease_from_ack_time:
-                until = self.clock(server) + self.election_timeout
-            self.support[server][peer] = max(self.support[server][peer], until)
+        if self.reads is Reads.LEASE:
+            self.support[server][peer] = max(self.support[server][peer], number)
 
     def answer_if_certain(self, server: Node) -> None:
-        """Answer the read that waits as soon as that may be done (6.4, step 5)."""
+        """Answer the pending read as soon as that is safe (6.4, step 5)."""
         read = self.waiting[server]
         if read is not None and self.is_certain(server, read.confirmed_by):
             self.waiting[server] = None
             self.give(server, read.known)
 
     def is_certain(self, server: Node, confirmed_by: Set[Node]) -> bool:
-        """Whether nothing that the leader lacks was committed before the read came (6.4)."""
-        if self.local_read_at_leader:
-            return True
-        confirmed = self.read_before_quorum_ack or self.has_quorum(server, confirmed_by)
-        return confirmed and self.knows_what_is_committed(server)
+        """The leader has every entry that was committed before the read arrived (6.4)."""
+        return self.has_quorum(server, confirmed_by) and self.knows_what_is_committed(server)
 
     def give(self, server: Node, known: int) -> None:
         """Answer a read from the state machine."""
         self.answer = Answer(known, self.commit_index[server])
 
     def has_lease(self, server: Node) -> bool:
-        """Whether a majority still keeps to what it promised, even if its clocks are fast (6.4.1).
+        """A quorum's promises are still in force, even if their clocks are fast (6.4.1).
 
-        Going by the leader's own clock, and by when it called, which is before they promised.
+        The leader measures by its own clock from the time of the call, which precedes the promise.
         """
-        margin = 0 if self.lease_ignores_skew else self.clock_drift
         by = {
             peer
             for peer, until in self.support[server].items()
-            if self.clock(server) < until - margin
+            if self.clock(server) < self.lease_end(until)
         }
         return self.has_quorum(server, by | {server})
 
+    def lease_end(self, promised_until: int) -> int:
+        """A lease ends before the promise does, by the bound on clock drift (6.4.1)."""
+        return promised_until - self.clock_drift
+
     def keeps_leader(self, server: Node) -> bool:
-        """Whether the server takes part in no election yet; a leader hears itself."""
-        if self.reads is not Reads.LEASE or self.no_stickiness:
+        """The server stays out of elections: it leads, or its promise is in force."""
+        if self.reads is not Reads.LEASE:
             return False
         return self.leads(server) or self.promised[server] > self.clock(server)
 
     def promise(self, server: Node) -> None:
-        """For an election timeout from here on, elect nobody."""
+        """Stay out of elections for one election timeout from now."""
         if self.reads is Reads.LEASE:
             self.promised[server] = self.clock(server) + self.election_timeout
 
     def clock(self, server: Node) -> int:
-        """What a server's own clock shows."""
+        """The time on a server's own clock."""
         return self.now - self.missed[server]
 
     def number(self, server: Node) -> int:
-        """What a call carries: its round; for leases, when a promise made at once would end."""
+        """The number for a call: its round, or with leases the end of a promise made now."""
         if self.reads is Reads.LEASE:
             return self.clock(server) + self.election_timeout
         read = self.waiting[server]
         return 0 if read is None else read.number
 
     def forget_what_has_passed(self) -> None:
-        """A promise that has ended is none, whoever made or has it."""
+        """Reset expired promises to 0, so that equivalent states are equal."""
         for server in self.servers:
             if self.promised[server] <= self.clock(server):
                 self.promised[server] = 0
@@ -333,14 +319,14 @@ class RaftReads(Raft):
                     self.support[server][peer] = 0
 
     def advance_commit_index(self, server: Node) -> None:
-        """What a leader commits its clients hear of; and a read may have waited for it."""
+        """Acknowledge committed writes, and answer a read that was waiting for the commit."""
         super().advance_commit_index(server)
         if self.reads is not Reads.NONE:
             self.known = max(self.known, self.commit_index[server])
             self.answer_if_certain(server)
 
     def become_follower(self, server: Node) -> None:
-        """Who leads no more answers no reads."""
+        """Drop the pending read and the lease."""
         super().become_follower(server)
         self.waiting[server] = None
         self.support[server] = each(0)
@@ -353,7 +339,7 @@ class RaftReads(Raft):
             super().send(message)
 
     def exchange(self, message: Exchange) -> None:
-        """Put a message into the network; not possible without room."""
+        """Put a message into the network, which must have room for it."""
         within(
             message in self.exchanges or len(self.exchanges) < self.max_calls,
             "more calls in flight",
@@ -361,7 +347,7 @@ class RaftReads(Raft):
         self.exchanges.add(message)
 
     def take(self, message: Exchange) -> None:
-        """Take a message out of the network; not possible unless it is there."""
+        """Take a message out of the network; a duplicating network may keep a copy."""
         require(message in self.exchanges)
         if not self.duplicating:
             self.exchanges.discard(message)
@@ -369,6 +355,8 @@ class RaftReads(Raft):
             copy = choose({Copy.STAYS, Copy.GONE})
             if copy == Copy.GONE:
                 self.exchanges.discard(message)
+
+    # Properties of this option
 
     @witness
     def known_entry_read(self) -> bool:
@@ -385,7 +373,7 @@ class RaftReads(Raft):
 
     @witness
     def stale_leader(self) -> bool:
-        """A server leads, to itself, and lacks an entry that a client knows of."""
+        """A server considers itself leader, but lacks an entry that a client knows of."""
         return any(
             self.leads(server) and self.commit_index[server] < self.known for server in self.servers
         )

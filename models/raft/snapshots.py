@@ -1,4 +1,4 @@
-"""Raft with log compaction: a snapshot stands for the beginning of the log."""
+"""Raft with log compaction: a snapshot replaces a prefix of the log."""
 
 from __future__ import annotations
 
@@ -21,7 +21,6 @@ from ...language import (
     durable,
     each,
     empty,
-    flaw,
     invariant,
     is_quorum,
     parameter,
@@ -37,11 +36,10 @@ from .spec import AppendEntries, Entry, Index, Raft, Role, Term
 
 @record
 class InstallSnapshot:
-    """InstallSnapshot RPC: the leader (`sender`) gives its snapshot to a follower far behind (7).
+    """InstallSnapshot RPC: the leader (`sender`) sends its snapshot to a lagging follower (7).
 
-    `data`, the state machine's state, is what was applied: the entries up to the last included
-    one, whose index and term are therefore lastIncludedIndex and lastIncludedTerm. What else a
-    snapshot holds (clients' sessions, the latest configuration) follows from them.
+    `data` represents the state machine by the entries applied to it. The last of them gives
+    lastIncludedIndex and lastIncludedTerm; sessions and the configuration follow from them too.
     """
 
     sender: Node
@@ -52,7 +50,7 @@ class InstallSnapshot:
 
 @record
 class InstallSnapshotReply:
-    """Its results: currentTerm; and, as it comes alone here, up to where the follower has all."""
+    """InstallSnapshot results: currentTerm, and the last index that the snapshot covered."""
 
     sender: Node
     to: Node
@@ -64,43 +62,25 @@ Transfer = InstallSnapshot | InstallSnapshotReply
 
 
 class RaftSnapshots(Raft):
-    """Servers replace the beginning of their logs by snapshots, and send them to who lacks it.
+    """Servers replace a prefix of their log by a snapshot; leaders send it to lagging followers.
 
     Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended Version)"
-    (2014), section 7 and Figure 13; Ongaro's dissertation, chapter 5. Off (`max_compacted` = 0),
-    this is Raft.
+    (2014), section 7 and Figure 13; Ongaro's dissertation, chapter 5. With `max_compacted` 0 this
+    is Raft.
 
-    `log` stays the whole log, but of its first `snapshot_index` entries a server has only the
-    snapshot: what was applied, and the index and term of the last one. Nothing else of them is
-    looked at. Left out: chunks (a snapshot comes whole, so steps 2 to 4 of Figure 13 fall away).
-    The configuration of a snapshot is the latest among the entries that it stands for; here, where
-    no entry is one, the first. The new messages travel in a set of their own, with a bound of its
-    own: the order of messages means nothing.
+    `log` remains the whole log, but the rules use its first `snapshot_index` entries only as a
+    snapshot: the applied state, and the index and term of the last entry. The network is unordered,
+    so the new messages can travel in a separate set with its own bound.
+
+    Left out: chunks (steps 2 to 4 of Figure 13). A snapshot arrives whole.
     """
 
     max_compacted: int = parameter(0, at_least=0, at_most=15)  # no snapshot covers more entries
     max_transfers: int = parameter(0, at_least=0, at_most=24)  # InstallSnapshot and replies
 
-    snapshot_drops_suffix: bool = flaw("R42: what follows the last included entry is discarded")
-    snapshot_ignores_commit_check: bool = flaw(
-        "R42: a snapshot of what is committed already is installed"
-    )
-    snapshot_moves_commit_back: bool = flaw("R43: commitIndex becomes that of any snapshot")
-    snapshot_sets_term: bool = flaw("R44: currentTerm becomes lastIncludedTerm")
-    snapshot_boundary_off_by_one: bool = flaw(
-        "R45: who needs the last included entry is sent no snapshot, but no entry either"
-    )
-    prev0_always_matches: bool = flaw("R46: prevLogTerm 0 passes for an empty log before")
-    snapshot_keeps_conflict: bool = flaw(
-        "R47: where the last included entry has another term, the log is kept"
-    )
-    last_log_term_zero_after_compaction: bool = flaw(
-        "R48: a candidate whose log is all compacted says lastLogTerm 0"
-    )
-
     @assume
     def snapshots_can_be_sent(self) -> bool:
-        """Who discards entries sends snapshots instead: both bounds are above 0, or neither."""
+        """Compacted entries are sent as snapshots: both bounds are above 0, or neither."""
         return (self.max_compacted > 0) == (self.max_transfers > 0)
 
     @assume
@@ -108,7 +88,7 @@ class RaftSnapshots(Raft):
         """Snapshots need max_log above 0: they stand for entries."""
         return self.max_compacted == 0 or self.max_log > 0
 
-    # Persistent state on all servers: up to where there is a snapshot instead of entries
+    # Persistent state on all servers: the snapshot's lastIncludedIndex
     snapshot_index: Map[Node, Annotated[int, between(0, "max_compacted")]] = durable(each(0))
 
     transfers: Annotated[Set[Transfer], at_most("max_transfers")] = empty()
@@ -126,7 +106,7 @@ class RaftSnapshots(Raft):
     def receive_install_snapshot(self, message: InstallSnapshot) -> None:
         """InstallSnapshot RPC, receiver implementation (Figure 13).
 
-        Step 1: reply immediately if term < currentTerm. Steps 5 to 8 are `install`'s.
+        Step 1: reply immediately if term < currentTerm. Steps 5 to 8 are in `install`.
         """
         self.take_transfer(message)
         server = message.to
@@ -143,7 +123,7 @@ class RaftSnapshots(Raft):
 
     @deliver
     def receive_install_snapshot_reply(self, message: InstallSnapshotReply) -> None:
-        """A leader goes on with what follows the snapshot (7)."""
+        """A leader resumes replication after the snapshot's last index (7)."""
         self.take_transfer(message)
         server = message.to
         peer = message.sender
@@ -170,67 +150,57 @@ class RaftSnapshots(Raft):
         self.restore(node, self.commit_index[node])
 
     def wipe(self, server: Node) -> None:
-        """Without what it had stored, a server has no snapshot either."""
+        """Erasing the disk erases the snapshot."""
         super().wipe(server)
         self.snapshot_index[server] = 0
 
     # The receiver of a snapshot
 
     def is_known(self, server: Node, message: InstallSnapshot) -> bool:
-        """Whether all that the snapshot covers is committed here: it is late, or came twice.
+        """The snapshot covers only entries that are committed here: it is late, or a duplicate.
 
-        Such a snapshot changes nothing. In section 7 it may still take the place of the entries
-        that it covers, as those behind them are retained (step 6); it would tell nothing new, and
-        with step 8 set the state machine back. A newer snapshot is never given up for an older one
-        (step 5).
+        Such a snapshot is ignored. Section 7 lets it replace the entries that it covers (step 6),
+        but it has no new information, and step 8 would set the state machine back.
         """
-        covered = len(message.data)
-        if self.snapshot_ignores_commit_check or self.snapshot_moves_commit_back:
-            return covered < self.snapshot_index[server]
-        return covered <= self.commit_index[server]
+        return len(message.data) <= self.commit_index[server]
 
     def install(self, server: Node, message: InstallSnapshot) -> None:
-        """Save the snapshot (5), and reset the state machine using it (8).
+        """Save the snapshot, and bring log and state machine in line with it (steps 5 to 8).
 
-        If the log has an entry with index and term of the last included one, the entries that
-        follow it are retained (6); otherwise the entire log is discarded (7). Figure 13 replies in
-        step 6 without step 8. But entries that are not yet applied are gone from the log with it,
-        so the state machine is reset in both cases.
+        Figure 13 replies in step 6 and skips step 8. But the snapshot replaces entries that have
+        not been applied yet, so the state machine is reset in both cases.
         """
-        covered = len(message.data)
-        last = message.data[covered - 1]
-        own_term = self.term_at(server, covered)
-        following = self.log[server][covered:]
-        self.log[server] = message.data
-        self.snapshot_index[server] = covered
-        if own_term == last.term and not self.snapshot_drops_suffix:
-            self.log[server] = message.data + following
-        if own_term not in {0, last.term} and self.snapshot_keeps_conflict:
-            self.log[server] = message.data + following
-            self.log[server][covered - 1] = Entry(own_term, last.value)
-        if covered > self.commit_index[server] or self.snapshot_moves_commit_back:
-            self.commit_index[server] = covered
-            self.restore(server, covered)
-        if self.snapshot_sets_term:
-            self.current_term[server] = last.term
+        self.replace_log(server, message)
+        self.snapshot_index[server] = len(message.data)
+        self.reset_state_machine(server)
 
-    # The leader, and who else looks at entries that may be compacted
+    def replace_log(self, server: Node, message: InstallSnapshot) -> None:
+        """Step 6: if the last included entry matches, retain what follows; step 7: else discard."""
+        covered = len(message.data)
+        if self.term_at(server, covered) == message.data[covered - 1].term:
+            self.log[server] = message.data + self.log[server][covered:]
+        else:
+            self.log[server] = message.data
+
+    def reset_state_machine(self, server: Node) -> None:
+        """Step 8: reset the state machine using the snapshot, whose entries are committed."""
+        self.commit_index[server] = self.snapshot_index[server]
+        self.restore(server, self.snapshot_index[server])
+
+    # Rules of Figure 2 that may meet compacted entries
 
     def needs_snapshot(self, server: Node, peer: Node) -> bool:
-        """Whether a leader has discarded the next entry that it has to send to a follower (7)."""
-        if self.snapshot_boundary_off_by_one:
-            return self.next_index[server][peer] < self.snapshot_index[server]
+        """The leader has discarded the next entry that it has to send to the follower (7)."""
         return self.next_index[server][peer] <= self.snapshot_index[server]
 
     def send_append_entries(self, server: Node, peer: Node, most: int) -> None:
-        """Send what follows nextIndex, or the snapshot if that is discarded (7)."""
+        """Send the entries from nextIndex on, or the snapshot if they are discarded (7)."""
         if self.needs_snapshot(server, peer):
             term = self.current_term[server]
             data = self.log[server][: self.snapshot_index[server]]
             self.transfer(InstallSnapshot(server, peer, term, data))
         else:
-            discarded = self.next_index[server][peer] <= self.snapshot_index[server]
-            super().send_append_entries(server, peer, 0 if discarded else most)
+            super().send_append_entries(server, peer, most)
 
     def term_at(self, server: Node, index: int) -> int:
         """The term of the entry at an index; 0 where there is none, or where it is discarded."""
@@ -238,23 +208,14 @@ class RaftSnapshots(Raft):
             return 0
         return super().term_at(server, index)
 
-    def last_log_term(self, server: Node) -> int:
-        """The term of the last entry, which may be the last included one of the snapshot."""
-        compacted = len(self.log[server]) == self.snapshot_index[server]
-        if compacted and self.last_log_term_zero_after_compaction:
-            return 0
-        return super().last_log_term(server)
-
     def has_previous(self, server: Node, message: AppendEntries) -> bool:
-        """What is compacted is committed, so it is the same in the log of every later leader."""
-        if message.prev_log_term == 0 and self.prev0_always_matches:
-            return True
+        """Compacted entries are committed, so they match the log of every later leader."""
         if message.prev_log_index < self.snapshot_index[server]:
             return True
         return super().has_previous(server, message)
 
     def store(self, server: Node, message: AppendEntries) -> None:
-        """Entries that the snapshot covers are there already; the others go behind it."""
+        """Skip the entries that the snapshot covers, and store the rest."""
         covered = max(self.snapshot_index[server] - message.prev_log_index, 0)
         rest = replace(
             message,
@@ -264,7 +225,7 @@ class RaftSnapshots(Raft):
         super().store(server, rest)
 
     def transfer(self, message: Transfer) -> None:
-        """Put a message into the network; not possible without room."""
+        """Put a message into the network, which must have room for it."""
         within(
             message in self.transfers or len(self.transfers) < self.max_transfers,
             "more transfers of snapshots in flight",
@@ -272,7 +233,7 @@ class RaftSnapshots(Raft):
         self.transfers.add(message)
 
     def take_transfer(self, message: Transfer) -> None:
-        """Take a message out of the network; not possible unless it is there."""
+        """Take a message out of the network; a duplicating network may keep a copy."""
         require(message in self.transfers)
         if not self.duplicating:
             self.transfers.discard(message)
@@ -297,7 +258,7 @@ class RaftSnapshots(Raft):
 
     @step_property
     def snapshot_is_taken_over(self, after: RaftSnapshots) -> bool:
-        """Who goes over to the snapshot that arrives has its entries (Figure 13, steps 5 to 8)."""
+        """A server that installs a snapshot has its entries (Figure 13, steps 5 to 8)."""
         return all(
             message in after.transfers
             or not isinstance(message, InstallSnapshot)
@@ -308,7 +269,7 @@ class RaftSnapshots(Raft):
 
     @step_property
     def follows_on_what_it_has(self, after: RaftSnapshots) -> bool:
-        """AppendEntries follows on an entry that the leader has, or on its snapshot's last (7)."""
+        """A leader never sends a prevLogIndex below its snapshot's last included index (7)."""
         return all(
             message in self.network
             or not isinstance(message, AppendEntries)
@@ -329,7 +290,7 @@ class RaftSnapshots(Raft):
         )
     )
     def followers_catch_up(self) -> bool:
-        """A leader can still hear from all others that they have its log, compacted or not (7)."""
+        """A leader can always bring every follower up to date, even after compaction (7)."""
         return all(
             self.next_index[leader][s] > len(self.log[leader])
             for leader in self.servers
@@ -341,7 +302,7 @@ class RaftSnapshots(Raft):
     def deserved_votes_are_won(self) -> bool:
         """A candidate for whom a majority may vote can be elected by them, if no message is lost.
 
-        They are up, have voted for nobody else, and their logs are no more up-to-date (5.2, 5.4.1).
+        They are up, have cast no other vote, and their logs are no more up-to-date (5.2, 5.4.1).
         """
         return not any(
             self.role[candidate] is Role.CANDIDATE
@@ -352,7 +313,7 @@ class RaftSnapshots(Raft):
         )
 
     def may_vote_for(self, server: Node, candidate: Node) -> bool:
-        """Whether a server is free to vote for a candidate, going by what their logs really say."""
+        """The server is free to vote for the candidate, judged by their actual logs."""
         term = self.current_term[candidate]
         own_term = self.term_at(server, len(self.log[server]))
         its_term = self.term_at(candidate, len(self.log[candidate]))
@@ -367,12 +328,12 @@ class RaftSnapshots(Raft):
 
     @step_witness
     def snapshot_installed(self, after: RaftSnapshots) -> bool:
-        """A server gets to a snapshot of more than it knew to be committed: it installs one."""
+        """A server installs a snapshot that goes beyond its commitIndex."""
         return any(self.is_installed(after, s) for s in self.servers)
 
     @step_witness
     def suffix_retained(self, after: RaftSnapshots) -> bool:
-        """The log has the last included entry, and entries that follow it: they stay (step 6)."""
+        """The last included entry matches, and the entries after it are retained (step 6)."""
         return any(
             self.is_installed(after, s) and len(after.log[s]) > after.snapshot_index[s]
             for s in self.servers
@@ -380,7 +341,7 @@ class RaftSnapshots(Raft):
 
     @step_witness
     def conflict_discarded(self, after: RaftSnapshots) -> bool:
-        """The log has another entry in the place of the last included one: it goes (step 7)."""
+        """The log conflicts with the snapshot, and is discarded (step 7)."""
         return any(
             self.is_installed(after, s)
             and len(self.log[s]) >= after.snapshot_index[s]
@@ -389,6 +350,6 @@ class RaftSnapshots(Raft):
         )
 
     def is_installed(self, after: RaftSnapshots, server: Node) -> bool:
-        """Whether a step gives a server a snapshot that it could not have taken by itself."""
+        """The step gives the server a snapshot that it could not have taken by itself."""
         known = max(self.commit_index[server], self.snapshot_index[server])
         return after.snapshot_index[server] > known
