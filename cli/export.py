@@ -138,8 +138,8 @@ def module_of(model: Model, settings: Settings) -> Module:
 def _notes(model: Model) -> Mapping[str, str]:
     """The docstring summary of each action and property."""
     found = {name: info.text for name, info in model.properties.items()}
-    for name in dir(model.spec):
-        member = getattr(model.spec, name)
+    for name in dir(model.flawed):
+        member = getattr(model.spec, name, getattr(model.flawed, name))
         if callable(member) and name not in found:
             found[name] = sentence(member)
     return found

@@ -22,6 +22,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from ...language.flaws import with_flaws
 from ...language.instance import Instance
 from ...language.ir.nodes import Action, Kind
 from ...language.ir.types import MapType, NodeType, RecordType, Type, UnionType
@@ -296,7 +297,8 @@ def _by_key(told: Told, where: str) -> Iterator[Told]:
 def is_declared(instance: Instance, action: str) -> bool:
     """Whether the spec has this action; one that the parameters rule out is not in the IR."""
     declared = any(one.name == action for one in instance.ir.actions)
-    return declared or callable(getattr(instance.spec, action, None))
+    spec = None if instance.spec is None else with_flaws(instance.spec)
+    return declared or callable(getattr(spec, action, None))
 
 
 def _few(names: list[str]) -> str:
