@@ -1,22 +1,22 @@
 """Linearizability of reads, for a replicated log.
 
 Herlihy and Wing, 'Linearizability: A Correctness Condition for Concurrent Objects' (1990): each
-operation seems to take effect at once, somewhere between its invocation and its response.
+operation appears to take effect at one point between its invocation and its response.
 
-The object here is a log: a write appends an entry, a read returns the entries so far. Every other
-state machine is a function of it. A spec keeps as history how many entries clients know of
-(`known`: the largest index of a write that was acknowledged, or that a read returned), and for a
-read what that was at its invocation, and how many entries it returned.
+The object is a log: a write appends an entry, and a read returns the entries so far. Every other
+state machine is a function of it. A spec records `known`, the largest index that a write
+acknowledged or a read returned. For a read it records `known` at the invocation, and the number of
+entries returned.
 
-That is enough, in a spec whose committed logs are prefixes of each other (State Machine Safety in
-`raft.py`). Order writes by their index, and a read behind the last entry that it returned; reads
-behind the same entry, by when they were invoked. A write that nobody acknowledged is one of them if
-its entry is ever committed; else it never took effect, and is left out, as the definition allows of
-an operation without a response. Run one after the other in that order, all operations return what
-they did. It remains that the order goes against no two operations of which one ended before the
-other began. If the second one is a read, that is the property below (of two reads behind the same
-entry, the one that ended was invoked first). If it is a write, all that the first one returned or
-wrote was committed before it began, so its entry is behind.
+This suffices if committed logs are prefixes of each other (State Machine Safety in `raft.py`).
+Order writes by index, place each read after the last entry that it returned, and break ties between
+reads by invocation time. An unacknowledged write is included if its entry is ever committed;
+otherwise it is dropped, as the definition allows. Executed in this order, all operations return
+their actual results.
+
+The order also respects real time. Suppose A ends before B begins. If B is a read, the property
+below and the rule for ties place it after A. If B is a write, everything that A read or wrote was
+committed before B began, so B's entry comes later.
 """
 
 from __future__ import annotations
@@ -27,15 +27,15 @@ from ..language import invariant, named
 
 
 class Answer(Protocol):
-    """What a read returned: `returned` entries, when clients had known of `known` before it."""
+    """The result of a read."""
 
     @property
     def known(self) -> int:
-        """How many entries clients knew of when the read was invoked."""
+        """The number of entries that clients knew of when the read was invoked."""
 
     @property
     def returned(self) -> int:
-        """How many it returned."""
+        """The number of entries that the read returned."""
 
 
 class AnsweredReads(Protocol):

@@ -1,12 +1,11 @@
-"""Raft: what the protocol promises, and what its state keeps on the way.
+"""Raft's safety properties, and invariants of its variables.
 
-The first five are Figure 3 of Ongaro and Ousterhout, 'In Search of an Understandable Consensus
-Algorithm (Extended Version)' (2014), in its words as far as a state or a step can say them. The
-others follow from the descriptions of the variables in Figure 2.
+Five are Figure 3 of Ongaro and Ousterhout, 'In Search of an Understandable Consensus Algorithm
+(Extended Version)' (2014), stated over states and steps. The others follow from the descriptions of
+the variables in Figure 2.
 
-The properties ask a spec for the variables below, named as in Figure 2, and for nothing else. An
-index counts from 1 in the paper, and so does it in `commit_index`; a log is a sequence, whose
-positions count from 0. An entry that is committed counts as applied.
+The properties need only the variables below. Indexes such as `commit_index` count from 1, as in the
+paper; positions in a log count from 0. A committed entry counts as applied.
 """
 
 from __future__ import annotations
@@ -41,28 +40,28 @@ class Replication(Protocol):
     next_index: Map[Node, Map[Node, int]]
 
     def leads(self, server: Node) -> bool:
-        """Whether the server takes itself for the leader of its term."""
+        """The server considers itself the leader of its term."""
 
 
 class Elections(Replication, Protocol):
-    """One that remembers who was elected, and knows who is up."""
+    """A spec that also records the elected leaders and the running servers."""
 
     elected: Map[int, Set[Node]]
     up: Map[Node, bool]
 
     def has_next_term(self) -> bool:
-        """Whether the instance's bounds leave room for one more election."""
+        """The instance's bounds leave room for one more election."""
 
 
 def has_prefix(spec: Replication, server: Node, other: Node, length: int) -> bool:
-    """The first `length` entries of the other's log are there, and in the server's log too."""
+    """Both logs have at least `length` entries, and agree on the first `length`."""
     return min(len(spec.log[server]), len(spec.log[other])) >= length and all(
         spec.log[server][position] == spec.log[other][position] for position in range(length)
     )
 
 
 def known_committed(spec: Replication, server: Node) -> int:
-    """How many entries a server has and knows to be committed."""
+    """The number of entries that a server has and knows to be committed."""
     return min(spec.commit_index[server], len(spec.log[server]))
 
 
@@ -75,7 +74,7 @@ def election_safety(spec: Elections) -> bool:
 
 @invariant
 def single_leader(spec: Replication) -> bool:
-    """No two servers lead the same term now: Election Safety, as far as a state shows it."""
+    """No two current leaders share a term: Election Safety without a history."""
     return all(
         a == b or spec.current_term[a] != spec.current_term[b]
         for a in spec.servers
@@ -113,9 +112,9 @@ def log_matching(spec: Replication) -> bool:
 @named("LeaderCompleteness")
 @invariant
 def leader_completeness(spec: Replication) -> bool:
-    """Leader Completeness: what was committed is in the logs of the leaders of later terms (5.4).
+    """Leader Completeness: a committed entry is in the log of every later leader (5.4).
 
-    What a server knows to be committed was so in its own term at the latest.
+    An entry that a server knows to be committed was committed no later than in that server's term.
     """
     return all(
         has_prefix(spec, leader, server, spec.commit_index[server])
@@ -157,7 +156,7 @@ def committed_on_majority(spec: Replication) -> bool:
 def commits_what_it_may(spec: Replication) -> bool:
     """A leader commits, once it knows that a majority has an entry of its term (5.3, 5.4.2).
 
-    Of specs in which that is part of the step that tells it.
+    This applies to specs that commit in the step that handles the acknowledgement.
     """
     return all(
         not is_quorum(
@@ -174,7 +173,7 @@ def commits_what_it_may(spec: Replication) -> bool:
 @named("CommitsByOwnTerm")
 @step_property
 def commits_by_own_term(spec: Replication, after: Replication) -> bool:
-    """What a leader commits ends with an entry of its term: only these are counted (5.4.2)."""
+    """A leader advances commitIndex only to an entry of its own term (5.4.2)."""
     return all(
         after.commit_index[leader] == spec.commit_index[leader]
         or after.log[leader][after.commit_index[leader] - 1].term == after.current_term[leader]
@@ -188,7 +187,7 @@ def commits_by_own_term(spec: Replication, after: Replication) -> bool:
 @named("NextAboveMatch")
 @invariant
 def next_above_match(spec: Replication) -> bool:
-    """A leader never sends an entry that it knows to be there: nextIndex > matchIndex (5.3)."""
+    """A leader never resends an acknowledged entry: nextIndex > matchIndex (5.3)."""
     return all(
         spec.next_index[leader][s] > spec.match_index[leader][s]
         for leader in spec.servers
@@ -213,9 +212,9 @@ def one_vote_per_term(spec: Replication, after: Replication) -> bool:
 @named("VotesForCandidates")
 @invariant
 def votes_for_candidates(spec: Replication) -> bool:
-    """Whoever received a vote in a term was a candidate in it, so has come that far (5.2).
+    """A server's vote is for a candidate that has reached the server's term (5.2).
 
-    A vote that is carried into a later term elects nobody there, and keeps others from it.
+    A vote carried into a later term is useless there, and blocks a vote for a real candidate.
     """
     return all(
         spec.current_term[candidate] >= spec.current_term[server]
@@ -228,7 +227,7 @@ def votes_for_candidates(spec: Replication) -> bool:
 @named("TermMonotonic")
 @step_property
 def term_monotonic(spec: Replication, after: Replication) -> bool:
-    """Through crashes too, currentTerm increases monotonically (Figure 2)."""
+    """A server's currentTerm increases monotonically, even across crashes (Figure 2)."""
     return all(after.current_term[s] >= spec.current_term[s] for s in spec.servers)
 
 
@@ -295,9 +294,9 @@ def suffix_overwritten(spec: Replication, after: Replication) -> bool:
 
 @always_possible(when="has_next_term")
 def electable(spec: Elections) -> bool:
-    """A leader can still be elected, if faults stop: from where a term is left to begin.
+    """A leader can still be elected if faults stop, provided that the bounds allow a new term.
 
-    The bound leaves others alone: a split vote in the last term has no term to be repeated in.
+    A split vote in the last term cannot be repeated, so such states are exempt.
     """
     return any(spec.leads(server) for server in spec.servers)
 
@@ -305,7 +304,7 @@ def electable(spec: Elections) -> bool:
 @named("LeadersHaveCommitted")
 @invariant
 def leaders_have_committed(spec: Replication) -> bool:
-    """Leader Completeness, of what is committed and still there: leaders of later terms have it.
+    """Later leaders have every committed entry that a server still stores.
 
     A server that has lost what it knows to be committed breaks `leader_completeness` at once. This
     holds until a leader lacks an entry which another server has, and knows to be committed (5.4).

@@ -1,8 +1,8 @@
 """Raft's elections: Election Safety, and an inductive invariant for it.
 
 Ongaro and Ousterhout, 'In Search of an Understandable Consensus Algorithm (Extended Version)'
-(2014), Figure 3 and section 5.2. The properties ask a spec for the names below and for nothing
-else; votes and leaders are histories, from which nothing is taken away.
+(2014), Figure 3 and section 5.2. The properties need only the variables below. `votes` and
+`leaders` are histories, which only grow.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ def one_vote_per_term(spec: Electing) -> bool:
 @named("votes-are-of-seen-terms")
 @invariant
 def votes_are_of_seen_terms(spec: Electing) -> bool:
-    """A server has come at least as far as the terms that it has voted in."""
+    """A server has not voted in any term above its currentTerm."""
     return all(vote.term <= spec.current_term[vote.voter] for vote in spec.votes)
 
 

@@ -19,9 +19,11 @@ class FlawedRaft(Raft):
         "R03: a candidate's vote for itself does not survive a crash"
     )
     vote_not_recorded: bool = flaw("R04: a vote for another is not recorded")
-    stepdown_same_term_clears_vote: bool = flaw("R05: who steps down within a term may vote again")
+    stepdown_same_term_clears_vote: bool = flaw(
+        "R05: a leader that steps down within a term may vote again"
+    )
     follower_clears_vote_on_leader_discovery: bool = flaw(
-        "R06: who hears of the term's leader may vote again"
+        "R06: a server that hears from the term's leader may vote again"
     )
     stale_vote_reply_accepted: bool = flaw("R07: a vote of an earlier term counts")
     duplicate_votes_counted: bool = flaw("R08: a vote that arrives twice counts twice")
@@ -37,7 +39,7 @@ class FlawedRaft(Raft):
     # Replication and commitment
     commit_any_term: bool = flaw("R16: an entry of an earlier term is committed by counting copies")
     truncate_unconditionally: bool = flaw(
-        "R17: what follows prevLogIndex is cut without a conflict"
+        "R17: entries after prevLogIndex are deleted even without a conflict"
     )
     no_prevlog_term_check: bool = flaw("R18: prevLogTerm is not compared")
     commit_min_own_log: bool = flaw("R19: entries that the leader has not confirmed are committed")

@@ -12,10 +12,10 @@ class FlawedRaftFull(RaftFull):
     """All options with a switch for each mistake."""
 
     snapshot_without_configuration: bool = flaw(
-        "a snapshot leaves the configuration out: who has no later one uses the first"
+        "a snapshot leaves the configuration out: the server falls back to the first one"
     )
     snapshot_without_sessions: bool = flaw(
-        "a snapshot leaves the sessions out: what it covers is executed again"
+        "a snapshot leaves the sessions out: the commands in it can be executed again"
     )
 
     @action

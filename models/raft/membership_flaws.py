@@ -14,16 +14,16 @@ class FlawedRaftMembership(RaftMembership):
         "R37: a leader changes the members before it has committed an entry of its term"
     )
     config_at_apply_time_without_guard: bool = flaw(
-        "R38: a server campaigns that knows a committed configuration, and has not applied it"
+        "R38: a server campaigns before it has applied a committed configuration"
     )
     joint_quorum_over_union: bool = flaw(
         "R39: one majority, of C_old and C_new together, counts as both"
     )
     identity_reused_after_wipe: bool = flaw(
-        "R40: a server that was removed joins again under its name, without what it had stored"
+        "R40: a removed server rejoins under the same name with an empty disk"
     )
     premature_retirement: bool = flaw(
-        "R41: a leader that is to leave does so before that is committed"
+        "R41: a removed leader steps down before its removal is committed"
     )
     commit_index_written_apart: bool = flaw(
         "a crash keeps a follower's new entries, and loses the commitIndex that came with them"

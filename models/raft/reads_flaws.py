@@ -9,17 +9,17 @@ from .reads import RaftReads, Reads
 class FlawedRaftReads(RaftReads):
     """Reads with a switch for each mistake."""
 
-    local_read_at_leader: bool = flaw("R30: who takes itself for the leader answers at once")
+    local_read_at_leader: bool = flaw("R30: a leader answers reads without any check")
     readindex_without_current_term_commit: bool = flaw(
         "R31: a leader answers before anything of its term is committed"
     )
     readindex_ack_reused: bool = flaw(
-        "R32: calls carry the number of the client, who uses it again, and not a new one"
+        "R32: heartbeats carry the client's request number, which a retry reuses"
     )
-    read_before_quorum_ack: bool = flaw("R33: no majority is waited for")
+    read_before_quorum_ack: bool = flaw("R33: a read does not wait for a majority")
     lease_ignores_skew: bool = flaw("R34: a lease lasts a whole election timeout")
     lease_from_ack_time: bool = flaw("R35: a lease runs from the answer to a call, not the call")
-    no_stickiness: bool = flaw("R36: who hears from a leader votes for another")
+    no_stickiness: bool = flaw("R36: a server with a live leader votes for another")
 
     def is_certain(self, server: Node, confirmed_by: Set[Node]) -> bool:
         if self.local_read_at_leader:

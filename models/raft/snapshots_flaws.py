@@ -10,16 +10,16 @@ from .spec import AppendEntries, Entry
 class FlawedRaftSnapshots(RaftSnapshots):
     """Log compaction with a switch for each mistake."""
 
-    snapshot_drops_suffix: bool = flaw("R42: what follows the last included entry is discarded")
+    snapshot_drops_suffix: bool = flaw("R42: entries after the snapshot are discarded")
     snapshot_ignores_commit_check: bool = flaw(
-        "R42: a snapshot of what is committed already is installed"
+        "R42: a snapshot of already committed entries is installed"
     )
-    snapshot_moves_commit_back: bool = flaw("R43: commitIndex becomes that of any snapshot")
+    snapshot_moves_commit_back: bool = flaw("R43: an old snapshot moves commitIndex back")
     snapshot_sets_term: bool = flaw("R44: currentTerm becomes lastIncludedTerm")
     snapshot_boundary_off_by_one: bool = flaw(
-        "R45: who needs the last included entry is sent no snapshot, but no entry either"
+        "R45: a follower that needs the last included entry gets neither it nor the snapshot"
     )
-    prev0_always_matches: bool = flaw("R46: prevLogTerm 0 passes for an empty log before")
+    prev0_always_matches: bool = flaw("R46: prevLogTerm 0 matches any log")
     snapshot_keeps_conflict: bool = flaw(
         "R47: where the last included entry has another term, the log is kept"
     )

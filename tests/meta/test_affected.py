@@ -17,5 +17,5 @@ def test_a_change_reaches_its_dependents_only():
     assert "paxos-system" in models("implementations/paxos/acceptor.py")
     assert ROOT / "tests/cli/test_readme.py" in reached("README.md")
     assert ROOT / "tests/reports/test_html.py" in reached("reports/page/page.css")
-    assert ROOT / "tests/language/test_tla.py" not in reached("models/raft/prevote.md")
+    assert ROOT / "tests/language/test_tla.py" not in reached("models/raft/README.md")
     assert reached() == {}

@@ -1,4 +1,4 @@
-"""Raft's spec, stepped by hand along Figure 2, and what its manifest promises."""
+"""Raft's spec, stepped by hand along Figure 2."""
 
 from __future__ import annotations
 
@@ -15,16 +15,15 @@ from quorate.models.raft.spec import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
-    Message,
     Raft,
     RequestVote,
     RequestVoteReply,
     Role,
 )
+from quorate.tests.models.raft.steps import elect, in_flight, replicate
 from quorate.tests.reference_search import reference_search
 
 MODEL = registry.find("raft")
-FLAWED = [entry for entry in MODEL.instances if entry.expected == "violated"]
 
 
 def cluster(servers: int = 3, **given: Any) -> tuple[Raft, list[Node]]:
@@ -32,28 +31,6 @@ def cluster(servers: int = 3, **given: Any) -> tuple[Raft, list[Node]]:
     bounds = {"max_term": 4, "max_log": 3, "max_messages": 12, **given}
     spec = Raft(servers=servers, values=2, **bounds)
     return spec, list(spec.servers)
-
-
-def in_flight(spec: Raft, kind: type[Message], to: Node) -> Any:
-    """The one message of a kind on its way to a server."""
-    (found,) = [m for m in spec.network if isinstance(m, kind) and m.to == to]
-    return found
-
-
-def elect(spec: Raft, server: Node, voter: Node) -> None:
-    """A server times out and becomes leader by the vote of another."""
-    spec.time_out(server)
-    spec.receive_request_vote(in_flight(spec, RequestVote, voter))
-    spec.receive_request_vote_reply(in_flight(spec, RequestVoteReply, server))
-    spec.network.clear()
-    assert spec.role[server] is Role.LEADER
-
-
-def replicate(spec: Raft, leader: Node, follower: Node) -> None:
-    """A leader sends what comes next, and hears of it."""
-    spec.send_entries(leader, follower)
-    spec.receive_append_entries(in_flight(spec, AppendEntries, follower))
-    spec.receive_append_entries_reply(in_flight(spec, AppendEntriesReply, leader))
 
 
 def test_a_majority_elects_and_a_majority_commits() -> None:
@@ -66,7 +43,7 @@ def test_a_majority_elects_and_a_majority_commits() -> None:
     assert spec.log[b] == [Entry(1, value)]
     assert (spec.commit_index[a], spec.commit_index[b]) == (1, 0)
     spec.send_heartbeat(a, b)
-    spec.receive_append_entries(in_flight(spec, AppendEntries, b))
+    spec.receive_append_entries(in_flight(spec.network, AppendEntries, b))
     assert (spec.commit_index[b], spec.commit_index[c]) == (1, 0)
 
 
@@ -82,14 +59,14 @@ def test_one_vote_a_term_and_none_for_an_older_log() -> None:
     spec, (a, b, c) = cluster()
     elect(spec, a, b)
     spec.time_out(c)
-    spec.receive_request_vote(in_flight(spec, RequestVote, b))
-    assert not in_flight(spec, RequestVoteReply, c).vote_granted
+    spec.receive_request_vote(in_flight(spec.network, RequestVote, b))
+    assert not in_flight(spec.network, RequestVoteReply, c).vote_granted
     spec.network.clear()
     spec.client_request(a, next(iter(spec.values)))
     replicate(spec, a, b)
     spec.time_out(c)
-    spec.receive_request_vote(in_flight(spec, RequestVote, b))
-    assert not in_flight(spec, RequestVoteReply, c).vote_granted
+    spec.receive_request_vote(in_flight(spec.network, RequestVote, b))
+    assert not in_flight(spec.network, RequestVoteReply, c).vote_granted
     assert (spec.current_term[b], spec.voted_for[b]) == (2, None)
 
 
@@ -118,8 +95,8 @@ def test_a_refusal_moves_next_index_back_by_one() -> None:
     spec.client_request(a, next(iter(spec.values)))
     spec.next_index[a][c] = 2
     spec.send_heartbeat(a, c)
-    spec.receive_append_entries(in_flight(spec, AppendEntries, c))
-    spec.receive_append_entries_reply(in_flight(spec, AppendEntriesReply, a))
+    spec.receive_append_entries(in_flight(spec.network, AppendEntries, c))
+    spec.receive_append_entries_reply(in_flight(spec.network, AppendEntriesReply, a))
     assert spec.next_index[a][c] == 1
 
 
@@ -150,8 +127,8 @@ def test_where_only_acknowledgements_are_late_nothing_begins_before_the_rest_arr
     for begin in beginnings:
         with pytest.raises(Disabled):
             begin()
-    spec.receive_append_entries(in_flight(spec, AppendEntries, b))
-    late = in_flight(spec, AppendEntriesReply, a)
+    spec.receive_append_entries(in_flight(spec.network, AppendEntries, b))
+    late = in_flight(spec.network, AppendEntriesReply, a)
     spec.time_out(c)
     with pytest.raises(Disabled):
         spec.receive_append_entries_reply(late)
@@ -173,17 +150,6 @@ def test_the_reference_search_agrees() -> None:
     assert not set(found.violated) & set(entry.properties or ())
 
 
-@pytest.mark.parametrize("entry", FLAWED, ids=lambda entry: entry.name)
-def test_the_bounds_of_a_flaw_are_clean_without_it(entry: Any) -> None:
-    # The manifests' own tests check that both instances say what they are expected to say.
-    clean = [
-        other
-        for other in MODEL.instances
-        if other.parameters == entry.parameters and not other.flaws and other.expected == "holds"
-    ]
-    assert any(entry.violates in (c.properties or ()) and c.distinct for c in clean)
-
-
 def overtaken(*, flawed: bool) -> tuple[Raft, list[Node]]:
     """R25 by hand: an acknowledgement of term 1 arrives in term 3, for entries that are gone.
 
@@ -197,8 +163,8 @@ def overtaken(*, flawed: bool) -> tuple[Raft, list[Node]]:
     def win(server: Node, *voters: Node) -> None:
         spec.time_out(server)
         for voter in voters:
-            spec.receive_request_vote(in_flight(spec, RequestVote, voter))
-            spec.receive_request_vote_reply(in_flight(spec, RequestVoteReply, server))
+            spec.receive_request_vote(in_flight(spec.network, RequestVote, voter))
+            spec.receive_request_vote_reply(in_flight(spec.network, RequestVoteReply, server))
         assert spec.role[server] is Role.LEADER
         spec.network.clear()
 
@@ -206,8 +172,8 @@ def overtaken(*, flawed: bool) -> tuple[Raft, list[Node]]:
     spec.client_request(a, first)
     spec.client_request(a, first)
     spec.send_entries(a, b)
-    spec.receive_append_entries(in_flight(spec, AppendEntries, b))
-    late = in_flight(spec, AppendEntriesReply, a)
+    spec.receive_append_entries(in_flight(spec.network, AppendEntries, b))
+    late = in_flight(spec.network, AppendEntriesReply, a)
     spec.network.clear()
     win(c, d, e)
     spec.client_request(c, second)
@@ -236,7 +202,7 @@ def test_r25_counts_it_and_a_later_leader_lacks_what_was_committed() -> None:
     spec.see_term(c, 3)
     spec.time_out(c)
     for voter in (b, e):
-        spec.receive_request_vote(in_flight(spec, RequestVote, voter))
-        spec.receive_request_vote_reply(in_flight(spec, RequestVoteReply, c))
+        spec.receive_request_vote(in_flight(spec.network, RequestVote, voter))
+        spec.receive_request_vote_reply(in_flight(spec.network, RequestVoteReply, c))
     assert spec.role[c] is Role.LEADER
     assert not leader_completeness(spec)

@@ -1,4 +1,4 @@
-"""Where one option of Raft means something to another."""
+"""Interactions between Raft's options."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def lead(spec: RaftFull, server: Node) -> None:
 
 
 def replicate(spec: RaftFull, leader: Node, follower: Node, *, heartbeat: bool = False) -> None:
-    """A leader sends what comes next, and hears of it."""
+    """Send the next entries to a peer, and deliver its reply."""
     (spec.send_heartbeat if heartbeat else spec.send_entries)(leader, follower)
     for message in list(spec.network):
         if isinstance(message, AppendEntries) and message.to == follower:
@@ -152,7 +152,7 @@ def test_a_server_that_comes_back_wiped_has_no_snapshot() -> None:
     assert spec.snapshot_is_committed()
 
 
-def test_who_is_gone_for_good_takes_no_room_in_any_network() -> None:
+def test_messages_to_a_stopped_server_take_no_room_in_any_network() -> None:
     reads = {"reads": Reads.READ_INDEX, "max_calls": 4, "max_reads": 2}
     spec, (a, b, c) = cluster(**reads, pre_vote=True, max_pre_votes=4, crash_stop=True)
     spec.client_request(a, next(iter(spec.values)))

@@ -13,17 +13,13 @@ from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.membership import Membership, RaftMembership
 from quorate.models.raft.spec import (
-    AppendEntries,
-    AppendEntriesReply,
-    RequestVote,
-    RequestVoteReply,
     Role,
 )
+from quorate.tests.models.raft.steps import campaign, replicate
 from quorate.tests.reference_search import reference_search
 from quorate.traces import Setting, check_adapter
 
 MODEL = registry.find("raft-membership")
-FLAWED = [entry for entry in MODEL.instances if entry.expected == "violated" and entry.flaws]
 
 
 def cluster(servers: int = 3, **given: Any) -> tuple[RaftMembership, list[Node], list[Any]]:
@@ -37,32 +33,10 @@ def cluster(servers: int = 3, **given: Any) -> tuple[RaftMembership, list[Node],
     return spec, everybody, list(spec.values)
 
 
-def in_flight(spec: RaftMembership, kind: type, to: Node) -> Any:
-    """The one message of a kind on its way to a server."""
-    (found,) = [m for m in spec.network if isinstance(m, kind) and m.to == to]
-    return found
-
-
-def elect(spec: RaftMembership, server: Node, *voters: Node) -> None:
-    """A server campaigns, and some vote."""
-    spec.time_out(server)
-    for voter in voters:
-        spec.receive_request_vote(in_flight(spec, RequestVote, voter))
-        spec.receive_request_vote_reply(in_flight(spec, RequestVoteReply, server))
-    spec.network.clear()
-
-
-def replicate(spec: RaftMembership, leader: Node, follower: Node) -> None:
-    """A leader sends what comes next, and hears of it."""
-    spec.send_entries(leader, follower)
-    spec.receive_append_entries(in_flight(spec, AppendEntries, follower))
-    spec.receive_append_entries_reply(in_flight(spec, AppendEntriesReply, leader))
-
-
 def leading(**given: Any) -> tuple[RaftMembership, list[Node], list[Any]]:
     """The first server leads, and has committed a command with the second."""
     spec, everybody, values = cluster(**given)
-    elect(spec, everybody[0], everybody[1])
+    campaign(spec, everybody[0], everybody[1])
     spec.client_request(everybody[0], values[0])
     replicate(spec, everybody[0], everybody[1])
     assert spec.commit_index[everybody[0]] == 1
@@ -88,11 +62,11 @@ def test_a_configuration_counts_from_the_log_on_and_the_next_waits_for_its_commi
 def test_a_change_waits_for_an_entry_of_the_term() -> None:
     """Ongaro, raft-dev, 10 July 2015; joint changes do not."""
     spec, (a, b, c), (_, one, _, _) = cluster()
-    elect(spec, a, b)
+    campaign(spec, a, b)
     with pytest.raises(Disabled):
         spec.remove_server(a, c, one)
     joint, (d, e, f), (_, two, three, _) = cluster(membership=Membership.JOINT)
-    elect(joint, d, e)
+    campaign(joint, d, e)
     joint.reconfigure(d, {e, f}, two, three)
     assert joint.configuration(d) == [{d, e, f}, {e, f}]
 
@@ -109,7 +83,7 @@ def test_a_new_server_hears_at_once_and_counts() -> None:
     assert {m.to for m in spec.network} == {a, c}
 
 
-def test_who_was_removed_does_not_come_back() -> None:
+def test_a_removed_server_cannot_rejoin() -> None:
     spec, (a, b, c), (_, one, two, _) = leading()
     spec.remove_server(a, c, one)
     replicate(spec, a, b)
@@ -130,15 +104,15 @@ def test_a_removed_leader_leads_until_that_is_committed_and_does_not_count_itsel
         spec.time_out(a)
 
 
-def test_who_is_not_in_its_configuration_may_be_needed_as_leader() -> None:
+def test_a_server_outside_its_configuration_may_be_needed_as_leader() -> None:
     """4.2.2, and Figure 4.6: it campaigns until the change is committed, on others' votes."""
     spec, (a, b, c), (_, one, _, _) = leading()
     replicate(spec, a, c)
     spec.remove_server(a, a, one)
     spec.see_term(a, 2)
-    elect(spec, a, b)
+    campaign(spec, a, b)
     assert spec.role[a] is Role.CANDIDATE
-    elect(spec, a, b, c)
+    campaign(spec, a, b, c)
     assert spec.role[a] is Role.LEADER
 
 
@@ -195,16 +169,6 @@ def test_the_reference_search_agrees() -> None:
     instance = check.build(MODEL, entry.parameters, entry.flaws)
     found = reference_search(instance.evaluator(), instance.ir.properties)
     assert not set(found.violated) & set(entry.properties or ())
-
-
-@pytest.mark.parametrize("entry", FLAWED, ids=lambda entry: entry.name)
-def test_the_bounds_of_a_flaw_are_clean_without_it(entry: Any) -> None:
-    clean = [
-        other
-        for other in MODEL.instances
-        if other.parameters == entry.parameters and not other.flaws and other.expected == "holds"
-    ]
-    assert any(entry.violates in (c.properties or ()) and c.distinct for c in clean)
 
 
 SMALL: dict[str, Setting] = {

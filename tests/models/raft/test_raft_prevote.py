@@ -34,7 +34,7 @@ def ask(spec: RaftPreVote, server: Node, voter: Node) -> PreVoteReply:
 
 
 def campaign(spec: RaftPreVote, server: Node, voter: Node) -> None:
-    """A server is welcomed by a voter, starts its election and wins it by the voter's vote."""
+    """Elect a server with the pre-vote and the vote of one other."""
     spec.receive_pre_vote_reply(ask(spec, server, voter))
     (request,) = [m for m in spec.network if m.to == voter]
     spec.receive_request_vote(request)  # type: ignore[arg-type]
@@ -61,7 +61,7 @@ def test_asking_changes_no_term_and_a_majority_starts_the_election() -> None:
     assert (spec.current_term[a], spec.role[a]) == (1, Role.CANDIDATE)
 
 
-def test_who_hears_from_a_leader_refuses_until_its_own_time_out() -> None:
+def test_a_server_with_a_live_leader_refuses_until_its_own_time_out() -> None:
     spec, (a, b, c) = cluster()
     campaign(spec, a, b)
     hear(spec, a, b)
@@ -71,7 +71,7 @@ def test_who_hears_from_a_leader_refuses_until_its_own_time_out() -> None:
     assert ask(spec, b, c).vote_granted, "c has timed out itself"
 
 
-def test_a_shorter_log_is_not_welcome() -> None:
+def test_a_shorter_log_gets_no_pre_vote() -> None:
     spec, (a, b, c) = cluster()
     campaign(spec, a, b)
     spec.client_request(a, next(iter(spec.values)))
@@ -84,7 +84,7 @@ def test_a_shorter_log_is_not_welcome() -> None:
     assert not ask(spec, c, b).vote_granted
 
 
-def test_a_refusal_tells_the_newer_term() -> None:
+def test_a_refusal_carries_the_newer_term() -> None:
     spec, (a, b, c) = cluster()
     campaign(spec, a, b)
     reply = ask(spec, c, b)
@@ -104,7 +104,7 @@ def test_an_answer_of_an_earlier_round_starts_nothing() -> None:
     assert spec.current_term[a] == 0
 
 
-def test_a_leader_asks_nobody() -> None:
+def test_a_leader_asks_for_no_pre_votes() -> None:
     spec, (a, b, _) = cluster()
     campaign(spec, a, b)
     with pytest.raises(Disabled):

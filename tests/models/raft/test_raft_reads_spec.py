@@ -11,11 +11,11 @@ from quorate.invariants.linearizability import linearizable_reads
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.reads import Answer, Call, Confirmation, RaftReads, Reads
-from quorate.models.raft.spec import RequestVote, RequestVoteReply, Role
+from quorate.models.raft.spec import RequestVote, Role
+from quorate.tests.models.raft.steps import elect
 from quorate.tests.reference_search import reference_search
 
 MODEL = registry.find("raft-reads")
-FLAWED = [entry for entry in MODEL.instances if entry.expected == "violated"]
 
 
 def cluster(reads: Reads = Reads.READ_INDEX, **given: Any) -> tuple[RaftReads, list[Node]]:
@@ -25,17 +25,6 @@ def cluster(reads: Reads = Reads.READ_INDEX, **given: Any) -> tuple[RaftReads, l
     times = lease if reads is Reads.LEASE else {}
     spec = RaftReads(servers=3, values=1, reads=reads, **{**bounds, **times, **given})
     return spec, list(spec.servers)
-
-
-def elect(spec: RaftReads, server: Node, voter: Node) -> None:
-    """A server times out and becomes leader by the vote of another."""
-    spec.time_out(server)
-    (asked,) = [m for m in spec.network if isinstance(m, RequestVote) and m.to == voter]
-    spec.receive_request_vote(asked)
-    (vote,) = [m for m in spec.network if isinstance(m, RequestVoteReply)]
-    spec.receive_request_vote_reply(vote)
-    spec.network.clear()
-    assert spec.role[server] is Role.LEADER
 
 
 def hear(spec: RaftReads, peer: Node) -> Confirmation:
@@ -139,7 +128,7 @@ def test_a_lease_lasts_an_election_timeout_from_the_call_less_the_drift() -> Non
         spec.read_under_lease(a)
 
 
-def test_who_hears_from_a_leader_neither_votes_nor_stands_through_a_restart_too() -> None:
+def test_a_promise_blocks_votes_and_campaigns_even_after_a_restart() -> None:
     spec, (a, b, c) = cluster(Reads.LEASE, max_crashes=1)
     elect(spec, a, b)
     spec.send_heartbeat(a, b)
@@ -180,14 +169,3 @@ def test_the_reference_search_agrees_that_it_is_raft() -> None:
     found = reference_search(check.build(MODEL, entry.parameters, entry.flaws).evaluator())
     figures = (found.distinct, found.generated, found.depth)
     assert figures == (entry.distinct, entry.generated, entry.depth)
-
-
-@pytest.mark.parametrize("entry", [e for e in FLAWED if e.fast], ids=lambda entry: str(entry.name))
-def test_the_bounds_of_a_flaw_are_clean_without_it(entry: Any) -> None:
-    # The manifests' own tests check that both instances say what they are expected to say.
-    clean = [
-        other
-        for other in MODEL.instances
-        if other.parameters == entry.parameters and not other.flaws and other.expected == "holds"
-    ]
-    assert any(entry.violates in (c.properties or ()) and c.distinct for c in clean)

@@ -65,17 +65,6 @@ def test_the_flaw_executes_again() -> None:
     assert not spec.executed_once()
 
 
-def test_off_it_is_raft() -> None:
-    base = {entry.name: entry for entry in registry.find("raft").instances}
-    off = [e for e in MODEL.instances if "max_executions" not in e.parameters]
-    assert len(off) == 2
-    for entry in off:
-        same = base[entry.name]
-        assert entry.parameters == same.parameters
-        figures = (same.distinct, same.generated, same.depth)
-        assert (entry.distinct, entry.generated, entry.depth) == figures
-
-
 @pytest.mark.parametrize(
     ("flaws", "edges"), [((), 171), (("no_client_dedup",), 431)], ids=["correct", "R29"]
 )

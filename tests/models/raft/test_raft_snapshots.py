@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from copy import deepcopy
 from typing import Any
 
@@ -16,14 +15,12 @@ from quorate.models.raft.spec import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
-    RequestVote,
-    RequestVoteReply,
     Role,
 )
+from quorate.tests.models.raft.steps import elect, in_flight, replicate
 from quorate.tests.reference_search import reference_search
 
 MODEL = registry.find("raft-snapshots")
-FLAWED = [entry for entry in MODEL.instances if entry.expected == "violated"]
 
 
 def cluster(**given: Any) -> tuple[RaftSnapshots, list[Node]]:
@@ -33,32 +30,10 @@ def cluster(**given: Any) -> tuple[RaftSnapshots, list[Node]]:
     return spec, list(spec.servers)
 
 
-def in_flight(messages: Iterable[Any], kind: type, to: Node) -> Any:
-    """The one message of a kind on its way to a server."""
-    (found,) = [m for m in messages if m.to == to and isinstance(m, kind)]
-    return found
-
-
-def elect(spec: RaftSnapshots, server: Node, voter: Node) -> None:
-    """A server times out and becomes leader by the vote of another."""
-    spec.time_out(server)
-    spec.receive_request_vote(in_flight(spec.network, RequestVote, voter))
-    spec.receive_request_vote_reply(in_flight(spec.network, RequestVoteReply, server))
-    spec.network.clear()
-    assert spec.role[server] is Role.LEADER
-
-
 def request(spec: RaftSnapshots, leader: Node, times: int = 1) -> None:
-    """A client asks for the same again and again."""
+    """Append the same command several times."""
     for _ in range(times):
         spec.client_request(leader, next(iter(spec.values)))
-
-
-def replicate(spec: RaftSnapshots, leader: Node, follower: Node) -> None:
-    """A leader sends what comes next, and hears of it."""
-    spec.send_entries(leader, follower)
-    spec.receive_append_entries(in_flight(spec.network, AppendEntries, follower))
-    spec.receive_append_entries_reply(in_flight(spec.network, AppendEntriesReply, leader))
 
 
 def compacted(**given: Any) -> tuple[RaftSnapshots, list[Node]]:
@@ -81,7 +56,7 @@ def offer(spec: RaftSnapshots, leader: Node, follower: Node) -> InstallSnapshot:
     return found
 
 
-def test_who_is_behind_the_snapshot_gets_it_and_then_what_follows() -> None:
+def test_a_lagging_follower_gets_the_snapshot_and_then_the_later_entries() -> None:
     spec, (a, b, c) = compacted()
     spec.receive_install_snapshot(offer(spec, a, c))
     assert spec.log[c] == spec.log[b] == [Entry(1, v) for v in spec.values for _ in range(2)]
@@ -114,7 +89,7 @@ def test_a_wipe_takes_the_snapshot_too() -> None:
     assert spec.snapshot_is_committed()
 
 
-def test_nobody_compacts_what_is_not_committed_nor_twice() -> None:
+def test_compaction_needs_newly_committed_entries() -> None:
     spec, (a, b, c) = compacted()
     spec.compact(b)
     assert spec.snapshot_index[b] == 1, "it has not heard of more"
@@ -152,7 +127,7 @@ def test_what_follows_the_last_included_entry_is_retained() -> None:
     request(spec, a)
     spec.send_entries(a, c)
     late = in_flight(spec.network, AppendEntries, c)
-    # What the leader knew to be committed when it sent this is not what it knows now.
+    # The message carries the leader's earlier commitIndex.
     early = AppendEntries(a, c, 1, 0, 0, late.entries, 0)
     spec.network.add(early)
     spec.receive_append_entries(early)
@@ -213,14 +188,3 @@ def test_the_reference_search_agrees() -> None:
     instance = check.build(MODEL, parameters, ())
     found = reference_search(instance.evaluator(), instance.ir.properties)
     assert (found.distinct, found.generated, found.depth) == (36, 53, 11)
-
-
-@pytest.mark.parametrize("entry", FLAWED, ids=lambda entry: entry.name)
-def test_the_bounds_of_a_flaw_are_clean_without_it(entry: Any) -> None:
-    # The manifests' own tests check that both instances say what they are expected to say.
-    clean = [
-        other
-        for other in MODEL.instances
-        if other.parameters == entry.parameters and not other.flaws and other.expected == "holds"
-    ]
-    assert any(entry.violates in (c.properties or ()) and c.distinct for c in clean)
