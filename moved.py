@@ -84,7 +84,8 @@ models.raft_snapshots.spec = models.raft.snapshots
 models.raft_votes.spec = models.raft.election_proof
 models.ring_leader_election.spec = models.leader_election.ring
 models.three_phase_commit_late.spec = models.atomic_commit.three_phase_late
-models.three_phase_commit_quorum.sites = models.atomic_commit.three_phase_sites
+models.three_phase_commit_quorum.sites > models.atomic_commit.three_phase_sites
+models.three_phase_commit_quorum.sites:QuorumCommit = models.atomic_commit.three_phase_quorum_flaws:SkeenQuorumCommit
 models.three_phase_commit_quorum.spec = models.atomic_commit.three_phase_quorum
 models.three_phase_commit_system.spec = models.atomic_commit.three_phase_system
 models.transaction_commit.spec = models.atomic_commit.transaction

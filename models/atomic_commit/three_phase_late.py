@@ -10,7 +10,6 @@ from ...language import (
     action,
     between,
     deliver,
-    flaw,
     invariant,
     is_quorum,
     parameter,
@@ -59,8 +58,6 @@ class LateQuorumCommit(QuorumCommit, BoundedNetwork[Packet]):
     minimal_quorums: bool = parameter(False)
     """A bound: the members of an election are a quorum, and no more than that."""
 
-    late_report_counts: bool = flaw("a leader counts a report of an earlier election")
-
     # The elections so far.
     regroupings: Annotated[int, between(0, "max_regroupings")] = 0
 
@@ -102,7 +99,7 @@ class LateQuorumCommit(QuorumCommit, BoundedNetwork[Packet]):
             case Numbered(number):
                 self.on_number(sender, to, Numbered(number))
             case Report(state, number):
-                if message.election == self.last_elected[to] or self.late_report_counts:
+                if self.is_current(message):
                     self.on_report(sender, to, Report(state, number))
             case Attempt(number, state):
                 self.on_attempt(sender, to, Attempt(number, state))
@@ -120,6 +117,10 @@ class LateQuorumCommit(QuorumCommit, BoundedNetwork[Packet]):
     def send_report(self, site: Node, leader: Node, number: int) -> None:
         """A report names the election that it answers."""
         self.send(Packet(site, leader, self.report(site), number))
+
+    def is_current(self, message: Packet) -> bool:
+        """The report answers the latest election of its receiver."""
+        return message.election == self.last_elected[message.to]
 
     @invariant
     def attempts_follow_elections(self) -> bool:

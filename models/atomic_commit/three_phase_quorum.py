@@ -14,7 +14,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    flaw,
     invariant,
     is_quorum,
     partition,
@@ -69,16 +68,13 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
     pre-committed. Whenever it changes who is connected, the connected sites elect a leader, which
     collects their states and by rule moves them to pre-committed or to pre-aborted; a quorum there
     decides. Keidar and Dolev, 'Increasing the Resilience of Distributed and Replicated Database
-    Systems' (JCSS 57(3), 1998), sections 4 and 5; the flaw is the rule of Skeen, 'A Quorum-Based
-    Commit Protocol' (1982).
+    Systems' (JCSS 57(3), 1998), sections 4 and 5.
 
     The network splits into two sides; a message between the sides is lost. Electing takes no
     messages: a membership service says who is connected and who leads, once after each change, and
     keeps what was sent before a change from arriving after the election (view synchrony; without it
     two leaders can come to wait for each other). Left out: electing again and again.
     """
-
-    quorum3pc_lost_quorum_blocks: bool = flaw("D06: Skeen's rule, without the two counters")
 
     # The environment: on which side a site is, and whether that changed since the last election.
     far_side: Set[Node] = empty()
@@ -192,10 +188,6 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
         """What is between two sites is lost."""
         self.channels[one][other] = empty()
         self.channels[other][one] = empty()
-
-    def by_skeen(self) -> bool:
-        """True with the flaw."""
-        return self.quorum3pc_lost_quorum_blocks
 
     def same_side(self, one: Node, other: Node) -> bool:
         """Whether no partition separates two sites."""

@@ -261,11 +261,9 @@ class QuorumCommit(CrashRestart):
     def on_attempt(self, sender: Node, to: Node, message: Attempt) -> None:
         """A site that follows the sender moves, as far as it may, and accepts."""
         if self.follows(to, sender) and self.last_elected[to] == message.number:
-            if self.movable(to):
-                self.state[to] = message.target
-                self.last_attempt[to] = message.number
-            if self.state[to] is message.target:
-                self.dispatch(to, sender, Accept(message.number))
+            self.state[to] = message.target
+            self.last_attempt[to] = message.number
+            self.dispatch(to, sender, Accept(message.number))
 
     def on_accept(self, sender: Node, to: Node, message: Accept) -> None:
         """A quorum that has moved decides."""
@@ -299,29 +297,21 @@ class QuorumCommit(CrashRestart):
         """The leader decides, moves the members, or blocks."""
         self.reports[leader][leader] = self.report(leader)
         members = Set(s for s in self.sites if self.reports[leader][s] is not None)
-        goal = self.goal(leader, members)
-        there = Set(s for s in members if self.reported(leader, s) is goal)
         if any(self.reported(leader, s) is State.ABORTED for s in members):
             self.announce(leader, Decision.ABORT)
         elif any(self.reported(leader, s) is State.COMMITTED for s in members):
             self.announce(leader, Decision.COMMIT)
         else:
-            self.stand_down(leader)
+            goal = self.goal(leader, members)
             if goal is None:
-                self.leader[leader] = leader
+                self.block(leader)
             else:
-                if self.by_skeen():
-                    self.accepted[leader] = there
-                self.attempt(leader, goal, Set(s for s in members if s != leader))
-
-    def by_skeen(self) -> bool:
-        """True if the sites follow Skeen's rule, which can block."""
-        return False
+                self.move_members(leader, goal, members)
 
     def goal(self, leader: Node, members: Set[Node]) -> State | None:
         """Where the leader moves the members, as nobody has decided; None: it blocks."""
-        if self.by_skeen():
-            return self.plain_rule(leader, members)
+        if not is_quorum(members, self.sites):
+            return None
         return self.enhanced_rule(leader, members)
 
     def enhanced_rule(self, leader: Node, members: Set[Node]) -> State | None:
@@ -332,19 +322,17 @@ class QuorumCommit(CrashRestart):
             for s in members
             if self.attempted(leader, s) == latest
         )
-        if not is_quorum(members, self.sites):
-            return None
         return State.PRE_COMMITTED if committable else State.PRE_ABORTED
 
-    def plain_rule(self, leader: Node, members: Set[Node]) -> State | None:
-        """Skeen: a quorum of pc and w pre-commits, one of pa and w pre-aborts, else it blocks."""
-        pre_committed = Set(s for s in members if self.reported(leader, s) is State.PRE_COMMITTED)
-        pre_aborted = Set(s for s in members if self.reported(leader, s) is State.PRE_ABORTED)
-        if len(pre_committed) > 0 and is_quorum(members - pre_aborted, self.sites):
-            return State.PRE_COMMITTED
-        if is_quorum(members - pre_committed, self.sites):
-            return State.PRE_ABORTED
-        return None
+    def block(self, leader: Node) -> None:
+        """The leader follows itself until the next election."""
+        self.stand_down(leader)
+        self.leader[leader] = leader
+
+    def move_members(self, leader: Node, goal: State, members: Set[Node]) -> None:
+        """The leader drops the reports and starts an attempt among the members."""
+        self.stand_down(leader)
+        self.attempt(leader, goal, Set(s for s in members if s != leader))
 
     def reported(self, leader: Node, site: Node) -> State | None:
         """The state that a site has reported to the leader."""
@@ -375,10 +363,6 @@ class QuorumCommit(CrashRestart):
         """The decision of a site that has decided."""
         return Decision.COMMIT if self.state[site] is State.COMMITTED else Decision.ABORT
 
-    def movable(self, site: Node) -> bool:
-        """Whether a leader's attempt moves the site; by Skeen's rule only the uncertain ones."""
-        return not self.by_skeen() or self.state[site] is State.UNCERTAIN
-
     def dispatch(self, sender: Node, to: Node, message: Message) -> None:
         """A site sends to another: defined by the spec that has the network."""
 
@@ -394,14 +378,16 @@ class QuorumCommit(CrashRestart):
         """The leader moves, as far as it may, and asks the others to."""
         self.role[leader] = Role.ATTEMPTING
         self.target[leader] = goal
-        number = self.last_elected[leader]
-        if self.movable(leader):
-            self.state[leader] = goal
-            self.last_attempt[leader] = number
-            self.accepted[leader].add(leader)
+        self.accept_own_attempt(leader, goal)
         for other in others:
-            self.dispatch(leader, other, Attempt(number, goal))
+            self.dispatch(leader, other, Attempt(self.last_elected[leader], goal))
         self.weigh(leader)
+
+    def accept_own_attempt(self, leader: Node, goal: State) -> None:
+        """The leader moves to the goal and counts itself towards the quorum."""
+        self.state[leader] = goal
+        self.last_attempt[leader] = self.last_elected[leader]
+        self.accepted[leader].add(leader)
 
     def weigh(self, leader: Node) -> None:
         """Once a quorum has moved, the leader decides."""

@@ -15,7 +15,6 @@ from ...language import (
     durable,
     each,
     empty,
-    flaw,
     parameter,
     partition,
     record,
@@ -178,12 +177,6 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
     """Messages to a site that is down are not lost: they may arrive after its restart."""
     total_recovery: bool = parameter(False)
     """A recovering coordinator commits once all participants have asked it for the decision."""
-
-    backup_skips_phase1: bool = flaw("D02: a prepared backup commits without preparing the others")
-    uncertain_means_commit: bool = flaw("D03: the termination rule commits when all are uncertain")
-    recover_p_commits: bool = flaw("D04: a prepared participant commits alone when it recovers")
-    recover_aborts: bool = flaw("D05: an undecided participant aborts alone when it recovers")
-    mixed_means_abort: bool = flaw("the termination rule aborts when some are prepared, some not")
 
     # The coordinator: its state, and whose vote (in w) or acknowledgement (in p) is missing;
     # with `total_recovery`, after a restart in p, whose request for the decision.
@@ -465,13 +458,8 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
     def recover(self, node: Node) -> None:
         """A yes vote binds, in w and in p alike: it asks for the decision."""
         if self.undecided(node):
-            if self.state[node] is State.PREPARED and self.recover_p_commits:
-                self.settle(node, Decision.COMMIT)
-            elif self.recover_aborts:
-                self.settle(node, Decision.ABORT)
-            else:
-                self.role[node] = Role.RECOVERING
-                self.ask(node)
+            self.role[node] = Role.RECOVERING
+            self.ask(node)
 
     @timeout
     def ask_again(self, participant: Node) -> None:
@@ -594,24 +582,21 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
     def conclude(self, backup: Node) -> None:
         """The termination rule, on the reports and the backup's own state (TR1 to TR4)."""
         reported = self.reports[backup]
-        uncertain = Set(p for p in self.participants if reported[p] is State.UNCERTAIN)
-        any_prepared = self.state[backup] is State.PREPARED or any(
-            reported[p] is State.PREPARED for p in self.participants
-        )
-        mixed = len(uncertain) > 0 or self.state[backup] is State.UNCERTAIN
-        if any(reported[p] is State.ABORTED for p in self.participants):
+        if any(reported[p] is State.ABORTED for p in self.participants):  # TR1
             self.backup_decides(backup, Decision.ABORT)
-        elif any(reported[p] is State.COMMITTED for p in self.participants):
+        elif any(reported[p] is State.COMMITTED for p in self.participants):  # TR2
             self.backup_decides(backup, Decision.COMMIT)
-        elif not any_prepared:
-            commit = self.uncertain_means_commit
-            self.backup_decides(backup, Decision.COMMIT if commit else Decision.ABORT)
-        elif not mixed or self.backup_skips_phase1:
-            self.backup_decides(backup, Decision.COMMIT)
-        elif self.mixed_means_abort:
+        elif not self.any_committable(backup):  # TR3
             self.backup_decides(backup, Decision.ABORT)
-        else:
+        else:  # TR4
+            uncertain = Set(p for p in self.participants if reported[p] is State.UNCERTAIN)
             self.prepare_others(backup, uncertain)
+
+    def any_committable(self, backup: Node) -> bool:
+        """The backup is prepared, or a participant has reported that it is."""
+        return self.state[backup] is State.PREPARED or any(
+            self.reports[backup][p] is State.PREPARED for p in self.participants
+        )
 
     def prepare_others(self, backup: Node, uncertain: Set[Node]) -> None:
         """The uncertain ones are to be prepared before anybody commits (TR4)."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from enum import Enum
 
-from ...language import Map, Node, Nodes, Set, Spec, action, each, flaw, require
+from ...language import Map, Node, Nodes, Set, Spec, action, each, require
 
 
 class RmState(Enum):
@@ -26,9 +26,6 @@ class TransactionCommit(Spec):
 
     rms: Nodes
 
-    abort_after_yes: bool = flaw("C02: a prepared resource manager aborts alone")
-    heuristic_commit: bool = flaw("C03: a prepared resource manager commits alone")
-
     rm_state: Map[Node, RmState] = each(RmState.WORKING)
 
     def can_commit(self) -> bool:
@@ -49,14 +46,14 @@ class TransactionCommit(Spec):
     def decide_commit(self, rm: Node) -> None:
         """A prepared resource manager commits."""
         require(self.rm_state[rm] is RmState.PREPARED)
-        require(self.can_commit() or self.heuristic_commit)
+        require(self.can_commit())
         self.rm_state[rm] = RmState.COMMITTED
 
     @action
     def decide_abort(self, rm: Node) -> None:
         """A resource manager that has not committed aborts, as long as nobody has."""
         require(self.rm_state[rm] in {RmState.WORKING, RmState.PREPARED})
-        require(self.not_committed() or self.abort_after_yes)
+        require(self.not_committed())
         self.rm_state[rm] = RmState.ABORTED
 
     def voters(self) -> Set[Node]:

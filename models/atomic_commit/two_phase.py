@@ -14,7 +14,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    flaw,
     record,
     refines,
     request,
@@ -62,9 +61,6 @@ class TwoPhaseCommit(Spec):
 
     rms: Nodes
 
-    abort_after_yes: bool = flaw("C02: a prepared resource manager aborts alone")
-    missing_vote: bool = flaw("C08: the transaction manager commits with one vote missing")
-
     rm_state: Map[Node, RmState] = each(RmState.WORKING)
     tm_state: TmState = TmState.INIT
     tm_prepared: Set[Node] = empty()  # those the transaction manager has heard Prepared from
@@ -81,7 +77,7 @@ class TwoPhaseCommit(Spec):
     def tm_commit(self) -> None:
         """The transaction manager commits: all are prepared."""
         require(self.tm_state is TmState.INIT)
-        require(self.tm_prepared == self.rms or (self.missing_vote and self.one_is_missing()))
+        require(self.all_prepared())
         self.tm_state = TmState.COMMITTED
         self.messages.add(Commit())
 
@@ -102,10 +98,7 @@ class TwoPhaseCommit(Spec):
     @action
     def choose_to_abort(self, rm: Node) -> None:
         """A working resource manager aborts on its own. Nobody needs to be told."""
-        require(
-            self.rm_state[rm] is RmState.WORKING
-            or (self.abort_after_yes and self.rm_state[rm] is RmState.PREPARED)
-        )
+        require(self.may_abort(rm))
         self.rm_state[rm] = RmState.ABORTED
 
     @deliver
@@ -120,9 +113,13 @@ class TwoPhaseCommit(Spec):
         require(Abort() in self.messages)
         self.rm_state[rm] = RmState.ABORTED
 
-    def one_is_missing(self) -> bool:
-        """The transaction manager has heard Prepared from all but one."""
-        return any(self.tm_prepared == self.rms - {rm} for rm in self.rms)
+    def all_prepared(self) -> bool:
+        """The transaction manager has received Prepared from every resource manager."""
+        return self.tm_prepared == self.rms
+
+    def may_abort(self, rm: Node) -> bool:
+        """A resource manager may abort unilaterally only before it votes."""
+        return self.rm_state[rm] is RmState.WORKING
 
     @refines(TransactionCommit)
     def transaction_commit(self) -> TransactionCommit:

@@ -9,7 +9,6 @@ from ...language import (
     Set,
     deliver,
     empty,
-    flaw,
     record,
     require,
     timeout,
@@ -59,10 +58,6 @@ class TwoPhaseCommitBackup(TwoPhaseCommitSystem):
     log, as it decides nothing of its own; it does not crash.
     """
 
-    backup_tm_reads_state: bool = flaw(
-        "C12: the backup decides from the states it is told: all uncertain is commit, silence abort"
-    )
-
     # The backup: what it knows, who told it to be uncertain, the messages to and from it.
     backup: BackupState = BackupState.IDLE
     uncertain: Set[Node] = empty()
@@ -95,8 +90,6 @@ class TwoPhaseCommitBackup(TwoPhaseCommitSystem):
         self.receive_backup(message)
         if self.backup is BackupState.ASKING:
             self.uncertain.add(message.sender)
-            if self.backup_tm_reads_state and self.uncertain == self.participants:
-                self.pass_on(Decision.COMMIT)
 
     @deliver
     def receive_decision_report(self, message: DecisionReport) -> None:
@@ -112,10 +105,7 @@ class TwoPhaseCommitBackup(TwoPhaseCommitSystem):
     def time_out_reports(self) -> None:
         """The backup asks again; who is silent may have committed."""
         require(self.backup is BackupState.ASKING)
-        if self.backup_tm_reads_state:
-            self.pass_on(Decision.ABORT)
-        else:
-            self.inquire()
+        self.inquire()
 
     def inquire(self) -> None:
         """The backup asks all participants."""

@@ -10,7 +10,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    flaw,
     require,
     timeout,
     volatile,
@@ -41,9 +40,6 @@ class TwoPhaseCommitForgetting(TwoPhaseCommitSystem):
     that crashed before it discarded them).
     """
 
-    forget_drops_outcome: bool = flaw("a participant keeps nothing while messages may still arrive")
-    forget_not_forced: bool = flaw("a participant forgets without forcing its decision record")
-
     # The participant keeps only the outcome. Recovery reads the whole transaction back.
     forgotten: Map[Node, bool] = volatile(each(False))
 
@@ -65,13 +61,7 @@ class TwoPhaseCommitForgetting(TwoPhaseCommitSystem):
             or (self.ended() and self.presumption is not Presumption.COMMIT)
         )
         self.released.add(participant)
-        if self.forget_drops_outcome:
-            self.drop_all(participant)
-        else:
-            self.forgotten[participant] = True
-            if not self.forget_not_forced:
-                committed = self.state[participant] is State.COMMITTED
-                self.log[participant] = Log.COMMIT if committed else Log.ABORT
+        self.keep_outcome(participant)
 
     @action
     def erase(self, participant: Node) -> None:
@@ -142,6 +132,12 @@ class TwoPhaseCommitForgetting(TwoPhaseCommitSystem):
     def remembers_yes(self, participant: Node) -> bool:
         """The vote is erased with the rest."""
         return participant not in self.erased and super().remembers_yes(participant)
+
+    def keep_outcome(self, participant: Node) -> None:
+        """The participant forces its decision record and drops everything else."""
+        self.forgotten[participant] = True
+        committed = self.state[participant] is State.COMMITTED
+        self.log[participant] = Log.COMMIT if committed else Log.ABORT
 
     def drop_all(self, participant: Node) -> None:
         """The participant keeps nothing of the transaction."""

@@ -18,7 +18,6 @@ from ...language import (
     drop,
     each,
     empty,
-    flaw,
     parameter,
     record,
     refines,
@@ -76,8 +75,6 @@ class TwoPhaseCommitForwarding(Spec):
     participants: Nodes
     max_crashes: int = parameter(1, at_least=0, at_most=15)
 
-    deliver_before_forward: bool = flaw("C11: a participant decides before it forwards")
-
     network: Set[Message] = empty()
     crashes: Annotated[int, between(0, "max_crashes")] = 0
 
@@ -88,12 +85,11 @@ class TwoPhaseCommitForwarding(Spec):
     no_votes: Set[Node] = empty()
     coordinator_decision: Decision | None = None
 
-    # The participants: where they stand, what they voted and know, who still has to forward it.
+    # The participants: phase, vote, and the decision that each has learned.
     phase: Map[Node, Phase] = each(Phase.WORKING)
     up: Map[Node, bool] = each(True)
     vote: Map[Node, Vote | None] = each(None)
     decision: Map[Node, Decision | None] = each(None)
-    owing: Set[Node] = empty()
 
     # The coordinator
 
@@ -191,12 +187,8 @@ class TwoPhaseCommitForwarding(Spec):
     def proceed(self, participant: Node) -> None:
         """A participant that has told all others decides."""
         require(self.up[participant])
-        if participant in self.owing:
-            self.owing.discard(participant)
-            self.forward(participant)
-        else:
-            require(self.phase[participant] is Phase.FORWARDING)
-            self.phase[participant] = Phase.DECIDED
+        require(self.phase[participant] is Phase.FORWARDING)
+        self.phase[participant] = Phase.DECIDED
 
     @timeout
     def time_out_working(self, participant: Node) -> None:
@@ -269,15 +261,15 @@ class TwoPhaseCommitForwarding(Spec):
                 require(decision is Decision.ABORT)
                 self.take(participant, decision)
             case Phase.UNCERTAIN:
-                if self.deliver_before_forward:
-                    self.take(participant, decision)
-                    self.owing.add(participant)
-                else:
-                    self.phase[participant] = Phase.FORWARDING
-                    self.decision[participant] = decision
-                    self.forward(participant)
+                self.relay(participant, decision)
             case _:
                 require(True)
+
+    def relay(self, participant: Node, decision: Decision) -> None:
+        """An uncertain participant forwards the decision, and decides only in a later step."""
+        self.phase[participant] = Phase.FORWARDING
+        self.decision[participant] = decision
+        self.forward(participant)
 
     def forward(self, participant: Node) -> None:
         """A participant passes the decision it knows on to all others."""
@@ -302,7 +294,6 @@ class TwoPhaseCommitForwarding(Spec):
         return (
             (self.coordinator_up and self.coordinator in telling)
             or any(self.up[p] and self.phase[p] is Phase.FORWARDING for p in self.participants)
-            or any(self.up[p] for p in self.owing)
             or any(
                 self.up[to] and DecisionNotice(to, decision) in self.network
                 for to in self.participants

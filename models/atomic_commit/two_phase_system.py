@@ -15,7 +15,6 @@ from ...language import (
     durable,
     each,
     empty,
-    flaw,
     parameter,
     record,
     refines,
@@ -162,20 +161,6 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
     presumption: Presumption = parameter(Presumption.NOTHING)
     timely: bool = parameter(False)  # no time-outs: nothing is late, and nothing fails
 
-    abort_after_yes: bool = flaw("C02: an uncertain participant times out and aborts alone")
-    heuristic_commit: bool = flaw("C03: an uncertain participant times out and commits alone")
-    peer_ready_means_abort: bool = flaw("C04: a peer that is uncertain too is taken for an abort")
-    recover_ready_aborts: bool = flaw("C05: a participant with a yes record aborts at recovery")
-    decision_not_forced: bool = flaw("C06: the decision is sent before its record is forced")
-    yes_not_forced: bool = flaw("C07: YES is sent before the yes record is forced")
-    missing_vote: bool = flaw("C08: the coordinator commits with one vote missing")
-    presumed_abort_forgets_commit: bool = flaw(
-        "C09: a commit is forgotten before all have acknowledged it"
-    )
-    presumed_commit_no_collecting_record: bool = flaw(
-        "C10: no record is forced before the vote requests are sent"
-    )
-
     # What survives a crash.
     coordinator_log: CoordinatorLog = durable(CoordinatorLog.NONE)
     log: Map[Node, Log] = durable(each(Log.NONE))
@@ -268,8 +253,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         participant = message.to
         require(self.reachable(participant))
         require(self.state[participant] is State.WORKING)
-        if not self.yes_not_forced:
-            self.log[participant] = Log.YES
+        self.force_yes_record(participant)
         self.state[participant] = State.UNCERTAIN
         self.vote[participant] = Vote.YES
         self.send(VoteReply(participant, Vote.YES))
@@ -334,12 +318,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         require(not self.timely)
         require(self.up[participant])
         require(self.state[participant] is State.UNCERTAIN)
-        if self.heuristic_commit:
-            self.take(participant, Decision.COMMIT)
-        elif self.abort_after_yes:
-            self.take(participant, Decision.ABORT)
-        else:
-            self.ask(participant)
+        self.ask(participant)
 
     @deliver
     def receive_inquiry(self, message: Inquiry) -> None:
@@ -370,8 +349,6 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         self.receive(message)
         participant = message.to
         require(self.reachable(participant))
-        if self.peer_ready_means_abort and self.state[participant] is State.UNCERTAIN:
-            self.take(participant, Decision.ABORT)
 
     # Recovery (that of the participants is `recover`)
 
@@ -409,10 +386,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
                 self.abort_alone(node)
             case Log.YES:
                 self.state[node] = State.UNCERTAIN
-                if self.recover_ready_aborts:
-                    self.take(node, Decision.ABORT)
-                else:
-                    self.ask(node)
+                self.ask(node)
             case Log.COMMIT:
                 self.state[node] = State.COMMITTED
             case Log.ABORT:
@@ -422,14 +396,10 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     def logs_start(self) -> bool:
         """Whether the coordinator forces a record before it asks for votes."""
-        if self.presumed_commit_no_collecting_record:
-            return False
         return self.presumption is not Presumption.ABORT
 
     def logs_decision(self, decision: Decision) -> bool:
         """Whether the coordinator forces a record of this decision."""
-        if self.decision_not_forced:
-            return False
         return self.presumption is not Presumption.ABORT or decision is Decision.COMMIT
 
     def acknowledges(self, decision: Decision) -> bool:
@@ -440,8 +410,6 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     def awaits(self, decision: Decision) -> bool:
         """Whether the coordinator remembers this decision until all have acknowledged it."""
-        if self.presumed_abort_forgets_commit and decision is Decision.COMMIT:
-            return False
         return self.acknowledges(decision)
 
     def presumed(self) -> Decision:
@@ -450,8 +418,6 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     def can_commit(self) -> bool:
         """Whether the coordinator has all the Yes votes it needs."""
-        if self.missing_vote:
-            return len(self.yes_votes) + 1 >= len(self.participants)
         return self.yes_votes == self.participants
 
     def conclude(self, decision: Decision) -> None:
@@ -506,6 +472,10 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         """The participant's decision, where it has one."""
         committed = self.state[participant] is State.COMMITTED
         return Decision.COMMIT if committed else Decision.ABORT
+
+    def force_yes_record(self, participant: Node) -> None:
+        """The participant makes its Yes vote durable."""
+        self.log[participant] = Log.YES
 
     def take(self, participant: Node, decision: Decision) -> None:
         """The participant decides.

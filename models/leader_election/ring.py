@@ -15,7 +15,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    flaw,
     parameter,
     record,
     require,
@@ -50,9 +49,6 @@ class RingLeaderElection(Spec):
     processes: OrderedNodes[Process]
     numbers: int = parameter(3, at_least=1, at_most=15)  # how many there are to be given
 
-    duplicate_ids: bool = flaw("E01: two processes may have the same number")
-    no_comparison: bool = flaw("E02: lower numbers are passed on too")
-
     number: Map[Process, Number] = each(0)  # that of each process, once they are numbered
     numbered: bool = False  # whether the processes have their numbers
     messages: Set[Message] = empty()  # all that were ever sent
@@ -65,7 +61,7 @@ class RingLeaderElection(Spec):
         This comes before the algorithm. A process knows its own number, and no other.
         """
         require(not self.numbered)
-        require(self.duplicate_ids or self.all_different(numbers))
+        require(self.all_different(numbers))
         self.number = numbers
         self.numbered = True
 
@@ -81,10 +77,7 @@ class RingLeaderElection(Spec):
         """A process passes a number above its own on. (One below it, it throws away.)"""
         require(message in self.messages)
         require(self.is_next(message.to, successor))
-        require(
-            message.number > self.number[message.to]
-            or (self.no_comparison and message.number != self.number[message.to])
-        )
+        require(self.outranks_receiver(message))
         self.messages.add(Message(message.number, successor))
 
     @deliver
@@ -93,6 +86,10 @@ class RingLeaderElection(Spec):
         require(message in self.messages)
         require(message.number == self.number[message.to])
         self.leaders.add(message.to)
+
+    def outranks_receiver(self, message: Message) -> bool:
+        """The number in the message is higher than the receiver's own."""
+        return message.number > self.number[message.to]
 
     def is_between(self, start: Process, middle: Process, end: Process) -> bool:
         """Whoever goes round the ring from `start` meets `middle` before `end`."""

@@ -16,7 +16,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    flaw,
     parameter,
     record,
     require,
@@ -58,10 +57,6 @@ class DistributedLock(Spec):
     nodes: Nodes
     epochs: int = parameter(3, at_least=1, at_most=15)
 
-    accepts_old_epoch: bool = flaw("a node takes the lock from a transfer that is not newer")
-    keeps_lock: bool = flaw("a node that has handed the lock on still holds it")
-    reuses_epoch: bool = flaw("the lock is handed on in the epoch of its holder")
-
     held: Map[Node, bool] = each(False)  # who holds the lock
     epoch: Map[Node, Epoch] = each(0)  # that in which each has held it last; 0 if it has not
     messages: Set[Message] = empty()  # all that were ever sent
@@ -78,15 +73,23 @@ class DistributedLock(Spec):
         """The holder hands the lock to another node, in a later epoch (HostGrant)."""
         require(self.held[node])
         require(to != node)
-        require(epoch > self.epoch[node] or (self.reuses_epoch and epoch == self.epoch[node]))
-        self.held[node] = self.keeps_lock
+        require(self.may_grant(node, epoch))
+        self.held[node] = False
         self.messages.add(Transfer(epoch, to))
 
     @deliver
     def accept(self, transfer: Transfer) -> None:
         """A node takes the lock, if the epoch is above its own, and says so (HostAccept)."""
         require(transfer in self.messages)
-        require(transfer.epoch > self.epoch[transfer.to] or self.accepts_old_epoch)
+        require(self.is_fresh(transfer))
         self.held[transfer.to] = True
         self.epoch[transfer.to] = transfer.epoch
         self.messages.add(Locked(transfer.epoch, transfer.to))
+
+    def may_grant(self, node: Node, epoch: int) -> bool:
+        """Every grant starts a new epoch."""
+        return epoch > self.epoch[node]
+
+    def is_fresh(self, transfer: Transfer) -> bool:
+        """The transfer is newer than the last epoch in which its receiver held the lock."""
+        return transfer.epoch > self.epoch[transfer.to]

@@ -16,7 +16,6 @@ from ...language import (
     durable,
     each,
     empty,
-    flaw,
     parameter,
     record,
     request,
@@ -74,10 +73,6 @@ class LockService(Spec):
     clients: Nodes[Client]
     max_token: int = parameter(2, at_least=1, at_most=15)
 
-    no_fencing: bool = flaw("K01: the storage does not look at the token")
-    token_not_persisted: bool = flaw("K02: a restarted service forgets which tokens it has given")
-    unlock_by_name: bool = flaw("K06: a release frees the lock, whoever has it")
-
     # The lock service
     leases: Set[Lease] = volatile(empty())  # that run: neither released nor run out
     locked: bool = volatile(False)  # whether it takes the lock for held
@@ -125,7 +120,7 @@ class LockService(Spec):
     def accept_write(self, message: Write) -> None:
         """The storage accepts a write, unless it has accepted one with a newer token."""
         require(message in self.messages)
-        require(message.token >= self.last or self.no_fencing)
+        require(self.passes_fencing(message))
         self.accepted.add(message)
         self.last = message.token
 
@@ -141,7 +136,7 @@ class LockService(Spec):
         """The service frees the lock, if it is the one of this token that is held."""
         require(message in self.messages)
         lease = Lease(message.token, message.client)
-        require(lease in self.leases or self.unlock_by_name)
+        require(self.may_release(lease))
         self.leases.discard(lease)
         self.locked = False
 
@@ -153,5 +148,11 @@ class LockService(Spec):
         """
         self.leases = empty()
         self.locked = False
-        if self.token_not_persisted:
-            self.newest = 0
+
+    def passes_fencing(self, message: Write) -> bool:
+        """The token is at least as new as that of the last accepted write."""
+        return message.token >= self.last
+
+    def may_release(self, lease: Lease) -> bool:
+        """Only the current lease can free the lock."""
+        return lease in self.leases

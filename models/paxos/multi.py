@@ -18,7 +18,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    flaw,
     invariant,
     is_quorum,
     parameter,
@@ -99,14 +98,6 @@ class MultiPaxos(Spec):
     ballots: int = parameter(2, at_least=1, at_most=4)
     slots: int = parameter(2, at_least=1, at_most=4)
 
-    multi_gap_skip: bool = flaw(
-        "P17: a replica executes a slot although an earlier one is not chosen"
-    )
-    multi_repropose_highest_only: bool = flaw(
-        "P18: of the votes reported, only those in the last slot count"
-    )
-    multi_gap_never_filled: bool = flaw("P19: a new leader leaves the gaps that it finds")
-
     max_bal: Map[Acceptor, BallotOrNone] = each(-1)  # the highest ballot it has taken part in
     votes: Map[Acceptor, Map[Slot, Vote | None]] = each(each(None))  # its last vote in each slot
     leading: Set[Ballot] = empty()  # those whose leader has had promises from a majority
@@ -149,10 +140,10 @@ class MultiPaxos(Spec):
         last = max((slot for slot in slots if self.latest(heard, slot) is not None), default=0)
         for slot in range(1, last + 1):
             vote = self.latest(heard, slot)
-            if vote is not None and (slot == last or not self.multi_repropose_highest_only):
+            if vote is not None:
                 self.accepts.add(Accept(ballot, slot, vote.value))
-            elif not self.multi_gap_never_filled:
-                self.accepts.add(Accept(ballot, slot, None))
+            else:
+                self.fill_gap(ballot, slot)
 
     @request
     def propose(self, ballot: Ballot, command: Command) -> None:
@@ -176,8 +167,7 @@ class MultiPaxos(Spec):
     def execute(self, replica: Replica, accept: Accept) -> None:
         """A replica executes what is chosen in the next slot."""
         require(accept in self.accepts)
-        last = self.last_slot[replica]
-        require(accept.slot == last + 1 or (self.multi_gap_skip and accept.slot > last))
+        require(self.is_next(replica, accept.slot))
         require(self.is_chosen(accept))
         self.executed[replica].append(accept.value)
         self.last_slot[replica] = accept.slot
@@ -200,6 +190,14 @@ class MultiPaxos(Spec):
             if vote is not None and (latest is None or vote.ballot > latest.ballot):
                 latest = vote
         return latest
+
+    def fill_gap(self, ballot: int, slot: int) -> None:
+        """The leader proposes a no-op, so that the later slots can be executed."""
+        self.accepts.add(Accept(ballot, slot, None))
+
+    def is_next(self, replica: Replica, slot: int) -> bool:
+        """The slot directly follows the last one that the replica has executed."""
+        return slot == self.last_slot[replica] + 1
 
     def is_chosen(self, accept: Accept) -> bool:
         """A quorum has voted as asked."""

@@ -6,41 +6,28 @@ from typing import Annotated
 
 from ...language import (
     Map,
-    Set,
-    action,
-    at_most,
     between,
     crash,
     deliver,
     each,
-    empty,
-    flaw,
     parameter,
     require,
     within,
     witness,
 )
-from .multi import Accept, MultiPaxos, Prepare, Promise, Vote
+from .multi import Accept, MultiPaxos, Prepare
 from .voting import Acceptor
 
 
 class MultiPaxosDiskLoss(MultiPaxos):
-    """An acceptor that has lost its disk takes part in no vote again.
+    """An acceptor that has lost its disk never promises or votes again.
 
-    Chandra, Griesemer and Redstone, 'Paxos Made Live' (2007), section 5.1, where it does so once it
-    has observed one complete instance that was started after it began to rebuild its state: P16.
-
-    Left out: losses of replicas, which can ask again for what is chosen. The mistake is made as
-    small as it can be: the acceptor waits for a slot in which nobody had asked for votes when it
-    lost its disk, and by then knows all that is chosen up to there. It only lacks its promise.
+    Chandra, Griesemer and Redstone, 'Paxos Made Live' (2007), section 5.1, except that a non-voting
+    member stays one. Left out: disk losses of replicas, which can fetch the chosen commands again.
     """
 
     max_losses: int = parameter(1, at_least=0, at_most=4)
 
-    mark_nonvoting_rejoin: bool = flaw("P16: it votes again when it has seen a later slot decided")
-
-    # With the flaw, an acceptor may promise a ballot twice.
-    promises: Annotated[Set[Promise], at_most("ballots * (len(acceptors) + max_losses)")] = empty()
     losses: Annotated[int, between(0, "max_losses")] = 0  # how many disks were lost
     # Of an acceptor without its disk: the last slot asked for when it was lost. -1: it has it.
     lost_at: Map[Acceptor, Annotated[int, between(-1, "slots")]] = each(-1)
@@ -55,23 +42,6 @@ class MultiPaxosDiskLoss(MultiPaxos):
         for slot in range(1, self.slots + 1):
             self.votes[acceptor][slot] = None
         self.lost_at[acceptor] = max((accept.slot for accept in self.accepts), default=0)
-
-    @action
-    def rejoin(self, acceptor: Acceptor, accept: Accept) -> None:
-        """An acceptor votes again, having seen a slot through that was started after its loss.
-
-        A leader has told it what is chosen up to there. It goes on as if it had voted for that.
-        """
-        require(self.mark_nonvoting_rejoin)
-        require(accept in self.accepts)
-        require(not self.takes_part(acceptor))
-        require(accept.slot > self.lost_at[acceptor])
-        told = Set(a for a in self.accepts if a.ballot == accept.ballot and a.slot <= accept.slot)
-        require(all(self.is_chosen(one) for one in told))
-        for one in told:
-            self.votes[acceptor][one.slot] = Vote(one.ballot, one.value)
-        self.max_bal[acceptor] = accept.ballot
-        self.lost_at[acceptor] = -1
 
     @deliver
     def phase_1b(self, acceptor: Acceptor, prepare: Prepare) -> None:

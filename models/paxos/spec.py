@@ -12,7 +12,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    flaw,
     is_quorum,
     parameter,
     record,
@@ -73,11 +72,6 @@ class Paxos(Spec):
     values: Nodes[Value]
     ballots: int = parameter(2, at_least=1, at_most=8)
 
-    ignore_reported: bool = flaw("P04: a leader asks for votes for any value regardless")
-    adopt_any: bool = flaw("P05: a leader takes any of the votes reported, not the latest")
-    accept_without_check: bool = flaw("P06: an acceptor votes whatever it has promised")
-    quorum_half: bool = flaw("P15: half of the acceptors pass for a quorum")
-
     max_bal: Map[Acceptor, BallotOrNone] = each(-1)  # the highest ballot it has taken part in
     max_v_bal: Map[Acceptor, BallotOrNone] = each(-1)  # the ballot of its last vote
     max_val: Map[Acceptor, Value | None] = each(None)  # the value of its last vote
@@ -105,22 +99,34 @@ class Paxos(Spec):
         require(self.smallest_quorum(quorum))
         require(not self.asked_for_votes(bal))
         require(all(self.promised(acc, bal) for acc in quorum))
-        reports = {p for p in self.promises(bal) if p.acc in quorum and p.mbal >= 0}
-        if len(reports) > 0 and not self.ignore_reported:
-            latest = choose(reports)
-            require(self.adopt_any or all(latest.mbal >= other.mbal for other in reports))
-            require(latest.mval == val)
+        self.adopt_reported_value(bal, val, quorum)
         self.messages.add(Accept(bal, val))
 
     @deliver
     def phase_2b(self, acc: Acceptor, accept: Accept) -> None:
         """An acceptor votes as asked, unless it has promised otherwise (phase 2 (b))."""
         require(accept in self.messages)
-        require(accept.bal >= self.max_bal[acc] or self.accept_without_check)
+        require(self.may_vote(acc, accept.bal))
         self.max_bal[acc] = accept.bal
         self.max_v_bal[acc] = accept.bal
         self.max_val[acc] = accept.val
         self.messages.add(Accepted(acc, accept.bal, accept.val))
+
+    def adopt_reported_value(self, bal: int, val: Value, quorum: Set[Acceptor]) -> None:
+        """P2c: if the quorum reports any votes, `val` must be the value of the latest."""
+        reports = {p for p in self.promises(bal) if p.acc in quorum and p.mbal >= 0}
+        if len(reports) > 0:
+            latest = choose(reports)
+            require(self.is_highest_numbered(latest, reports))
+            require(latest.mval == val)
+
+    def is_highest_numbered(self, report: Promise, reports: Set[Promise]) -> bool:
+        """No other promise reports a vote in a higher ballot."""
+        return all(report.mbal >= other.mbal for other in reports)
+
+    def may_vote(self, acc: Acceptor, bal: int) -> bool:
+        """P1a: the acceptor has not promised a higher ballot."""
+        return bal >= self.max_bal[acc]
 
     def asked_for_votes(self, bal: int) -> bool:
         """The leader of the ballot has sent its accept requests."""
@@ -131,10 +137,8 @@ class Paxos(Spec):
         return self.is_majority(quorum) and 2 * (len(quorum) - 1) <= len(self.acceptors)
 
     def is_majority(self, group: Set[Acceptor]) -> bool:
-        """They are more than half of the acceptors; with P15, the others are not."""
-        return is_quorum(group, self.acceptors) or (
-            self.quorum_half and not is_quorum(self.acceptors - group, self.acceptors)
-        )
+        """The group is more than half of the acceptors."""
+        return is_quorum(group, self.acceptors)
 
     def promises(self, bal: int) -> Set[Promise]:
         """All promises of a ballot."""

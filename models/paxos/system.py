@@ -3,20 +3,17 @@
 from __future__ import annotations
 
 from enum import Enum
-from typing import Annotated
 
 from ...language import (
     Map,
     Node,
     Nodes,
     Set,
-    between,
     crash,
     deliver,
     durable,
     each,
     empty,
-    flaw,
     is_quorum,
     parameter,
     record,
@@ -109,25 +106,6 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
     tells_learners: bool = parameter(True)  # without it, learners are what they could learn
     promises_again: bool = parameter(False)  # to the same number: `>=` in phase 1 (b), for `>`
 
-    forget_promise: bool = flaw("P01: an acceptor's promise is lost in a crash")
-    forget_accepted: bool = flaw("P02: an acceptor's last vote is lost in a crash")
-    disk_loss: bool = flaw("P03: an acceptor loses promise and vote in a crash")
-    ignore_reported: bool = flaw("P04: a proposer asks for votes for its own value regardless")
-    adopt_lowest: bool = flaw("P05: a proposer takes the earliest of the votes reported")
-    adopt_any: bool = flaw("P05: a proposer takes the vote that is reported first")
-    accept_without_check: bool = flaw("P06: an acceptor votes whatever it has promised")
-    promise_not_recorded: bool = flaw("P07: an acceptor does not note its promise")
-    accept_gt: bool = flaw("P08: an acceptor wants a number above its promise, not at least it")
-    accept_keeps_maxbal: bool = flaw("P09: to vote in a ballot is not to promise it")
-    ballot_reuse: bool = flaw("P10: two proposers use the same number")
-    forget_ballot: bool = flaw("P10: a proposer uses a number again after a crash")
-    promises_counted_twice: bool = flaw("P11: a proposer counts promises, not acceptors")
-    promise_of_other_ballot: bool = flaw("P12: a proposer counts promises of its earlier ballots")
-    learner_crosses_ballots: bool = flaw("P13: a learner counts votes across ballots")
-    report_first_accepted: bool = flaw("P14: an acceptor reports its first vote, not its last")
-    quorum_half: bool = flaw("P15: half of the acceptors pass for a quorum")
-    lossy_phase1_no_retry: bool = flaw("P20: a proposer that gets no answer does not ask again")
-
     # Proposers: the highest number used (2.5); what each is doing, for which value, and the
     # promises it has, with the latest vote that they report.
     tried: Map[Proposer, BallotOrNone] = durable(each(-1))
@@ -135,7 +113,6 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
     proposal: Map[Proposer, Value | None] = volatile(each(None))
     promised_by: Map[Proposer, Set[Acceptor]] = volatile(each(empty()))
     latest: Map[Proposer, Vote | None] = volatile(each(None))
-    counted: Map[Proposer, Annotated[int, between(0, "len(acceptors)")]] = volatile(each(0))
     proposer_up: Map[Proposer, bool] = each(True)
 
     # Acceptors: the number of the highest ballot taken part in, and the last vote (2.2).
@@ -181,19 +158,14 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         require(self.proposer_up[proposer])
         require(self.is_number_of(message.ballot, proposer))
         if self.counts(proposer, message):
-            self.promised_by[proposer].add(message.sender)
-            if self.promises_counted_twice:
-                self.counted[proposer] += 1
-            vote = message.vote
-            if vote is not None and self.prefers(vote, self.latest[proposer]):
-                self.latest[proposer] = vote
+            self.record_promise(proposer, message)
             if self.has_majority(proposer):
                 self.ask_for_votes(proposer)
 
     @timeout
     def time_out(self, proposer: Proposer) -> None:
         """A proposer without an answer sends its requests again: messages may be lost (2.2)."""
-        require(self.lossy and not self.lossy_phase1_no_retry)
+        require(self.lossy)
         require(self.proposer_up[proposer])
         require(self.phase[proposer] is not Phase.IDLE)
         if self.phase[proposer] is Phase.PREPARING:
@@ -212,8 +184,6 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         self.crashes += 1
         self.proposer_up[proposer] = False
         self.lose_volatile(proposer)
-        if self.forget_ballot:
-            self.tried[proposer] = -1
 
     @restart
     def restart_proposer(self, proposer: Proposer) -> None:
@@ -231,9 +201,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         acceptor = message.to
         require(self.up[acceptor])
         if self.may_promise(acceptor, message.ballot):
-            if not self.promise_not_recorded:
-                self.max_bal[acceptor] = message.ballot
-            self.send(Promise(acceptor, message.ballot, self.vote[acceptor]))
+            self.promise(acceptor, message.ballot)
 
     @deliver
     def receive_accept(self, message: Accept) -> None:
@@ -245,22 +213,10 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         acceptor = message.to
         require(self.up[acceptor])
         if self.may_vote(acceptor, message.ballot):
-            vote = Vote(message.ballot, message.value)
-            if not self.accept_keeps_maxbal:
-                self.max_bal[acceptor] = message.ballot
-            if not self.report_first_accepted or self.vote[acceptor] is None:
-                self.vote[acceptor] = vote
-            self.votes[acceptor].add(vote)
+            self.cast_vote(acceptor, Vote(message.ballot, message.value))
             if self.tells_learners:
                 for learner in self.learners:
                     self.send(Accepted(acceptor, learner, message.ballot, message.value))
-
-    def recover(self, node: Acceptor) -> None:
-        """An acceptor has its promise and its last vote from stable storage (2.5)."""
-        if self.forget_promise or self.disk_loss:
-            self.max_bal[node] = -1
-        if self.forget_accepted or self.disk_loss:
-            self.vote[node] = None
 
     # Learners
 
@@ -279,12 +235,10 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
 
     def is_number_of(self, ballot: int, proposer: Proposer) -> bool:
         """Whether the number is one of the proposer's."""
-        return self.ballot_reuse or self.owner[ballot] == proposer
+        return self.owner[ballot] == proposer
 
     def is_majority(self, subset: Set[Acceptor]) -> bool:
         """Whether these acceptors are a quorum."""
-        if self.quorum_half:
-            return 2 * len(subset) >= len(self.acceptors)
         return is_quorum(subset, self.acceptors)
 
     def may_promise(self, acceptor: Acceptor, ballot: int) -> bool:
@@ -293,36 +247,44 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
             return True
         return ballot > self.max_bal[acceptor]
 
+    def promise(self, acceptor: Acceptor, ballot: int) -> None:
+        """The acceptor stores the number, then answers with its last vote."""
+        self.max_bal[acceptor] = ballot
+        self.send(Promise(acceptor, ballot, self.vote[acceptor]))
+
     def may_vote(self, acceptor: Acceptor, ballot: int) -> bool:
         """Whether the acceptor votes in this ballot."""
-        if self.accept_gt:
-            return ballot > self.max_bal[acceptor]
-        return self.accept_without_check or ballot >= self.max_bal[acceptor]
+        return ballot >= self.max_bal[acceptor]
+
+    def cast_vote(self, acceptor: Acceptor, vote: Vote) -> None:
+        """The acceptor stores the vote, which is also a promise of its ballot."""
+        self.max_bal[acceptor] = vote.ballot
+        self.vote[acceptor] = vote
+        self.votes[acceptor].add(vote)
 
     def counts(self, proposer: Proposer, message: Promise) -> bool:
         """Whether the proposer waits for this promise."""
-        if self.promise_of_other_ballot:
-            return self.phase[proposer] is Phase.PREPARING
         return self.phase[proposer] is Phase.PREPARING and message.ballot == self.tried[proposer]
+
+    def record_promise(self, proposer: Proposer, message: Promise) -> None:
+        """The proposer notes the sender, and keeps the latest vote reported so far."""
+        self.promised_by[proposer].add(message.sender)
+        vote = message.vote
+        if vote is not None and self.prefers(vote, self.latest[proposer]):
+            self.latest[proposer] = vote
 
     def has_majority(self, proposer: Proposer) -> bool:
         """Whether the proposer has promises enough to ask for votes."""
-        if self.promises_counted_twice:
-            return 2 * self.counted[proposer] > len(self.acceptors)
         return self.is_majority(self.promised_by[proposer])
 
     def prefers(self, vote: Vote, latest: Vote | None) -> bool:
         """Whether a reported vote takes the place of the one that a proposer would go by."""
-        if latest is None:
-            return True
-        if self.adopt_lowest:
-            return vote.ballot < latest.ballot
-        return vote.ballot > latest.ballot and not self.adopt_any
+        return self.is_later(vote, latest)
 
     def ask_for_votes(self, proposer: Proposer) -> None:
         """The proposer settles its value and sends accept requests."""
         latest = self.latest[proposer]
-        if latest is not None and not self.ignore_reported:
+        if latest is not None:
             self.proposal[proposer] = latest.value
         self.phase[proposer] = Phase.PROPOSING
         self.drop_promises(proposer)
@@ -340,7 +302,6 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         """The proposer needs its promises no more."""
         self.promised_by[proposer] = empty()
         self.latest[proposer] = None
-        self.counted[proposer] = 0
 
     def is_later(self, vote: Vote, before: Vote | None) -> bool:
         """Whether a vote is of a higher ballot than another, or there is no other."""
@@ -348,13 +309,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
 
     def agreeing(self, learner: Learner, vote: Vote) -> Set[Acceptor]:
         """The acceptors whose latest vote, as far as the learner knows, is this one."""
-        if self.learner_crosses_ballots:
-            return {a for a in self.acceptors if self.has_value(self.heard[learner][a], vote.value)}
         return {a for a in self.acceptors if self.heard[learner][a] == vote}
-
-    def has_value(self, vote: Vote | None, value: Value) -> bool:
-        """Whether it is a vote for the value."""
-        return vote is not None and vote.value == value
 
     @step_property
     def votes_as_asked(self, after: PaxosSystem) -> bool:
@@ -404,12 +359,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         """It has learned the value at some time, or could have, where nobody is told of votes."""
         if self.tells_learners:
             return value in self.decided[listener]
-        return self.is_chosen(value) or self.seems_chosen(value)
-
-    def seems_chosen(self, value: Value) -> bool:
-        """Whoever counts votes across ballots takes the value for chosen."""
-        voters = {a for a in self.acceptors if any(v.value == value for v in self.votes[a])}
-        return self.learner_crosses_ballots and self.is_majority(voters)
+        return self.is_chosen(value)
 
     def given_up(self) -> bool:
         """The highest number is used, and its proposer has crashed since."""

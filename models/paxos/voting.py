@@ -14,7 +14,6 @@ from ...language import (
     between,
     each,
     empty,
-    flaw,
     is_quorum,
     parameter,
     record,
@@ -51,9 +50,6 @@ class Voting(Spec):
     values: Nodes[Value]
     ballots: int = parameter(2, at_least=1, at_most=8)
 
-    ignore_reported: bool = flaw("P04: an acceptor votes without asking whether the value is safe")
-    ballot_reuse: bool = flaw("P10: acceptors vote for different values in one ballot")
-
     votes: Map[Acceptor, Set[Vote]] = each(empty())  # the votes that each has cast
     max_bal: Map[Acceptor, BallotOrNone] = each(-1)  # below this, it casts no more votes
 
@@ -68,16 +64,8 @@ class Voting(Spec):
         """An acceptor votes, once a ballot, as others have in that ballot, for what is safe."""
         require(self.max_bal[acceptor] <= ballot)
         require(self.did_not_vote_at(acceptor, ballot))
-        require(
-            self.ballot_reuse
-            or all(
-                vote.value == value
-                for other in self.acceptors
-                for vote in self.votes[other]
-                if vote.ballot == ballot
-            )
-        )
-        require(self.ignore_reported or self.some_quorum_shows_safe_at(ballot, value))
+        require(self.no_other_value_at(ballot, value))
+        require(self.some_quorum_shows_safe_at(ballot, value))
         self.votes[acceptor].add(Vote(ballot, value))
         self.max_bal[acceptor] = ballot
 
@@ -88,6 +76,15 @@ class Voting(Spec):
     def did_not_vote_at(self, acceptor: Acceptor, ballot: int) -> bool:
         """The acceptor has cast no vote in the ballot."""
         return all(vote.ballot != ballot for vote in self.votes[acceptor])
+
+    def no_other_value_at(self, ballot: int, value: Value) -> bool:
+        """Every vote cast in the ballot is for this value."""
+        return all(
+            vote.value == value
+            for other in self.acceptors
+            for vote in self.votes[other]
+            if vote.ballot == ballot
+        )
 
     def chosen_at(self, ballot: int, value: Value) -> bool:
         """A quorum has voted for the value in the ballot."""

@@ -20,7 +20,6 @@ from ...language import (
     durable,
     each,
     empty,
-    flaw,
     is_quorum,
     parameter,
     record,
@@ -118,18 +117,6 @@ class PySyncObj(CrashRestart):
     connections_break: bool = parameter(False)
     snapshots: bool = parameter(False)
     batch: int = parameter(0, at_least=0, at_most=9)  # commands that fill a message; 0: none do
-
-    # Up to 0.3.11
-    commit_any_term: bool = flaw(
-        "#169: an entry of an earlier term is committed by counting copies"
-    )
-    commit_not_monotonic: bool = flaw("#166: a follower's commit index follows the leader's down")
-    match_not_monotonic: bool = flaw(
-        "#167: an answer leaves the last new entry out, and may set the match index back"
-    )
-    # Up to 0.3.15
-    vote_not_persisted: bool = flaw("#202: the vote does not survive a crash")
-    term_not_persisted: bool = flaw("#202: the current term does not survive a crash")
 
     @assume
     def no_command_is_sent_in_pieces(self) -> bool:
@@ -234,13 +221,6 @@ class PySyncObj(CrashRestart):
         for peer in self.servers - {node}:
             self.disconnect(node, peer)
 
-    def recover(self, node: Node) -> None:
-        """A server starts from its journal."""
-        if self.vote_not_persisted:
-            self.voted_for[node] = None
-        if self.term_not_persisted:
-            self.current_term[node] = 0
-
     # Messages
 
     def handle_request_vote(self, sender: Node, to: Node, message: RequestVote) -> None:
@@ -281,10 +261,7 @@ class PySyncObj(CrashRestart):
                 self.post(to, sender, NextNodeIdx(previous, True, False))
             else:
                 self.log[to] = self.log[to][:previous] + message.entries
-                following = len(self.log[to]) + 1
-                if self.match_not_monotonic and len(message.entries) > 0:
-                    following -= 1
-                self.post(to, sender, NextNodeIdx(following, False, True))
+                self.acknowledge(sender, to, message)
                 self.follow_commit_index(to, message.commit_index)
 
     def handle_snapshot(self, sender: Node, to: Node, message: Snapshot) -> None:
@@ -300,14 +277,10 @@ class PySyncObj(CrashRestart):
     def handle_next_node_idx(self, sender: Node, to: Node, message: NextNodeIdx) -> None:
         """A leader notes how far a follower's log agrees, whenever that was, and commits."""
         if self.role[to] is Role.LEADER:
-            matched = message.next_node_idx - 1
             if message.reset:
                 self.next_index[to][sender] = message.next_node_idx
-            if message.success and self.match_not_monotonic:
-                self.match_index[to][sender] = matched
-            elif message.success and matched > self.match_index[to][sender]:
-                self.match_index[to][sender] = matched
-                self.next_index[to][sender] = message.next_node_idx
+            if message.success:
+                self.advance_match_index(to, sender, message.next_node_idx - 1)
             self.advance_commit_index(to)
 
     # What the steps are made of
@@ -319,10 +292,14 @@ class PySyncObj(CrashRestart):
             self.voted_for[server] = None
         self.become(server, Role.FOLLOWER)
 
+    def acknowledge(self, sender: Node, to: Node, message: AppendEntries) -> None:
+        """A follower answers with the index after the entries that it has just stored."""
+        self.post(to, sender, NextNodeIdx(len(self.log[to]) + 1, False, True))
+
     def follow_commit_index(self, server: Node, leader_commit: int) -> None:
         """A follower commits what the leader has, as far as there is a log."""
         length = len(self.log[server])
-        known = 0 if self.commit_not_monotonic else min(self.commit_index[server], length)
+        known = min(self.commit_index[server], length)
         self.commit_index[server] = max(known, min(leader_commit, length))
 
     def become(self, server: Node, role: Role) -> None:
@@ -395,6 +372,12 @@ class PySyncObj(CrashRestart):
         )
         return self.batch > 0 and found == self.batch
 
+    def advance_match_index(self, server: Node, peer: Node, matched: int) -> None:
+        """A leader records a follower's progress, unless it already knows of more."""
+        if matched > self.match_index[server][peer]:
+            self.match_index[server][peer] = matched
+            self.next_index[server][peer] = matched + 1
+
     def advance_commit_index(self, server: Node) -> None:
         """A leader commits the last entry of its term that a majority has, and those before."""
         self.commit_index[server] = max(
@@ -402,12 +385,14 @@ class PySyncObj(CrashRestart):
                 index
                 for index in range(self.commit_index[server] + 1, len(self.log[server]) + 1)
                 if is_quorum(self.holders(server, index), self.servers)
-                and (
-                    self.commit_any_term or self.term_at(server, index) == self.current_term[server]
-                )
+                and self.may_commit(server, index)
             ),
             default=self.commit_index[server],
         )
+
+    def may_commit(self, server: Node, index: int) -> bool:
+        """Only entries of the current term are committed by counting replicas (Raft, 5.4.2)."""
+        return self.term_at(server, index) == self.current_term[server]
 
     def holders(self, server: Node, index: int) -> Set[Node]:
         """Who is known to a leader to have its entry at an index: itself, and by match index."""
