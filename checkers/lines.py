@@ -14,8 +14,9 @@ from dataclasses import dataclass, field
 import numpy as np
 
 from ..language.instance import Instance
-from ..language.ir.nodes import Assign, Const, Do, For, If, Path, Span, SpecIR, Stmt, Variable
+from ..language.ir.nodes import Assign, Const, Do, For, If, Path, SpecIR, Stmt, Variable
 from ..language.ir.types import BOOL
+from ..language.ir.walk import children, find
 from .explorer.graph import Graph, graph_of
 from .explorer.layout import StateLayout
 from .explorer.native import compile_quickly
@@ -61,8 +62,8 @@ def lines_of(
     for block, lines in marker.lines.items():
         for line in lines:
             ran[line] += times[block]
-    either = frozenset(_either([action.body for action in ir.actions]))
-    others = [ir.start, ir.constraint, ir.properties, [one.mapping for one in ir.refinements]]
+    either = frozenset(_either(ir.actions))
+    others = (ir.start, ir.constraint, ir.properties, *(one.mapping for one in ir.refinements))
     judged = frozenset([*_spans(others), *_either(others)]) - ran.keys() - either
     complete = graph.reason is Reason.COMPLETE
     return Lines(graph.states, graph.edges, complete, dict(ran), either, judged)
@@ -126,38 +127,21 @@ def _lines_of(body: Iterable[Stmt]) -> set[Line]:
 
 
 def _spans(root: object) -> Iterator[Line]:
-    """Yield the lines under a node, except the arms of pure functions."""
-    if isinstance(root, tuple | list):
-        for one in root:
-            yield from _spans(one)
-        return
+    """The lines of a tree, except nested blocks of pure helpers."""
     if isinstance(root, Do):
         yield from _lines_of(root.body)
         yield from _spans(root.result)
         return
-    if not dataclasses.is_dataclass(root) or isinstance(root, type):
-        return
-    for one in dataclasses.fields(root):
-        value = getattr(root, one.name)
-        if isinstance(value, Span):
-            yield from ((value.file, line) for line in range(value.line, value.end_line + 1))
-        elif isinstance(value, tuple) or dataclasses.is_dataclass(value):
-            yield from _spans(value)
+    if span := getattr(root, "span", None):
+        yield from ((span.file, line) for line in range(span.line, span.end_line + 1))
+    for child in children(root):
+        yield from _spans(child)
 
 
 def _either(root: object) -> Iterator[Line]:
-    """Yield the lines of the arms of pure functions."""
-    if isinstance(root, tuple | list):
-        for one in root:
-            yield from _either(one)
-    elif isinstance(root, Do):
-        inner = [
-            one for stmt in root.body if isinstance(stmt, If) for one in (stmt.then, stmt.orelse)
-        ]
-        inner += [stmt.body for stmt in root.body if isinstance(stmt, For)]
-        for body in inner:
-            yield from _spans(body)
-        yield from _either((root.body, root.result))
-    elif dataclasses.is_dataclass(root) and not isinstance(root, type | Span):
-        for one in dataclasses.fields(root):
-            yield from _either(getattr(root, one.name))
+    """The lines of nested blocks in pure helpers."""
+    for stmt in (stmt for helper in find(root, Do) for stmt in helper.body):
+        if isinstance(stmt, If):
+            yield from _spans((stmt.then, stmt.orelse))
+        elif isinstance(stmt, For):
+            yield from _spans(stmt.body)

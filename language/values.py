@@ -27,18 +27,11 @@ from typing import Any, TypeVar
 
 from .ir.nodes import SpecIR
 from .ir.types import (
-    BagType,
     EnumType,
-    MapType,
-    NodeType,
-    OptionType,
     RecordType,
-    SeqType,
-    SetType,
     Sort,
-    Type,
-    UnionType,
 )
+from .ir.walk import types_of
 
 Value = Any
 State = tuple[Value, ...]
@@ -165,15 +158,17 @@ def order_key(value: Value) -> tuple[Any, ...]:
 
     So a packed dense set or bag is its own sort key, and counting up enumerates all subsets.
     """
+    if type(value) is int:
+        return (1, value)
     match value:
+        case Node():
+            return (1, value.index)
         case None:
             return (0,)
         case Enum():  # before int: an IntEnum is ordered by position too
-            return (1, list(type(value)).index(value))
+            return (1, type(value)._member_names_.index(value._name_))
         case bool() | int():
             return (1, int(value))
-        case Node():
-            return (1, value.index)
         case frozenset():
             # Comparing masks is comparing the largest elements first.
             return (1, *sorted((order_key(element) for element in value), reverse=True))
@@ -218,40 +213,3 @@ def _enum(kind: EnumType) -> type[Enum]:
     make: Any = Enum  # The functional form, which type checkers read for literal names only.
     made: type[Enum] = make(kind.name, list(kind.members))
     return made
-
-
-def types_of(root: object) -> Iterator[Type]:
-    """Every type that occurs below an IR object, inner types included; repeats are possible."""
-    todo, seen = [root], set[int]()
-    while todo:
-        item = todo.pop()
-        if isinstance(item, tuple):
-            todo += reversed(item)
-            continue
-        kind: Any = type(item)
-        if id(item) not in seen and (names := _field_names(kind)):
-            seen.add(id(item))
-            if isinstance(item, _COMPOSITE):
-                yield item
-            todo += [getattr(item, name) for name in reversed(names)]
-
-
-@functools.cache
-def _field_names(kind: type) -> tuple[str, ...]:
-    """The fields of a class of the IR, but for places in the source; none of other classes."""
-    if not dataclasses.is_dataclass(kind) or issubclass(kind, Enum):
-        return ()
-    return tuple(item.name for item in dataclasses.fields(kind) if item.name != "span")
-
-
-_COMPOSITE = (
-    EnumType,
-    NodeType,
-    OptionType,
-    RecordType,
-    UnionType,
-    SetType,
-    MapType,
-    SeqType,
-    BagType,
-)

@@ -8,7 +8,8 @@ from dataclasses import dataclass
 from functools import partial
 
 from ..language.ir.evaluator import Evaluator
-from ..language.ir.nodes import Property, Refinement, SpecIR, Var
+from ..language.ir.nodes import Property, Refinement, SpecIR
+from ..language.ir.walk import state_read
 from ..language.labels import Trap, Trapped
 from ..language.semantics import Semantics
 from ..language.values import State, Universe
@@ -94,19 +95,8 @@ def variables_read(name: str, ir: SpecIR) -> frozenset[str]:
     """The variables that a property reads; empty where the spec has no such property."""
     for item in ir.properties:
         if item.name == name:
-            return frozenset(_variables(item.predicate))
+            return state_read(item.predicate)
     return frozenset()
-
-
-def _variables(root: object) -> set[str]:
-    if isinstance(root, Var):
-        return {root.name}
-    if isinstance(root, tuple):
-        return {name for item in root for name in _variables(item)}
-    fields = getattr(root, "__dataclass_fields__", None)
-    if fields is None or isinstance(root, type):
-        return set()
-    return {name for field in fields for name in _variables(getattr(root, field))}
 
 
 def _check_name(name: str, kind: str, ir: SpecIR) -> None:

@@ -13,6 +13,7 @@ from ...language.instance import Instance
 from ...language.ir.bounds import bounds_of
 from ...language.ir.evaluator import Evaluator
 from ...language.ir.nodes import For, Property, PropertyKind
+from ...language.ir.walk import parts_of
 from ...traces.trace import Trace
 from ..errors import InternalDisagreement, UsageError
 from ..memory import peak_memory
@@ -31,7 +32,6 @@ from ..result import (
 from .compiled import Compiled, names_of
 from .evidence import Witness
 from .lowering.context import NO_ROOM
-from .lowering.rewriting import below
 from .paths import path_to
 from .possible import out_of_reach
 from .reduction import Doubt
@@ -133,7 +133,9 @@ class Check:
                 continue
             trap = self.compiled.native.traps[finding.number - 1]
             if trap.message == NO_ROOM:
-                spans = (getattr(node, "span", None) for node in below(self.compiled.instance.ir))
+                spans = (
+                    getattr(node, "span", None) for node in parts_of(self.compiled.instance.ir)
+                )
                 place = next((span for span in spans if span and span.line == trap.line), None)
                 advice = "build it in one comprehension, or of elements with tighter bounds"
                 raise SpecErrors([Diagnostic(Code.SIZE, f"a set has {NO_ROOM}", place, advice)])

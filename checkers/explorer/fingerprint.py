@@ -14,11 +14,12 @@ from typing import Any, get_args
 from ...language.ir.nodes import Span, SpecIR
 from ...language.ir.types import Type
 
-_TYPES: tuple[type, ...] = get_args(Type)
+_TYPES = frozenset(get_args(Type))
+_PLAIN = (str, int, type(None))
 
 
 def fingerprint(spec: SpecIR) -> str:
-    """The text of a spec, its positions in source files included: traps give lines."""
+    """The text of a spec. It includes source positions, because traps report lines."""
     writer = Writer()
     writer.write(spec)
     return " ".join(writer.out)
@@ -37,23 +38,23 @@ class Writer:
         self._numbers: dict[int, str] = {}
         self._types: dict[object, str] = {}
 
-    def write(self, item: object) -> None:
+    def write(self, item: Any) -> None:
         """Append the text of a node, a value or a tuple of them."""
-        if item is None or isinstance(item, str | int):
+        kind: Any = type(item)
+        if isinstance(item, _PLAIN):
             self.out.append(repr(item))
-        elif isinstance(item, tuple):
+        elif kind is tuple:
             self.out.append("(")
             for inner in item:
                 self.write(inner)
             self.out.append(")")
-        elif isinstance(item, Span):
+        elif kind is Span:
             self.place(item)
-        elif isinstance(item, Enum):
-            self.out.append(item.name)
-        elif isinstance(item, _TYPES):
+        elif kind in _TYPES:
             self.out.append(self.type(item))
+        elif isinstance(item, Enum):
+            self.out.append(item._name_)
         else:
-            kind: Any = type(item)
             self.out.append(kind.__name__)
             for name in _names(kind):
                 self.part(item, name)

@@ -323,6 +323,7 @@ def _compiler() -> str:
     folder = Path(__file__).parent
     own = [folder / "layout.py", folder / "codegen.py", Path(__file__)]
     files = [*sorted((folder / "lowering").glob("*.py")), *own]
+    files += sorted((folder.parents[1] / "language" / "ir").glob("*.py"))
     digest = hashlib.sha256()
     for file in files:
         digest.update(file.read_bytes())

@@ -9,12 +9,12 @@ loop that fails then, and the search starts again without renaming these nodes.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, fields, is_dataclass, replace
-from enum import Enum
+from dataclasses import dataclass, replace
 from typing import Any, TypeVar, cast
 
 from ...language.diagnostics import Diagnostic
 from ...language.interchangeable import explained
+from ...language.ir.claims import Claim
 from ...language.ir.nodes import (
     Apply,
     Bind,
@@ -31,10 +31,10 @@ from ...language.ir.nodes import (
     SpecIR,
 )
 from ...language.ir.orders import Dependence, dependences
-from ...language.ir.types import BOOL, IntType, Sort
+from ...language.ir.types import BOOL, IntType
+from ...language.ir.walk import locals_bound, mapped, rewritten, with_sorts
 from ...language.labels import Trap
 from ..errors import AsymmetricSpec
-from .lowering.rewriting import bound_names
 
 N = TypeVar("N")
 _NONE, _ONE = IntType(0, 0), IntType(0, 1)
@@ -79,7 +79,7 @@ class Reduction:
         if claims:
             ir = _watching(ir, labels)
         if sorts:
-            ir = _with_order(ir, sorts)
+            ir = with_sorts(ir, lambda s: replace(s, ordered=True) if s.name in sorts else s)
         return cls(ir, loops, tuple(_each_once(map(explained, left))))
 
     def require_held(self, trap: Trap) -> None:
@@ -113,31 +113,21 @@ def _watching(ir: SpecIR, claims: Mapping[str, Dependence]) -> SpecIR:
     checks = {id(one.loop): _check(label, one) for label, one in claims.items()}
 
     def change(node: Any) -> Any:
-        if isinstance(node, tuple):
-            parts = [change(part) for part in node]
-            if not any(id(part) in checks for part in node):
-                return node if all(map(_same, node, parts)) else tuple(parts)
-            found: list[Any] = []
-            for before, after in zip(node, parts, strict=True):
-                found += [checks[id(before)], after] if id(before) in checks else [after]
-            return tuple(found)
-        return _mapped(node, change)
+        new = mapped(node, change)
+        return (checks[id(node)], new) if id(node) in checks else new
 
     return cast(SpecIR, change(ir))
-
-
-def _same(one: object, other: object) -> bool:
-    return one is other
 
 
 def _check(label: str, found: Dependence) -> Bind:
     """A local that has no value unless the claim is true of any two elements."""
     assert found.loop is not None
     assert found.claim is not None
-    pair = (found.loop.binder, found.claim)
-    names = frozenset(bound_names(pair))
-    one, claim = _again(pair, names, "one")
-    other, copy = _again(pair, names, "other")
+    pair: tuple[Any, ...] = (found.loop.binder, *vars(found.claim).values())
+    names = locals_bound(pair)
+    one, *first = _again(pair, names, "one")
+    other, *second = _again(pair, names, "other")
+    claim, copy = Claim(*first), Claim(*second)
     excuses = [Apply(BOOL, Op.NOT, (test,)) for test in (*claim.tests, *copy.tests)]
     excuses += [
         Apply(BOOL, Op.NOT, (Apply(BOOL, Op.EQ, both),))
@@ -154,45 +144,9 @@ def _check(label: str, found: Dependence) -> Bind:
 
 
 def _again(node: N, names: frozenset[str], which: str) -> N:
-    """A copy in which these locals have names that no spec has."""
+    """A copy in which these locals have names that no spec can use."""
 
-    def change(part: Any) -> Any:
-        part = _mapped(part, change) if not isinstance(part, tuple) else tuple(map(change, part))
-        if isinstance(part, Local | Bind | Binder) and part.name in names:
-            return replace(part, name=f"{which} {part.name}")
-        return part
+    def renamed(part: Local | Bind | Binder) -> object:
+        return replace(part, name=f"{which} {part.name}") if part.name in names else part
 
-    return cast(N, change(node))
-
-
-def _with_order(ir: SpecIR, sorts: frozenset[str]) -> SpecIR:
-    """The spec with nodes of these sorts ordered, wherever it says what they are."""
-    known: dict[int, tuple[object, object]] = {}
-
-    def change(node: Any) -> Any:
-        if isinstance(node, Sort):
-            return replace(node, ordered=True) if node.name in sorts else node
-        if id(node) not in known:
-            if isinstance(node, tuple):
-                parts = [change(part) for part in node]
-                made = node if all(map(_same, node, parts)) else tuple(parts)
-            else:
-                made = _mapped(node, change)
-            known[id(node)] = (node, made)  # the node stays alive, and its number its own
-        return known[id(node)][1]
-
-    return cast(SpecIR, change(ir))
-
-
-def _mapped(node: N, change: Any) -> N:
-    """A node of the IR or a type, with `change` applied to its parts; itself where none changes."""
-    if not is_dataclass(node) or isinstance(node, type | Enum | Span):
-        return node
-    changed = {}
-    for item in fields(node):
-        before = getattr(node, item.name)
-        if isinstance(before, tuple) or is_dataclass(before):
-            after = change(before)
-            if after is not before:
-                changed[item.name] = after
-    return cast(N, replace(cast(Any, node), **changed)) if changed else node
+    return rewritten(node, Local | Bind | Binder, renamed)

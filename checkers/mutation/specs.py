@@ -6,13 +6,10 @@ are changed together.
 
 from __future__ import annotations
 
-import operator
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field, fields, is_dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ...language.ir import nodes
-from ...language.ir.definedness import conjuncts
 from ...language.ir.nodes import (
     Apply,
     Assign,
@@ -30,6 +27,7 @@ from ...language.ir.nodes import (
 from ...language.ir.signatures import natural_type
 from ...language.ir.types import BOOL, IntType
 from ...language.ir.verifier import verify
+from ...language.ir.walk import conjuncts, mapped, parts_of
 
 _OTHER = {Op.LT: Op.LE, Op.LE: Op.LT, Op.AND: Op.OR, Op.OR: Op.AND, Op.MIN: Op.MAX, Op.MAX: Op.MIN}
 _SAID = {
@@ -74,57 +72,19 @@ def mistakes(ir: SpecIR) -> tuple[Mistake, ...]:
     """All mistakes that can be made in the actions and the start of a spec, in order of place."""
     found: dict[Mistake, None] = {}
     for body in (ir.start, *(action.body for action in ir.actions)):
-        for node in _nodes(body):
+        for node in parts_of(body):
             found.update(dict.fromkeys(_mistakes(node)))
     return tuple(
         sorted(found, key=lambda one: (one.span.file, one.span.line, one.span.column, one.kind))
     )
 
 
-def _nodes(root: Any) -> Iterator[Any]:
-    """All nodes of a tree, types left out."""
-    if isinstance(root, tuple):
-        for item in root:
-            yield from _nodes(item)
-    elif _is_node(root):
-        yield root
-        for name in _PARTS[type(root)]:
-            yield from _nodes(getattr(root, name))
-
-
-def _is_node(value: object) -> bool:
-    return type(value) in _PARTS
-
-
-_PARTS = {
-    kind: tuple(part.name for part in fields(kind) if part.name not in ("span", "type"))
-    for kind in vars(nodes).values()
-    if isinstance(kind, type) and is_dataclass(kind)
-}
-"""The kinds of nodes, with their fields that may have other nodes."""
-
-
 def _changed(root: Any, apply: Callable[[Any], Any]) -> Any:
-    """A tree with every node that `apply` has something for replaced by that; () removes it.
-
-    What stays as it was is the same object.
-    """
-    if isinstance(root, tuple):
-        found: list[Any] = []
-        for item in root:
-            new = _changed(item, apply)
-            found += [] if new == () and _is_node(item) else [new]
-        same = len(found) == len(root) and all(map(operator.is_, found, root))
-        return root if same else tuple(found)
-    if not _is_node(root):
-        return root
+    """Replace the outermost nodes for which `apply` returns something; () removes a node."""
     wrong = apply(root)
-    if wrong is not None:
-        return root if wrong == root else wrong
-    parts = {name: getattr(root, name) for name in _PARTS[type(root)]}
-    changed = {name: _changed(part, apply) for name, part in parts.items()}
-    others = {name: part for name, part in changed.items() if part is not parts[name]}
-    return replace(root, **others) if others else root
+    if wrong is None:
+        return mapped(root, lambda node: _changed(node, apply))
+    return root if wrong == root else wrong
 
 
 def _mistakes(node: Any) -> Iterator[Mistake]:

@@ -7,209 +7,135 @@ that the map has which it reads.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import Any
-
 from ...language.domains import values_of
 from ...language.ir.nodes import (
     Apply,
     Bind,
     Binder,
     Comprehension,
-    Const,
     Do,
     Expr,
     Fold,
     Local,
     Op,
-    TrapKind,
     Var,
 )
-from ...language.ir.types import BagType, EnumType, IntType, MapType, NodeType, SetType, Type
-from ...language.labels import Trap, Trapped
-from ...language.values import Universe, Value, order_key
+from ...language.ir.python import PythonWriter
+from ...language.ir.types import (
+    IntType,
+    MapType,
+    NodeType,
+    RecordType,
+    SetType,
+    Type,
+)
+from ...language.ir.walk import find, locals_read, types_of
+from ...language.values import Universe
 from ...traces.unseen import known
-from .plain import locals_of, parts
 from .sequences import Agreements, Kept, same
 
-MOST_VALUES = 4096
-"""Of a type whose values are all listed."""
+_STATEMENTS = "it has a loop or a branch of statements"
 
 
 class NotPython(Exception):
     """An expression that has no place in generated code; the text says why."""
 
 
-class Code:
-    """Writes expressions, and keeps the names that they use.
+class PredicateWriter(PythonWriter):
+    """Writes predicates over observed states. Raises NotPython.
 
-    Variables of the state are `now_x` and `before_x`: whoever uses an expression sets them. Locals
-    of the IR are `v_x`. Maps of nodes are lists, by the index of the node.
+    State variables are the locals `now_x` and `before_x`, which the caller must set. A map over
+    nodes is a list, indexed by the node's index.
     """
 
     def __init__(self, universe: Universe, *, steps: bool) -> None:
-        self._universe = universe
+        super().__init__(universe)
         self._steps = steps
-        self.names: dict[str, Any] = {
-            "order_key": order_key,
-            "known": known,
-            "size": size,
-            "some": some,
-            "same": same,
-            **{f"R_{name}": record for name, record in universe.records.items()},
-        }
+        self.constants |= {"known": known, "same": same}
         self.nodes: dict[str, str] = {}
-        """Names that stand for the nodes of a sort."""
+        """The constants that hold the nodes of a sort, with the sort's name."""
         self.agreements: dict[str, Agreements] = {}
-        """Of the variables whose sequences are compared with each other."""
+        """Common prefixes, for variables whose sequences are compared between nodes."""
         self.kept: dict[str, Kept] = {}
-        """Of those whose sequences are compared with what they were before."""
+        """Unchanged prefixes, for variables whose sequences are compared across a step."""
         self.variables: dict[str, tuple[str, bool]] = {}
-        """The variables that were written: name in the code -> variable, and whether before."""
+        """For each local of a state variable: its name, and True if it is the earlier state's."""
 
-    def expr(self, expr: Expr) -> str:
-        """Raises NotPython."""
-        match expr:
-            case Const(kind, value):
-                return self._constant(kind, value)
-            case Local(_, name):
-                return local(name)
-            case Var(_, name, after):
-                before = self._steps and not after
-                written = f"{'before' if before else 'now'}_{name}"
-                self.variables[written] = (name, before)
-                return written
-            case Apply():
-                return self._apply(expr)
-            case Comprehension():
-                return self._comprehension(expr)
-            case Do(_, body, result):
-                text = self.expr(result)
-                for stmt in reversed(body):
-                    if not isinstance(stmt, Bind):
-                        raise NotPython("it has a loop or a branch of statements")
-                    text = f"(lambda {local(stmt.name)}: {text})({self.expr(stmt.value)})"
-                return text
-        raise AssertionError(f"no expression: {expr!r}")
-
-    def _constant(self, kind: Any, value: Any) -> str:
-        if isinstance(kind, EnumType) and value is not None:
-            name = f"E_{kind.name}_{value}"
-            self.names[name] = self._universe.enums[kind.name][value]
-            return name
-        return repr(value)
-
-    def _apply(self, expr: Apply) -> str:
-        if expr.op is Op.DOMAIN:
-            return f"frozenset({self.domain(expr)})"
-        match expr:
-            case Apply(_, Op.LE, (least, Apply(_, Op.MIN, several))):  # cheaper than min()
-                return (
-                    "("
-                    + " and ".join(f"{self.expr(least)} <= {self.expr(o)}" for o in several)
-                    + ")"
-                )
-        ordered = all(isinstance(arg.type, IntType) for arg in expr.args)
-        args = [self.expr(arg) for arg in expr.args]
-        if expr.op in (Op.LT, Op.LE) and not ordered:
-            args = [f"order_key({arg})" for arg in args]
-        if expr.op in _INFIX:
-            return "(" + f" {_INFIX[expr.op]} ".join(args) + ")"
-        if expr.op in _CALLS:
-            return _CALLS[expr.op].format(*args, all=", ".join(args))
-        match expr.op:
-            case Op.AND | Op.OR:
-                return "(" + f" {expr.op.value} ".join(args) + ")"
-            case Op.FIELD:
-                return f"{args[0]}.{expr.name}"
-            case Op.IS:
-                return f"(type(known({args[0]})) is R_{expr.name})"
-            case Op.NARROW:
-                return f"some({args[0]}, {getattr(expr.type, 'name', None)!r})"
-            case Op.RECORD:
-                return f"R_{expr.type.name}({', '.join(args)})"  # type: ignore[union-attr]
-            case Op.SET:
-                return f"frozenset(({', '.join(args)},))" if args else "frozenset()"
-            case Op.SEQ:
-                return f"({', '.join(args)},)" if args else "()"
-            case Op.EQ:
-                nodes = all(isinstance(arg.type, NodeType) for arg in expr.args)
-                return "(" + " == ".join(f"{arg}.index" if nodes else arg for arg in args) + ")"
-            case Op.GET:
-                return (
-                    f"{args[0]}[{args[1]}.index]"
-                    if _of_nodes(expr.args[0].type)
-                    else f"{args[0]}[{args[1]}]"
-                )
-            case Op.SIZE | Op.QUORUM:
-                sizes = [_size(arg, text) for arg, text in zip(expr.args, args, strict=True)]
-                return sizes[0] if expr.op is Op.SIZE else f"(2 * {sizes[0]} > {sizes[1]})"
-        raise NotPython(f"it uses {expr.op.value}")
+    def variable(self, expr: Var) -> str:
+        """Read a state variable."""
+        before = self._steps and not expr.after
+        written = f"{'before' if before else 'now'}_{expr.name}"
+        self.variables[written] = (expr.name, before)
+        return written
 
     def domain(self, expr: Apply) -> str:
-        """All values of a type: a name in the code."""
+        """A constant with all values of a type."""
         assert isinstance(expr.type, SetType)
         kind = expr.type.element
-        if isinstance(kind, NodeType):
-            name = f"D_{kind.sort.name}"
-            self.nodes[name] = kind.sort.name
-            self.names[name] = tuple(self._universe.nodes[kind.sort.name])
-            return name
-        if "int" in str(kind).lower():
+        if any(isinstance(inner, IntType) for inner in types_of(kind)):
             raise NotPython("it runs over all values of a type with integers")
-        name = f"D_{len(self.names)}"
-        self.names[name] = tuple(values_of(kind, self._universe))
+        name = self.constant(tuple(values_of(kind, self.universe)))
+        if isinstance(kind, NodeType):
+            self.nodes[name] = kind.sort.name
         return name
 
-    # Collections
+    def collected(self, text: str, kind: Type) -> str:
+        """Convert a new map over nodes to a list."""
+        return f"list({text}.values())" if _of_nodes(kind) else text
 
-    def source(self, binder: Binder, within: tuple[Expr, ...]) -> str:
-        """What a binder runs over, in any order; `within`: where its name is used."""
-        source = binder.source
-        if isinstance(source, Apply) and source.op is Op.RANGE:
-            first, last = map(self.expr, source.args)
-            return f"range({first}, {last})"
-        if isinstance(source, Apply) and source.op is Op.DOMAIN:
-            if isinstance(binder.type, IntType):
-                return self._keys(binder, within)
-            return self.domain(source)
-        return self.expr(source)
+    def in_order(self, source: Expr) -> str:
+        """Refuse: observed collections have no canonical order."""
+        raise NotPython(_STATEMENTS)
 
-    def _keys(self, binder: Binder, within: tuple[Expr, ...]) -> str:
-        for one in parts(within):
-            match one:
-                case Apply(_, Op.GET, (Var() as found, Local(_, name))) if name == binder.name:
-                    return self.expr(found)
-        raise NotPython("it runs over all values of an integer type")
+    def iterated(self, binder: Binder, scope: object) -> str:
+        """Iterate over a source; for all integers, over the keys of a map that they index."""
+        match binder:
+            case Binder(name, IntType(), Apply(op=Op.DOMAIN)):
+                for one in find(scope, Apply):
+                    match one:
+                        case Apply(_, Op.GET, (Var() as found, Local(_, key))) if key == name:
+                            return self.expr(found)
+                raise NotPython("it runs over all values of an integer type")
+        return super().iterated(binder, scope)
 
-    def _comprehension(self, expr: Comprehension) -> str:
-        if (text := self._same(expr)) is not None:
-            return text
-        body = self.expr(expr.body)
-        clauses = []
-        for at, binder in enumerate(expr.binders):
-            later = expr.binders[at + 1 :]
-            within = (expr.body, *(part for one in (binder, *later) for part in conditions(one)))
-            clauses.append(f"for {local(binder.name)} in {self.source(binder, within)}")
-            if binder.condition is not None:
-                clauses.append(f"if {self.expr(binder.condition)}")
-        loops = " ".join(clauses)
-        match expr.fold:
-            case Fold.ALL | Fold.ANY | Fold.SUM:
-                return f"{expr.fold.value}({body} {loops})"
-            case Fold.SET:
-                return f"frozenset([{body} {loops}])"
-            case Fold.MIN | Fold.MAX:
-                if expr.default is None:
-                    return f"{expr.fold.value}([{body} {loops}])"
-                return f"{expr.fold.value}([{body} {loops}], default={self.expr(expr.default)})"
-            case Fold.MAP if _of_nodes(expr.type):
-                return f"[{body} {loops}]"
-            case Fold.MAP:
-                return f"{{{local(expr.binders[0].name)}: {body} {loops}}}"
+    def expr(self, expr: Expr) -> str:
+        """Translate an expression, with shortcuts for the usual invariants of logs."""
+        match expr:
+            case Apply(_, Op.LE, (least, Apply(_, Op.MIN, several))):  # cheaper than min()
+                tests = tuple(Apply(expr.type, Op.LE, (least, one)) for one in several)
+                return self.expr(Apply(expr.type, Op.AND, tests))
+            case Comprehension() if text := self.comparison(expr):
+                return text
+            case Do(_, body) if not all(isinstance(stmt, Bind) for stmt in body):
+                raise NotPython(_STATEMENTS)
+        return super().expr(expr)
 
-    def _same(self, expr: Comprehension) -> str | None:
-        """Two sequences compared element by element: done at once."""
+    def operator(self, expr: Apply, args: list[str]) -> str:
+        """Apply a strict operator to translated operands."""
+        match expr.op:
+            case Op.IS | Op.IS_NONE:
+                args = [f"known({args[0]})"]
+            case Op.EQ if all(isinstance(arg.type, NodeType) for arg in expr.args):
+                args = [f"{arg}.index" for arg in args]
+            case Op.GET if _of_nodes(expr.args[0].type):
+                args = [args[0], f"{args[1]}.index"]
+            case Op.AT:
+                return f"{args[0]}[{args[1]}]"
+            case Op.CONCAT:
+                return f"({args[0]} + {args[1]})"
+            case Op.RECORD if isinstance(expr.type, RecordType):
+                return f"{self._class(expr.type.name)}({', '.join(args)})"
+            case Op.EACH | Op.WITH | Op.BAG | Op.COERCE:
+                raise NotPython(f"it uses {expr.op.value}")
+        return super().operator(expr, args)
+
+    def _size(self, expr: Expr) -> str:
+        if isinstance(expr, Apply) and expr.op is Op.DOMAIN:
+            return f"len({self.domain(expr)})"
+        return super()._size(expr)
+
+    def comparison(self, expr: Comprehension) -> str | None:
+        """Translate an element-wise comparison of two sequences; None for any other loop."""
         match expr:
             case Comprehension(
                 fold=Fold.ALL,
@@ -222,7 +148,7 @@ class Code:
                         Apply(_, Op.AT, (right, Local(_, other))),
                     ),
                 ),
-            ) if one == other == name and name not in locals_of((left, right)):
+            ) if one == other == name and name not in locals_read((left, right)):
                 return self._compared(left, right, self.expr(first), self.expr(last))
         return None
 
@@ -234,11 +160,11 @@ class Code:
                 Apply(_, Op.GET, (Var(_, other_name, other_after), other)),
             ) if name == other_name and first == "0" and _of_nodes(kind):
                 if after is not other_after and one == other:
-                    self.names[f"kept_{name}"] = self.kept.setdefault(name, Kept()).agree
+                    self.constants[f"kept_{name}"] = self.kept.setdefault(name, Kept()).agree
                     return f"kept_{name}({self.expr(one)}.index, {last})"
                 if after is other_after is self._steps:
                     agreements = self.agreements.setdefault(name, Agreements())
-                    self.names |= {
+                    self.constants |= {
                         f"agree_{name}": agreements.agree,
                         f"far_{name}": agreements.length,
                     }
@@ -250,68 +176,3 @@ class Code:
 
 def _of_nodes(kind: Type) -> bool:
     return isinstance(kind, MapType) and isinstance(kind.key, NodeType)
-
-
-def local(name: str) -> str:
-    """What a local of the IR is called in the code."""
-    return "v_" + "".join(c if c.isalnum() else f"_{ord(c)}_" for c in name)
-
-
-def conditions(binder: Binder) -> Iterator[Expr]:
-    """What a binder evaluates for each of its values."""
-    if binder.condition is not None:
-        yield binder.condition
-
-
-def size(bag: Mapping[Value, int]) -> int:
-    """The elements of a bag, each as often as it is there."""
-    return sum(bag.values())
-
-
-def some(value: Value, record: str | None) -> Value:
-    """An option that is not None, a union's value of the record named. Raises Trapped."""
-    if value is None or (record is not None and type(value).__name__ != record):
-        raise Trapped(Trap(TrapKind.NARROW, str(record), f"{value!r} is not of the kind needed"))
-    return value
-
-
-def _size(expr: Expr, text: str) -> str:
-    """How many elements a collection has; a set is not made if no element can come twice."""
-    if isinstance(expr.type, BagType):
-        return f"size({text})"
-    match expr:
-        case Apply(_, Op.DOMAIN):
-            text = text.removeprefix("frozenset(").removesuffix(")")
-        case Comprehension(_, Fold.SET, (Binder(name, _, source),), Local(_, element)):
-            if name == element and isinstance(source.type, SetType):
-                text = text.removeprefix("frozenset(").removesuffix(")")
-    return f"len({text})"
-
-
-_INFIX = {
-    Op.LT: "<",
-    Op.LE: "<=",
-    Op.ADD: "+",
-    Op.SUB: "-",
-    Op.MUL: "*",
-    Op.FLOORDIV: "//",
-    Op.MOD: "%",
-    Op.UNION: "|",
-    Op.INTERSECTION: "&",
-    Op.DIFFERENCE: "-",
-    Op.SUBSET: "<=",
-    Op.CONCAT: "+",
-}
-_CALLS = {
-    Op.NOT: "(not {0})",
-    Op.NEG: "(-{0})",
-    Op.MIN: "min({all})",
-    Op.MAX: "max({all})",
-    Op.IF: "({1} if {0} else {2})",
-    Op.IS_NONE: "(known({0}) is None)",
-    Op.CONTAINS: "({1} in {0})",
-    Op.AT: "{0}[{1}]",
-    Op.TAKE: "{0}[:{1}]",
-    Op.DROP: "{0}[{1}:]",
-    Op.COUNT: "{0}.get({1}, 0)",
-}

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
+from contextlib import ExitStack
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
@@ -20,9 +21,10 @@ from ...language.ir.nodes import (
     Var,
 )
 from ...language.ir.types import NodeType
+from ...language.ir.walk import children, conjuncts
 from ...language.values import Universe
-from .code import Code, conditions, local
-from .plain import below, plain
+from .code import PredicateWriter
+from .plain import plain
 from .stable import is_idle, is_symmetric, outlasts, sequences, stays_true
 
 State: TypeAlias = Mapping[str, Any]
@@ -72,8 +74,8 @@ class Predicate:
 
     def __post_init__(self) -> None:
         """Write and compile the functions."""
-        self._code = Code(self.universe, steps=self.item.kind.of_steps)
-        for part in _split(plain(self.item.predicate)):
+        self._code = PredicateWriter(self.universe, steps=self.item.kind.of_steps)
+        for part in conjuncts(plain(self.item.predicate)):
             self.conjuncts.append(self._conjunct(part))
 
     @property
@@ -85,7 +87,7 @@ class Predicate:
     def begin(self, now: State, before: State, universe: Universe) -> None:
         """Judge another run, whose nodes are those of `universe`."""
         for name, sort in self._code.nodes.items():
-            self._code.names[name] = tuple(universe.nodes[sort])
+            self._code.constants[name] = tuple(universe.nodes[sort])
         for variable, agreements in self._code.agreements.items():
             agreements.begin(now[variable])
         for variable, kept in self._code.kept.items():
@@ -131,54 +133,51 @@ class Predicate:
     def _function(self, binders: tuple[Binder, ...], body: Expr, fixed: str | None) -> Judging:
         """A function that judges the body for all values of the binders; `fixed` has one only."""
         self._code.variables.clear()
-        lines = list(self._loops(binders, body, fixed))
-        for binder in binders:
-            _read_once(lines, local(binder.name))
+        self._code.lines, self._code.names = [], {}
+        self._loops(binders, body, fixed)
+        lines = self._code.lines
+        for name in self._code.names.values():
+            _read_once(lines, name)
         reads = [
             f"    {name} = {'before' if before else 'now'}[{variable!r}]"
             for name, (variable, before) in self._code.variables.items()
         ]
         source = "\n".join(["def judge(now, before, node):", *reads, *lines, "    return True"])
-        exec(compile(source, f"<{self.item.name}>", "exec"), self._code.names)
-        judge: Judging = self._code.names.pop("judge")
+        exec(compile(source, f"<{self.item.name}>", "exec"), self._code.constants)
+        judge: Judging = self._code.constants.pop("judge")
         return judge
 
-    def _loops(self, binders: tuple[Binder, ...], body: Expr, fixed: str | None) -> Iterator[str]:
-        margin = "    "
-        last = binders[-1] if binders else None
-        for at, binder in enumerate(binders):
-            rest = tuple(part for one in binders[at:] for part in conditions(one))
-            if binder is last and _is_range(binder):
-                yield from self._positions(binders, body, margin)
-                return
-            one = self._code.source(binder, (body, *rest))
-            if binder.name == fixed:
-                one = f"({one}[node],)"
-            yield f"{margin}for {local(binder.name)} in {one}:"
-            margin += "    "
-            if binder.condition is not None:
-                yield f"{margin}if not {self._code.expr(binder.condition)}: continue"
-        yield f"{margin}if not {self._code.expr(body)}: return False"
+    def _loops(self, binders: tuple[Binder, ...], body: Expr, fixed: str | None) -> None:
+        code = self._code
+        with ExitStack() as loops:
+            for binder in binders:
+                if binder is binders[-1] and _is_range(binder):
+                    self._positions(binders, body)
+                    return
+                elements = code.iterated(binder, (body, binders))
+                if binder.name == fixed:
+                    elements = f"({elements}[node],)"
+                loops.enter_context(code.loop(binder, elements, code.fresh()))
+            code.write(f"if not {code.expr(body)}: return False")
 
-    def _positions(self, binders: tuple[Binder, ...], body: Expr, margin: str) -> Iterator[str]:
-        """The innermost loop, over positions: only over those where it was not true yet."""
+    def _positions(self, binders: tuple[Binder, ...], body: Expr) -> None:
+        """Write the innermost loop, over positions, skipping those that are known to pass."""
+        code = self._code
         *outer, binder = binders
-        whole = self._code.expr(Comprehension(self.item.predicate.type, Fold.ALL, (binder,), body))
+        whole = Comprehension(body.type, Fold.ALL, (binder,), body)
         first, last = binder.source.args  # type: ignore[union-attr]
         stays = isinstance(first, Const) and first.value == 0 and stays_true(body, binder.name)
-        compared = not whole.startswith("all(")  # `Code` has something better than a loop
+        compared = code.comparison(whole)
         if compared or not (stays and outer and all(map(_is_over_nodes, outer))):
-            yield f"{margin}if not {whole}: return False"
+            code.write(f"if not {compared or code.expr(whole)}: return False")
             return
-        name = f"checked_{local(binder.name)}"
-        checked = self.checked.setdefault(name, Checked(sequences(body)))
-        self._code.names[name] = checked.length
-        nodes = "".join(f"{local(one.name)}.index, " for one in outer)
-        yield f"{margin}first, last = {name}.get(({nodes}), 0), {self._code.expr(last)}"
-        yield f"{margin}if last > first:"
-        yield f"{margin}    for {local(binder.name)} in range(first, last):"
-        yield f"{margin}        if not {self._code.expr(body)}: return False"
-        yield f"{margin}    {name}[{nodes}] = last"
+        name = code.constant(self.checked.setdefault(binder.name, Checked(sequences(body))).length)
+        nodes = "".join(f"{code.names[one.name]}.index, " for one in outer)
+        code.write(f"first, last = {name}.get(({nodes}), 0), {code.expr(last)}")
+        with code.below("if last > first:"):
+            with code.loop(binder, "range(first, last)", code.fresh()):
+                code.write(f"if not {code.expr(body)}: return False")
+            code.write(f"{name}[{nodes}] = last")
 
 
 def _read_once(lines: list[str], node: str) -> None:
@@ -192,14 +191,6 @@ def _read_once(lines: list[str], node: str) -> None:
     lines[head + 1 :] = [reading.sub(rf"\1_of_{node}", line) for line in lines[head + 1 :]]
     margin = " " * (len(lines[head]) - len(lines[head].lstrip()) + 4)
     lines[head + 1 : head + 1] = [f"{margin}{v}_of_{node} = {text}" for v, text in read.items()]
-
-
-def _split(predicate: Expr) -> Iterator[Expr]:
-    if isinstance(predicate, Apply) and predicate.op is Op.AND:
-        for part in predicate.args:
-            yield from _split(part)
-    else:
-        yield predicate
 
 
 def _is_mutual(binders: tuple[Binder, ...], body: Expr) -> bool:
@@ -237,7 +228,7 @@ def _keyed(node: object, names: frozenset[str]) -> tuple[dict[str, set[str]], se
                 return
             case Comprehension(_, _, binders):
                 names -= {one.name for one in binders}
-        for one in below(node):
+        for one in children(node):
             read(one, names)
 
     read(node, names)

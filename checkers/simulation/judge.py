@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from enum import Enum
 
-from ...language.ir.nodes import Property, PropertyKind, SpecIR, Var
+from ...language.ir.nodes import Property, PropertyKind, SpecIR
+from ...language.ir.walk import state_read
 from ...language.labels import Trapped
 from ...language.values import Universe
 from ...traces.unseen import UnseenError
 from .code import NotPython
 from .conjuncts import Judging, Predicate, State
-from .plain import parts
 from .sequences import common
 
 
@@ -49,8 +49,7 @@ class Judge:
         self._predicates: dict[str, Predicate] = {}
         for name in known if names is None else names:
             self._write(known[name], universe)
-        read = (part for one in self._predicates.values() for part in parts(one.item.predicate))
-        self.variables = frozenset(one.name for one in read if isinstance(one, Var))
+        self.variables = state_read(tuple(one.item for one in self._predicates.values()))
         self._now: State = {}
         self._before: State = {}
         self._last: Sequence[Change] = ()

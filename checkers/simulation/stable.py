@@ -8,7 +8,7 @@ from typing import Any
 
 from ...language.ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op, Var
 from ...language.ir.types import SeqType
-from .plain import named_below, parts
+from ...language.ir.walk import find, parts_of, rewritten, state_read
 
 
 def stays_true(expr: Expr, position: str) -> bool:
@@ -40,7 +40,7 @@ def outlasts(expr: Expr) -> bool:
 
 
 def _reads_sequences(expr: Expr) -> bool:
-    found = (one for one in parts(expr) if isinstance(one, Apply | Comprehension | Local | Var))
+    found = (one for one in parts_of(expr) if isinstance(one, Apply | Comprehension | Local | Var))
     return any(isinstance(one.type, SeqType) for one in found)
 
 
@@ -63,8 +63,8 @@ def _alike(left: Any, right: Any, names: Mapping[str, str]) -> bool:
             )
             return exchanged or _alike(left.args, right.args, names)
     if isinstance(left, Expr | Binder) and type(left) is type(right):
-        fields = named_below(left)
-        return all(_alike(one, getattr(right, name), names) for name, one in fields.items())
+        fields = vars(left).keys() - {"type", "span"}
+        return all(_alike(getattr(left, name), getattr(right, name), names) for name in fields)
     return bool(left == right)
 
 
@@ -82,15 +82,9 @@ def is_idle(expr: Expr) -> bool:
     return False
 
 
-def _now(node: Any) -> Any:
+def _now(expr: Expr) -> Expr:
     """An expression with the later state in place of the earlier."""
-    if isinstance(node, Var):
-        return replace(node, after=True)
-    if isinstance(node, tuple):
-        return tuple(map(_now, node))
-    if isinstance(node, Expr | Binder):
-        return replace(node, **{name: _now(one) for name, one in named_below(node).items()})
-    return node
+    return rewritten(expr, Var, lambda variable: replace(variable, after=True))
 
 
 def _stays(expr: Expr, position: str, below: frozenset[str]) -> bool:
@@ -149,5 +143,4 @@ def _is_reached(expr: Expr, position: str) -> bool:
 
 def sequences(expr: Expr) -> frozenset[str]:
     """The variables that are read at positions."""
-    found = (one.args[0] for one in parts(expr) if isinstance(one, Apply) and one.op is Op.AT)
-    return frozenset(one.name for source in found for one in parts(source) if isinstance(one, Var))
+    return state_read(tuple(one.args[0] for one in find(expr, Apply) if one.op is Op.AT))

@@ -33,12 +33,12 @@ from hypothesis.stateful import (
 from ...language.failures import UsageError
 from ...language.instance import instantiate
 from ...language.ir.nodes import Action
+from ...language.ir.walk import has_choice
 from ...language.labels import Trap
 from ...language.spec import Spec
 from ...language.values import Value, order_key
 from ...traces.adapter import AnyAdapter
 from ...traces.direct import Direct
-from ..explorer.lowering.functions import chooses
 from .findings import Against
 from .subject import Found, PoorReach, Subject
 from .walk import Walk
@@ -192,7 +192,7 @@ def _rule(number: int, action: Action) -> Any:
         name: st.runner().flatmap(partial(SpecMachine._draw, action=number, position=position))
         for position, name in enumerate(names)
     }
-    if chooses(action.body):
+    if has_choice(action.body):
         ways = partial(SpecMachine._draw_way, action=number, parameters=len(names))
         arguments[_WAY] = st.runner().flatmap(ways)
     take.__name__ = take.__qualname__ = action.name

@@ -17,7 +17,7 @@ from ...language.labels import Label
 from ...language.values import State, Universe
 from ..explorer.codec import Codec
 from ..explorer.layout import LayoutError, Part
-from ..explorer.lowering.functions import chooses
+from ...language.ir.walk import has_choice
 from ..explorer.native import compile_quickly
 from .code import NativeCalls
 from .notes import Branch, noted
@@ -119,7 +119,7 @@ class Stepper:
 
     def chooses(self, action: int) -> bool:
         """Return True if the action makes nondeterministic choices."""
-        return chooses(self.ir.actions[action].body)
+        return has_choice(self.ir.actions[action].body)
 
     def _words(self, state: int) -> list[int]:
         return [state >> 64 * index & (1 << 64) - 1 for index in range(self._native.words)]

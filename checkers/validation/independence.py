@@ -12,7 +12,6 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from ...language.ir.definedness import children, parts_of
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -30,6 +29,7 @@ from ...language.ir.nodes import (
     Var,
 )
 from ...language.ir.types import RecordType
+from ...language.ir.walk import children, parts_of
 from ...language.values import Universe
 from .log import Candidate, Event, Told
 from .order import Cut, Runs

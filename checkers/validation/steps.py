@@ -14,17 +14,15 @@ from ...language.ir.evaluator import Evaluator
 from ...language.ir.nodes import (
     Action,
     Assign,
-    Bind,
     Change,
     Choose,
-    For,
-    If,
     Key,
     Mutate,
     Require,
     SpecIR,
     Stmt,
 )
+from ...language.ir.walk import rewritten
 from ...language.labels import Label, Transition, Trap, Trapped
 from ...language.values import State, Universe, Value
 from .expressions import Source
@@ -52,8 +50,8 @@ class Steps:
     @cached_property
     def unguarded(self) -> Steps:
         """What the actions do, whether they are possible or not."""
-        actions = (replace(one, body=tuple(_effects(one.body))) for one in self.ir.actions)
-        return Steps(replace(self.ir, actions=tuple(actions)), self.universe)
+        actions = rewritten(self.ir.actions, Require, lambda _: ())
+        return Steps(replace(self.ir, actions=actions), self.universe)
 
     def initial_states(self) -> tuple[State, ...]:
         """The initial states; without those that trap."""
@@ -85,19 +83,6 @@ class Steps:
         if name not in self._functions:
             self._functions[name] = translate(self.actions[name], self.ir, self.universe)
         return self._functions[name]
-
-
-def _effects(body: Iterable[Stmt]) -> Iterator[Stmt]:
-    for stmt in body:
-        match stmt:
-            case Require():
-                continue
-            case If(_, then, orelse):
-                yield replace(stmt, then=tuple(_effects(then)), orelse=tuple(_effects(orelse)))
-            case For(_, inner):
-                yield replace(stmt, body=tuple(_effects(inner)))
-            case _:
-                yield stmt
 
 
 class Way:
@@ -174,8 +159,7 @@ class _Body(Source):
     def function(self, action: Action) -> Step:
         """The action, compiled."""
         parameters = [self.local(one.name) for one in action.parameters]
-        for stmt in action.body:
-            self.stmt(stmt)
+        self.block(action.body)
         names = list(self.variables.values())
         head = [f"def step({', '.join(['state', 'way', *parameters])}):"]
         others = [name for name in self.locals if name not in parameters]
@@ -185,7 +169,7 @@ class _Body(Source):
         result = f"({', '.join(names)},)" if self._changed else "state"
         source = "\n".join([*head, *self.lines, f"    return {result}"])
         exec(compile(source, f"<{action.name}>", "exec"), self.constants)
-        return self.constants["step"]  # type: ignore[return-value]
+        return self.constants["step"]  # type: ignore[no-any-return]
 
     def stmt(self, stmt: Stmt) -> None:
         """A statement of an action."""
@@ -193,23 +177,16 @@ class _Body(Source):
             case Require(condition):
                 with self.below(f"if not {self.expr(condition)}:"):
                     self.write("return None")
-            case If(condition, then, orelse):
-                self.branch(condition, then, orelse, self.stmt)
-            case For(binder, body):
-                elements = f"ordered({self.expr(binder.source)})"
-                with self.loop(binder, elements, self.local(binder.name)):
-                    for inner in body:
-                        self.stmt(inner)
             case Choose(binder):
                 options = self.held("[]")
-                elements = f"ordered({self.expr(binder.source)})"
+                elements = self.in_order(binder.source)
                 with self.scope(), self.loop(binder, elements, self.fresh()):
                     self.write(f"{options}.append({self.names[binder.name]})")
                 self.write(f"{self.local(binder.name)} = way.choose({options})")
-            case Bind():
-                self.pure(stmt)
             case Assign() | Mutate():
                 self._store(stmt)
+            case _:
+                super().stmt(stmt)
 
     def _store(self, stmt: Assign | Mutate) -> None:
         """Change a place: each holder on the way to it is made anew around the new value."""

@@ -11,7 +11,6 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from ...language.ir.definedness import bound_here, parts_of
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -32,6 +31,7 @@ from ...language.ir.nodes import (
 )
 from ...language.ir.signatures import max_size
 from ...language.ir.types import BagType, SeqType, SetType, cardinality
+from ...language.ir.walk import locals_bound, parts_of, state_read, statements_of
 from .log import Event
 from .patterns import Includes
 
@@ -98,7 +98,7 @@ def _without_taking(
 def _keeps_its_locals(body: tuple[Stmt, ...], read: Mapping[str, int]) -> bool:
     """True where no local that these statements set is read elsewhere."""
     inside = Counter(part.name for part in parts_of(body) if isinstance(part, Local))
-    return all(read[name] == inside[name] for name in bound_here(body))
+    return all(read[name] == inside[name] for name in locals_bound(body))
 
 
 def _is_open(condition: Expr, choice: Choose) -> bool:
@@ -135,7 +135,9 @@ def _room(variable: str, ir: SpecIR) -> float:
     for action in ir.actions:
         for part in parts_of(action.body):
             match part:
-                case Apply(op=Op.LT, args=(size, Const(value=int(most)))) if _reads(size, variable):
+                case Apply(op=Op.LT, args=(size, Const(value=int(most)))) if variable in state_read(
+                    size
+                ):
                     sizes.append(most)
     # A step that sends several messages may run out of room halfway.
     return min(sizes) - max((_most_put(one.body, variable) for one in ir.actions), default=0)
@@ -164,16 +166,12 @@ def _most_elements(collection: Expr) -> int:
 
 def _taken_from(body: Iterable[Stmt]) -> Iterator[str | None]:
     """The variables that statements take elements out of; None for any other change."""
-    for stmt in body:
+    for stmt in statements_of(body):
         match stmt:
             case Mutate(change, place) if change in _TAKES and not place.steps:
                 yield place.var
             case Assign() | Mutate():
                 yield None
-            case If(_, then, orelse):
-                yield from _taken_from((*then, *orelse))
-            case For(_, inner):
-                yield from _taken_from(inner)
 
 
 def _asks_only(stmt: Stmt, variable: str) -> bool:
@@ -183,17 +181,17 @@ def _asks_only(stmt: Stmt, variable: str) -> bool:
             return _grows(condition, variable)
         case If(condition, then, orelse):
             inner = all(_asks_only(one, variable) for one in (*then, *orelse))
-            return inner and not _reads(condition, variable)
+            return inner and variable not in state_read(condition)
         case For(binder, body):
             inner = all(_asks_only(one, variable) for one in body)
-            return inner and not _reads(binder, variable)
+            return inner and variable not in state_read(binder)
         case Mutate(_, place, args):
-            return not _reads((place.steps, args), variable)
+            return variable not in state_read((place.steps, args))
         case Assign(place, value):
-            return place.var != variable and not _reads((place.steps, value), variable)
+            return place.var != variable and variable not in state_read((place.steps, value))
         case Choose(binder):
-            return not _reads(binder, variable)
-    return not _reads(stmt, variable)
+            return variable not in state_read(binder)
+    return variable not in state_read(stmt)
 
 
 def _grows(condition: Expr, variable: str) -> bool:
@@ -202,13 +200,9 @@ def _grows(condition: Expr, variable: str) -> bool:
         case Apply(_, Op.AND | Op.OR, args):
             return all(_grows(arg, variable) for arg in args)
         case Apply(_, Op.CONTAINS, (Var(), element)):
-            return not _reads(element, variable)
+            return variable not in state_read(element)
         case Apply(_, Op.LT, (Apply(_, Op.COERCE, (size,)), Const() as room)):
             return _grows(replace(condition, args=(size, room)), variable)
         case Apply(_, Op.LT, (Apply(_, Op.SIZE, (Var(),)), Const())):
             return True
-    return not _reads(condition, variable)
-
-
-def _reads(root: object, variable: str) -> bool:
-    return any(isinstance(part, Var) and part.name == variable for part in parts_of(root))
+    return variable not in state_read(condition)

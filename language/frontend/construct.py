@@ -6,8 +6,8 @@ import operator
 from collections.abc import Callable, Sequence
 
 from ..ir.nodes import Apply, Const, Expr, Op, Span
-from ..ir.types import BOOL, IntType, NodeType, OptionType, SetType, Type
-from .typing_rules import most_elements, within
+from ..ir.types import BOOL, IntType, NodeType, OptionType, SetType, Type, is_subtype
+from .typing_rules import most_elements
 
 LIMIT = 2**62
 
@@ -75,7 +75,7 @@ def may_trap(expr: Expr) -> bool:
     """Whether evaluating may trap; True where it is not obvious."""
     if isinstance(expr, Apply):
         checked = expr.op in (Op.AT, Op.FLOORDIV, Op.MOD)  # NARROW follows a test, and never does
-        coerced = expr.op is Op.COERCE and not within(expr.args[0].type, expr.type)
+        coerced = expr.op is Op.COERCE and not is_subtype(expr.args[0].type, expr.type)
         return checked or coerced or any(map(may_trap, expr.args))
     return not isinstance(expr, Const) and hasattr(expr, "body")
 

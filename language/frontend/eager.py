@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..ir.definedness import parts_of
 from ..ir.nodes import Apply, Bind, Do, Expr, Op, Stmt
+from ..ir.walk import parts_of
 from .context import Body
 
 _FAILING = Op.AT, Op.FLOORDIV, Op.MOD

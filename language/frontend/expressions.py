@@ -26,11 +26,12 @@ from ..ir.types import (
     SetType,
     Type,
     UnionType,
+    is_subtype,
 )
 from . import construct, enumerations
 from .context import Body, Constant, Lost, Meaning, SpecObject
 from .scopes import assigned_names
-from .typing_rules import describe, fits, join, within
+from .typing_rules import describe, fits, join
 
 
 def expression(body: Body, node: ast.expr, expected: Type | None = None, label: str = "") -> Expr:
@@ -79,12 +80,12 @@ def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = ""
 
 def _stored(body: Body, expr: Expr, kind: Type, node: ast.expr, label: str) -> Expr:
     """The value of a node in a type that it is checked against, part by part where it has some."""
-    if expr.type == kind or within(expr.type, kind):
+    if expr.type == kind or is_subtype(expr.type, kind):
         return coerce(body, expr, kind, node, label)
 
     def part(inner: Expr, kind: Type, node: ast.expr) -> Expr:
         while isinstance(inner, Apply) and inner.op is Op.COERCE:
-            if not within(inner.args[0].type, inner.type):
+            if not is_subtype(inner.args[0].type, inner.type):
                 break
             inner = inner.args[0]
         return _stored(body, inner, kind, node, "")

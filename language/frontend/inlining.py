@@ -14,10 +14,11 @@ from ..diagnostics import Code
 from ..ir.drawing import parameter_of
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import ANY_INT, OptionType, Type
+from ..ir.walk import state_written
 from .aliases import note_alias
 from .context import Body, Constant, Meaning, SpecObject, open_body
 from .expressions import constant, expression, expression_hinted, meaning
-from .scopes import assigned_names, written_variables
+from .scopes import assigned_names
 
 MAX_DEPTH = 24
 
@@ -233,7 +234,7 @@ def inline_procedure(body: Body, target: Target, node: ast.Call) -> list[Stmt]:
     child.effects, child.guards = body.effects, body.guards
     binds = bind_arguments(body, child, target, node, by_value=True)
     statements, _ = block(child, without_docstring(child.node), None)
-    for variable in written_variables(statements):
+    for variable in state_written(statements):
         forget_variable(body, variable)
     return [*binds, *statements]
 

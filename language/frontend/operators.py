@@ -28,6 +28,7 @@ from ..ir.types import (
     SeqType,
     SetType,
     Type,
+    is_subtype,
 )
 from . import construct, eager, enumerations
 from .aliases import is_range, require_hashable
@@ -47,7 +48,7 @@ from .expressions import (
 )
 from .inlining import bind_local
 from .narrowing import contradictory, learn
-from .typing_rules import describe, fits, join, within
+from .typing_rules import describe, fits, join
 
 COMPARISONS = {ast.Lt: Op.LT, ast.LtE: Op.LE, ast.Gt: Op.LT, ast.GtE: Op.LE}
 ARITHMETIC = {
@@ -199,7 +200,9 @@ def _is_interned(kind: Type) -> bool:
     """True where CPython has one object for each value, so that `is` means `==`."""
     if isinstance(kind, OptionType):
         return _is_interned(kind.inner)
-    return kind == BOOL or isinstance(kind, EnumType | NodeType) or within(kind, IntType(-5, 256))
+    return (
+        kind == BOOL or isinstance(kind, EnumType | NodeType) or is_subtype(kind, IntType(-5, 256))
+    )
 
 
 def _needs_hint(node: ast.expr) -> bool:
@@ -243,7 +246,7 @@ def contains(
         inside = contains(body, collection, element, inner, left, node)
         return construct.junction(Op.AND, [present, inside], body.span(node))
     if not (isinstance(value.type, IntType) and isinstance(element, IntType)):
-        if fits(value.type, element) and not within(value.type, element):
+        if fits(value.type, element) and not is_subtype(value.type, element):
             return _found(body, collection, value, left, node)
         value = coerce(body, value, element, left)
     if construct.is_node_domain(collection) and not construct.may_trap(value):

@@ -6,8 +6,6 @@ import ast
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
 
-from ..ir.nodes import Assign, For, If, Mutate, Stmt
-
 _SCOPES = (ast.SetComp, ast.ListComp, ast.DictComp, ast.GeneratorExp, ast.Lambda)
 
 
@@ -74,16 +72,3 @@ def _changed_by(statement: ast.stmt) -> frozenset[str] | None:
 def attributes_in(node: ast.AST) -> tuple[str, ...]:
     """The attribute names in a piece of syntax, with repetitions."""
     return tuple(inner.attr for inner in ast.walk(node) if isinstance(inner, ast.Attribute))
-
-
-def written_variables(statements: Sequence[Stmt]) -> Iterator[str]:
-    """The state variables that statements store to or change, with repetitions."""
-    for statement in statements:
-        match statement:
-            case Assign() | Mutate():
-                yield statement.place.var
-            case If():
-                yield from written_variables(statement.then)
-                yield from written_variables(statement.orelse)
-            case For():
-                yield from written_variables(statement.body)

@@ -42,28 +42,6 @@ def fits(source: Type, target: Type) -> bool:
     return source == target
 
 
-def within(source: Type, target: Type) -> bool:
-    """Whether every value of `source` is a value of `target`, so that COERCE cannot trap."""
-    match source, target:
-        case IntType(a, b), IntType(c, d):
-            return c <= a and b <= d
-        case OptionType(a), OptionType(b):
-            return within(a, b)
-        case _, OptionType(b):
-            return within(source, b)
-        case RecordType(), UnionType(variants):
-            return source in variants
-        case UnionType(a), UnionType(b):
-            return set(a) <= set(b)
-        case SetType(a, m), SetType(b, n):
-            return within(a, b) and (n is None or (m is not None and m <= n))
-        case SeqType(a, m), SeqType(b, n):
-            return within(a, b) and m <= n
-        case MapType(k, a), MapType(j, b):
-            return k == j and within(a, b)
-    return source == target
-
-
 def join(a: Type, b: Type) -> Type | None:
     """The least type that holds the values of both, None where there is none."""
     if a is b or a == b:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from .nodes import For, If, Require, SpecIR, Stmt
+from .nodes import Require, SpecIR, Stmt
+from .walk import statements_of
 
 
 def bounds(spec: SpecIR) -> tuple[str, ...]:
@@ -14,12 +15,7 @@ def bounds(spec: SpecIR) -> tuple[str, ...]:
 
 
 def bounds_of(body: tuple[Stmt, ...]) -> Iterator[str]:
-    """What lies beyond each bound in some statements."""
-    for stmt in body:
-        match stmt:
-            case Require(beyond=beyond) if beyond:
-                yield beyond
-            case If(then=then, orelse=orelse):
-                yield from bounds_of((*then, *orelse))
-            case For(body=inner):
-                yield from bounds_of(inner)
+    """The description of each bound in some statements."""
+    return (
+        stmt.beyond for stmt in statements_of(body) if isinstance(stmt, Require) and stmt.beyond
+    )

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from .definedness import Known, bound_here, changed_in, conjuncts, defined, parts_of
+from .definedness import Known, defined
 from .nodes import Apply, Assign, Bind, Expr, For, If, Key, Local, Op, Stmt, Var
+from .walk import conjuncts, locals_bound, parts_of, state_written
 
 
 @dataclass(frozen=True)
@@ -38,8 +39,8 @@ def claim_of(loop: For, carried: frozenset[str], known: Known) -> Claim | None:
     *first, last = loop.body
     if loop.binder.condition is not None:
         return None
-    bound = bound_here(loop.body)
-    changed = _Changed(changed_in(loop.body), bound & carried, bound | {loop.binder.name})
+    bound = locals_bound(loop.body)
+    changed = _Changed(state_written(loop.body), bound & carried, bound | {loop.binder.name})
     inner = known.behind(loop.body).within(loop.binder)
     binds: list[Bind] = []
     for stmt in first:

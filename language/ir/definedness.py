@@ -7,16 +7,14 @@ inequalities, `smaller + gap <= larger`: enough for positions in sequences.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field, fields, replace
+from collections.abc import Iterable
+from dataclasses import dataclass, field, replace
 from itertools import islice
 
 from .nodes import (
     Apply,
-    Assign,
     Bind,
     Binder,
-    Choose,
     Comprehension,
     Const,
     Do,
@@ -24,38 +22,24 @@ from .nodes import (
     Fold,
     For,
     If,
-    Index,
-    Key,
     Local,
-    Mutate,
     Op,
-    Path,
-    Require,
     Stmt,
     Var,
 )
 from .signatures import max_size
 from .types import (
     ANY_INT,
-    BagType,
     IntType,
-    MapType,
     OptionType,
     RecordType,
     SeqType,
-    SetType,
     Type,
     UnionType,
+    is_subtype,
 )
+from .walk import locals_bound, parts_of, state_written
 
-_NODES = (
-    *(Const, Local, Var, Apply, Comprehension, Do, Binder, Path, Key, Index),
-    *(Assign, Mutate, Bind, Require, If, For, Choose),
-)
-_PARTS: dict[type, tuple[str, ...]] = {
-    node: tuple(item.name for item in fields(node) if item.name not in ("type", "span"))
-    for node in _NODES
-}
 Reads = frozenset[str]
 """What an expression reads: names of locals, and of state variables behind `self.`."""
 
@@ -157,7 +141,9 @@ class Known:
 
     def behind(self, body: tuple[Stmt, ...]) -> Known:
         """What is known after statements that may have run any number of times, or not at all."""
-        return self.without([*bound_here(body), *(f"self.{name}" for name in changed_in(body))])
+        return self.without(
+            [*locals_bound(body), *(f"self.{name}" for name in state_written(body))]
+        )
 
     def plain(self, expr: Expr) -> Expr:
         """An expression without names for values, and without the widening of ints."""
@@ -167,7 +153,9 @@ class Known:
             case Apply(IntType(), Op.COERCE, (inner,)):
                 return self.plain(inner)
             case Apply(args=args):
-                return replace(expr, args=tuple(map(self.plain, args)), label="")
+                return Apply(
+                    expr.type, expr.op, tuple(map(self.plain, args)), expr.name, "", expr.span
+                )
         return expr
 
     def at_most(self, smaller: Expr, larger: Expr, gap: int = 0, steps: int = _STEPS) -> bool:
@@ -266,16 +254,6 @@ def _run(body: Iterable[Stmt], known: Known) -> Known | None:
     return known
 
 
-def bound_here(body: tuple[Stmt | Expr, ...]) -> frozenset[str]:
-    """All names that are bound anywhere in statements."""
-    return frozenset(part.name for part in parts_of(body) if isinstance(part, Bind | Binder))
-
-
-def changed_in(body: tuple[Stmt, ...]) -> frozenset[str]:
-    """The state variables that statements change."""
-    return frozenset(part.place.var for part in parts_of(body) if isinstance(part, Assign | Mutate))
-
-
 def has_value(expr: Apply, known: Known) -> bool:
     """Whether an operator gives a value for values."""
     match expr.op:
@@ -328,44 +306,10 @@ def fitting(value: Expr, given: Type, wanted: Type, known: Known) -> bool:
                 return True
             return known.at_most(number(low), value) and known.at_most(value, number(high))
         case (OptionType(inner), OptionType(other)):
-            return _contained(inner, other)
+            return is_subtype(inner, other)
         case _, OptionType(inner):
             return fitting(value, given, inner, known)
-    return _contained(given, wanted)
-
-
-def _contained(given: Type, wanted: Type) -> bool:
-    """Whether every value of a type is one of another."""
-    match given, wanted:
-        case IntType(), IntType():
-            return wanted.low <= given.low and given.high <= wanted.high
-        case OptionType(inner), OptionType(other):
-            return _contained(inner, other)
-        case _, OptionType(inner):
-            return _contained(given, inner)
-        case RecordType(), UnionType():
-            return True
-        case UnionType(), UnionType():
-            return set(given.variants) <= set(wanted.variants)
-        case SetType(), SetType():
-            return _contained(given.element, wanted.element) and _roomy(
-                given.capacity, wanted.capacity
-            )
-        case SeqType(), SeqType():
-            return _contained(given.element, wanted.element) and given.capacity <= wanted.capacity
-        case MapType(), MapType():
-            return _contained(given.value, wanted.value)
-        case BagType(), BagType():
-            return (
-                _contained(given.element, wanted.element)
-                and given.copies <= wanted.copies
-                and _roomy(given.capacity, wanted.capacity)
-            )
-    return given == wanted
-
-
-def _roomy(given: int | None, wanted: int | None) -> bool:
-    return wanted is None or (given is not None and given <= wanted)
+    return is_subtype(given, wanted)
 
 
 def _ordered(op: Op, left: Expr, right: Expr, truth: bool) -> list[tuple[Expr, int, Expr]]:
@@ -414,27 +358,3 @@ def reads(expr: Expr) -> Reads:
         for part in parts_of(expr)
         if isinstance(part, Local | Var)
     )
-
-
-def conjuncts(test: Expr) -> tuple[Expr, ...]:
-    """The conditions that have to hold, one after the other, for a condition to hold."""
-    if isinstance(test, Apply) and test.op is Op.AND:
-        return tuple(part for arg in test.args for part in conjuncts(arg))
-    return (test,)
-
-
-def children(node: object) -> list[object]:
-    """What is right below a node of a body; no types and places."""
-    return [getattr(node, name) for name in _PARTS.get(type(node), ())]
-
-
-def parts_of(root: object) -> Iterator[object]:
-    """All that an expression or statement consists of, itself first; no types and places."""
-    todo = [root]
-    while todo:
-        part = todo.pop()
-        if isinstance(part, tuple):
-            todo += reversed(part)
-        elif type(part) in _PARTS:
-            yield part
-            todo += children(part)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from .definedness import Known, conjuncts, defined, parts_of
+from .definedness import Known, defined
 from .nodes import Action, Apply, Expr, Local, Op, Parameter, Require, Stmt
 from .types import (
     BagType,
@@ -20,6 +20,7 @@ from .types import (
     UnionType,
     cardinality,
 )
+from .walk import conjuncts, locals_read
 
 FEW = 4096
 """Values of a type that are tried, unless the first guard of all says better."""
@@ -89,7 +90,7 @@ def drawn(condition: Expr, parameter: Parameter) -> Expr | None:
     match condition:
         case Apply(op=Op.EQ, args=(left, right)):
             for wanted, value in ((left, right), (right, left)):
-                if _name(wanted) == parameter.name and parameter.name not in _locals(value):
+                if _name(wanted) == parameter.name and parameter.name not in locals_read(value):
                     return Apply(SetType(value.type, 1), Op.SET, (value,), span=condition.span)
     return None
 
@@ -132,8 +133,4 @@ def _name(expr: Expr) -> str | None:
 
 def _is_known(source: Expr, action: Action, depth: int) -> bool:
     """Whether a collection needs none of the parameters that have no value yet."""
-    return _locals(source).isdisjoint(later.name for later in action.parameters[depth:])
-
-
-def _locals(root: Expr) -> set[str]:
-    return {part.name for part in parts_of(root) if isinstance(part, Local)}
+    return locals_read(source).isdisjoint(later.name for later in action.parameters[depth:])

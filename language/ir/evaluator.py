@@ -36,6 +36,7 @@ from .nodes import (
 )
 from .traps import trap_at
 from .types import IntType, RecordType
+from .walk import has_choice
 
 
 @dataclass(frozen=True)
@@ -243,18 +244,10 @@ class Evaluator:
                     yield from self._guarded(rest, made, then)
 
     def _chooses(self, stmt: Stmt) -> bool:
-        """Whether there is a choice in a statement, so that it can end in several ways."""
-        known = self._choosing.get(id(stmt))
-        if known is None:
-            match stmt:
-                case If(_, then, orelse):
-                    known = any(map(self._chooses, (*then, *orelse)))
-                case For(_, body):
-                    known = any(map(self._chooses, body))
-                case _:
-                    known = isinstance(stmt, Choose)
-            self._choosing[id(stmt)] = known
-        return known
+        """True if a statement contains a choice, and so can end in several ways."""
+        if id(stmt) not in self._choosing:
+            self._choosing[id(stmt)] = has_choice((stmt,))
+        return self._choosing[id(stmt)]
 
     def _done(self, stmt: Stmt, branch: _Branch) -> bool:
         """Run a statement without a choice; False where the action is not enabled."""

@@ -6,6 +6,7 @@ import operator
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from itertools import repeat
 from typing import assert_never
 
 from ..domains import values_of
@@ -43,7 +44,7 @@ from .types import (
 )
 
 
-@dataclass
+@dataclass(slots=True)
 class Frame:
     """What names stand for while a body runs. `variables` is shared with inner frames."""
 
@@ -68,11 +69,11 @@ class Expressions:
 
     def value(self, expr: Expr, frame: Frame) -> Value:
         """The value of an expression."""
+        if isinstance(expr, Apply):  # the two usual cases come first: class patterns are slow
+            return self._apply(expr, frame)
+        if isinstance(expr, Local):
+            return frame.locals[expr.name]
         match expr:
-            case Apply():
-                return self._apply(expr, frame)
-            case Local():
-                return frame.locals[expr.name]
             case Var():
                 if expr.after:
                     assert frame.after is not None, "only step properties read the later state"
@@ -134,20 +135,31 @@ class Expressions:
                     raise AssertionError(f"not a pure statement: {stmt!r}")
 
     def _apply(self, expr: Apply, frame: Frame) -> Value:
+        args = expr.args
         if simple := _SIMPLE.get(expr.op):
-            return simple(*[self.value(arg, frame) for arg in expr.args])
+            if len(args) == 2:
+                return simple(self.value(args[0], frame), self.value(args[1], frame))
+            if len(args) == 1:
+                return simple(self.value(args[0], frame))
+            return simple(*map(self.value, args, repeat(frame)))
         match expr.op:
-            case Op.AND:
-                return all(self.value(arg, frame) for arg in expr.args)
-            case Op.OR:
-                return any(self.value(arg, frame) for arg in expr.args)
+            case Op.FIELD:
+                return getattr(self.value(args[0], frame), expr.name)
+            case Op.IS:
+                return type(self.value(args[0], frame)) is self.universe.records[expr.name]
+            case Op.AND | Op.OR:
+                decisive = expr.op is Op.OR
+                for arg in args:
+                    if bool(self.value(arg, frame)) is decisive:
+                        return decisive
+                return not decisive
             case Op.IF:
                 condition, then, orelse = expr.args
                 return self.value(then if self.value(condition, frame) else orelse, frame)
             case Op.DOMAIN:
                 assert isinstance(expr.type, SetType)
                 return frozenset(values_of(expr.type.element, self.universe))
-        return self._typed(expr, [self.value(arg, frame) for arg in expr.args])
+        return self._typed(expr, list(map(self.value, args, repeat(frame))))
 
     def _typed(self, expr: Apply, args: list[Value]) -> Value:
         """The operators that need a name, a type or the universe, or that can trap."""
@@ -161,10 +173,6 @@ class Expressions:
                     return args[0][args[1]]
                 except IndexError:
                     raise Trapped(trap_at(TrapKind.INDEX, expr)) from None
-            case Op.FIELD:
-                return getattr(args[0], expr.name)
-            case Op.IS:
-                return type(args[0]) is self.universe.records[expr.name]
             case Op.NARROW:
                 if not self._narrows(args[0], expr):
                     raise Trapped(trap_at(TrapKind.NARROW, expr))
@@ -191,9 +199,11 @@ class Expressions:
 
     def coerced(self, value: Value, source: Type, target: Type) -> Value:
         """A value of type `source` as one of type `target`; raises OutOfBoundError."""
+        if isinstance(target, IntType):
+            return _fitting(value, target.low <= value <= target.high)
+        if isinstance(source, RecordType):
+            return value  # its fields were checked when it was built
         match source, target:
-            case (IntType(), IntType(low, high)):
-                return _fitting(value, low <= value <= high)
             case (OptionType(inner), OptionType(wanted)):
                 return None if value is None else self.coerced(value, inner, wanted)
             case (_, OptionType(wanted)):
@@ -213,7 +223,7 @@ class Expressions:
                 bag = FrozenBag((self.coerced(k, inner, wanted), n) for k, n in value.items())
                 few = all(count <= copies for count in bag.values())
                 return _fitting(bag, few and (capacity is None or len(bag) <= capacity))
-        return value  # equal types, or a record into a union: the same value
+        return value  # equal types
 
     def _comprehension(self, expr: Comprehension, frame: Frame) -> Value:
         bodies = self._bodies(expr, 0, frame)

@@ -16,11 +16,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import lru_cache, partial
 
-from ..values import types_of
 from .claims import Claim, claim_of
-from .definedness import Known, binder_defined, children, defined, parts_of
+from .definedness import Known, binder_defined, defined
 from .nodes import (
     Apply,
     Assign,
@@ -28,6 +27,7 @@ from .nodes import (
     Binder,
     Choose,
     Comprehension,
+    Const,
     Do,
     Expr,
     Fold,
@@ -43,13 +43,16 @@ from .nodes import (
     Span,
     SpecIR,
     Stmt,
+    Var,
 )
 from .rounds import Rounds, Trouble
 from .types import NodeType, SeqType, Type
+from .walk import children, locals_read, types_of
 
 _Later = Callable[[], frozenset[str]]
 """The locals that are read later on, to be asked for: few statements want to know."""
 
+_LEAVES = (Const, Local, Var)
 _EITHER = frozenset({True, False})
 _TRUE = frozenset({True})
 
@@ -71,6 +74,7 @@ class Dependence:
     claim: Claim | None = None
 
 
+@lru_cache(maxsize=1024)
 def permuted(kind: Type) -> frozenset[str]:
     """The sorts of interchangeable nodes that values of a type have in them."""
     found = (part.sort for part in types_of((kind,)) if isinstance(part, NodeType))
@@ -178,8 +182,8 @@ class _Search:
 
     def _matters(self, node: object) -> bool:
         """Whether there is anything below a node that an order may decide."""
-        if isinstance(node, tuple):
-            return any(map(self._matters, node))
+        if isinstance(node, _LEAVES):
+            return False
         if id(node) not in self._matter:
             here = (isinstance(node, For) and bool(_unordered(node.binder))) or (
                 isinstance(node, Comprehension)
@@ -213,7 +217,7 @@ class _Search:
                 self._fold(expr, known, wanted)
             case Do(_, body, result):
                 before, self.of_step = self.of_step, False
-                known = self.block(body, known, partial(_locals, result))
+                known = self.block(body, known, partial(locals_read, result))
                 self.value(result, known, wanted)
                 self.of_step = before
 
@@ -253,10 +257,6 @@ def _each_defined(expr: Comprehension, known: Known) -> bool:
     return defined(expr.body, known)
 
 
-def _locals(*roots: object) -> frozenset[str]:
-    return frozenset(part.name for part in parts_of(roots) if isinstance(part, Local))
-
-
 def _after(body: tuple[Stmt, ...], later: _Later) -> frozenset[str]:
     """The locals that statements may read before they have set them, or that are read later."""
     return later() | frozenset(_exposed(body, set()))
@@ -267,16 +267,16 @@ def _exposed(body: Iterable[Stmt], bound: set[str]) -> Iterator[str]:
     for stmt in body:
         match stmt:
             case If(condition, then, orelse):
-                yield from _locals(condition) - bound
+                yield from locals_read(condition) - bound
                 arms = set(bound), set(bound)
                 yield from _exposed(then, arms[0])
                 yield from _exposed(orelse, arms[1])
                 bound |= arms[0] & arms[1]
             case For(binder, inner):
-                yield from _locals(binder.source, binder.condition) - bound
+                yield from locals_read(binder) - bound
                 yield from _exposed(inner, {*bound, binder.name})
             case _:
-                yield from _locals(stmt) - bound
+                yield from locals_read(stmt) - bound
                 match stmt:
                     case Bind(name) | Choose(Binder(name)):
                         bound.add(name)

@@ -24,8 +24,7 @@ Positions in source files are not printed. The IR must have passed `verify`.
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Iterable, Iterator
-from enum import Enum
+from collections.abc import Iterable
 from typing import assert_never
 
 from .nodes import (
@@ -64,6 +63,7 @@ from .types import (
     RecordType,
     Type,
 )
+from .walk import types_of
 
 
 def print_ir(spec: SpecIR) -> str:
@@ -92,34 +92,10 @@ def _spec(spec: SpecIR) -> Form:
 
 
 def _definitions(spec: SpecIR) -> list[EnumType | RecordType]:
-    """The named types of a spec (not those of its abstract specs alone): enumerations, then
-    records, inner ones first.
-    """
-    found: dict[EnumType | RecordType, None] = {}
-    visited: set[Type] = set()
-    parts = [getattr(spec, field.name) for field in dataclasses.fields(spec)]
-    for part in parts:
-        if part is spec.refinements:
-            part = tuple(item.mapping for item in spec.refinements)
-        for kind in _types_below(part, visited):
-            found.setdefault(kind)
+    """The named types that a spec itself uses: enumerations, then records, inner ones first."""
+    own = dataclasses.replace(spec, refinements=()), *(one.mapping for one in spec.refinements)
+    found = (k for k in types_of(own, inner_first=True) if isinstance(k, EnumType | RecordType))
     return sorted(found, key=lambda kind: isinstance(kind, RecordType))
-
-
-def _types_below(root: object, visited: set[Type]) -> Iterator[EnumType | RecordType]:
-    if isinstance(root, tuple):
-        for item in root:
-            yield from _types_below(item, visited)
-    elif dataclasses.is_dataclass(root) and not isinstance(root, Enum | type):
-        if isinstance(root, Type):
-            if root in visited:
-                return
-            visited.add(root)
-        for field in dataclasses.fields(root):
-            if field.name != "span":
-                yield from _types_below(getattr(root, field.name), visited)
-        if isinstance(root, EnumType | RecordType):
-            yield root
 
 
 def _definition(kind: EnumType | RecordType) -> Form:

@@ -10,17 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
-from .definedness import (
-    Known,
-    binder_defined,
-    bound_here,
-    changed_in,
-    conjuncts,
-    defined,
-    has_value,
-    number,
-    parts_of,
-)
+from .definedness import Known, binder_defined, defined, has_value, number
 from .nodes import (
     Apply,
     Assign,
@@ -47,6 +37,7 @@ from .nodes import (
     Var,
 )
 from .types import ANY_INT, BagType, IntType, SeqType, SetType, Type
+from .walk import conjuncts, locals_bound, parts_of, state_written
 
 Keys = tuple[Expr, ...]
 
@@ -113,8 +104,8 @@ class Rounds:
         self.loop = loop
         self.element = Local(loop.binder.type, loop.binder.name)
         self.carried = carried
-        self.inner = bound_here(loop.body) | {loop.binder.name}
-        self._changed = changed_in(loop.body)
+        self.inner = locals_bound(loop.body) | {loop.binder.name}
+        self._changed = state_written(loop.body)
         self.touched: dict[str, Touched] = {}
         self._guards: tuple[Expr, ...] = ()
         self._cuts = False  # a round may end the whole step
@@ -172,7 +163,7 @@ class Rounds:
 
     def _is_fixed(self, expr: Expr) -> bool:
         """Whether a plain expression has the same value in all rounds."""
-        changing = self.inner - bound_here((expr,))
+        changing = self.inner - locals_bound((expr,))
         return not any(
             (isinstance(part, Local) and part.name in changing)
             or (isinstance(part, Var) and part.name in self._changed)

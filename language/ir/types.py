@@ -180,3 +180,37 @@ def _bags(elements: int, copies: int, capacity: int | None) -> int:
     if capacity is None or capacity >= elements:
         return int((copies + 1) ** elements)
     return sum(comb(elements, size) * copies**size for size in range(capacity + 1))
+
+
+def is_subtype(source: Type, target: Type) -> bool:
+    """True if every value of `source` is a value of `target`, so that COERCE cannot trap."""
+    match source, target:
+        case IntType(), IntType():
+            return target.low <= source.low and source.high <= target.high
+        case OptionType(inner), OptionType(other):
+            return is_subtype(inner, other)
+        case _, OptionType(inner):
+            return is_subtype(source, inner)
+        case RecordType(), UnionType():
+            return source in target.variants
+        case UnionType(), UnionType():
+            return set(source.variants) <= set(target.variants)
+        case SetType(), SetType():
+            return is_subtype(source.element, target.element) and _roomy(
+                source.capacity, target.capacity
+            )
+        case SeqType(), SeqType():
+            return is_subtype(source.element, target.element) and source.capacity <= target.capacity
+        case MapType(), MapType():
+            return source.key == target.key and is_subtype(source.value, target.value)
+        case BagType(), BagType():
+            return (
+                is_subtype(source.element, target.element)
+                and source.copies <= target.copies
+                and _roomy(source.capacity, target.capacity)
+            )
+    return source == target
+
+
+def _roomy(source: int | None, target: int | None) -> bool:
+    return target is None or (source is not None and source <= target)

@@ -15,9 +15,7 @@ Run after the front end, after parsing text, and in tests. The rules, by number:
 
 from __future__ import annotations
 
-import dataclasses
 from collections.abc import Iterable, Iterator
-from enum import Enum
 
 from .body_rules import BodyRules, Problem, Report
 from .nodes import Action, Property, PropertyKind, Refinement, SpecIR
@@ -38,6 +36,7 @@ from .types import (
     Type,
     UnionType,
 )
+from .walk import types_of
 
 __all__ = ["Problem", "verify"]
 
@@ -138,9 +137,8 @@ def _unique(names: Iterable[str], what: str, report: Report) -> None:
 
 def _type_definitions(spec: SpecIR, report: Report) -> None:
     """Rule 2, over every type that occurs, also in nested abstract specs."""
-    seen: set[Type] = set()
     named: dict[str, Type] = {}
-    for kind in _all_types(spec, seen):
+    for kind in types_of(spec):
         for problem in _malformed(kind, spec.sorts):
             report(problem)
         if isinstance(kind, EnumType | RecordType):
@@ -151,21 +149,6 @@ def _type_definitions(spec: SpecIR, report: Report) -> None:
     for sort in spec.sorts:
         if sort.size < 1:
             report(f"the sort {sort.name!r} has no nodes")
-
-
-def _all_types(root: object, seen: set[Type]) -> Iterator[Type]:
-    if isinstance(root, tuple):
-        for item in root:
-            yield from _all_types(item, seen)
-    elif dataclasses.is_dataclass(root) and not isinstance(root, Enum | type):
-        if isinstance(root, Type):
-            if root in seen:
-                return
-            seen.add(root)
-            yield root
-        for item in dataclasses.fields(root):
-            if item.name != "span":
-                yield from _all_types(getattr(root, item.name), seen)
 
 
 def _malformed(kind: Type, sorts: tuple[Sort, ...]) -> Iterator[str]:

@@ -6,7 +6,7 @@ as terms over the state before the step. Choices nest what comes after them.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import assert_never
 
@@ -29,6 +29,7 @@ from ..ir.nodes import (
     Stmt,
 )
 from ..ir.types import BagType, BoolType, SeqType, SetType
+from ..ir.walk import has_choice, state_written, statements_of
 from .expressions import Expressions, one_copy, with_copy
 from .loops import Changed, Rounds
 from .scope import Scope
@@ -80,14 +81,14 @@ class Bodies(Expressions):
                     bound, inner = self.bind(binder, scope, places=True, admitted=True)
                     chosen = inner.closed(self.predicate(rest, inner, owed))
                     return conjunction(*parts, Quantified("\\E", bound, chosen))
-                case If(condition, then, orelse) if _chooses(stmt) or self._apart(stmt, rest):
-                    changing = touched((stmt, *rest)) & set(owed)
-                    if _chooses(stmt) and not changing:
+                case If(condition, then, orelse) if has_choice((stmt,)) or self._apart(stmt, rest):
+                    changing = set(owed) & state_written((stmt, *rest))
+                    if has_choice((stmt,)) and not changing:
                         changing = set(owed)  # a choice that gives no variable a value is no step
                     arms = (self._arm((*arm, *rest), scope, changing) for arm in (then, orelse))
                     parts.append(either(self.value(condition, scope), *arms))
                     return conjunction(*parts, *self.values(set(owed) - changing, scope))
-                case For() if _chooses(stmt):
+                case For() if has_choice((stmt,)):
                     following = self.predicate((*_rounds(stmt), *rest), scope, owed)
                     return conjunction(*parts, following)
                 case _:
@@ -100,8 +101,8 @@ class Bodies(Expressions):
 
     def _apart(self, stmt: If, rest: tuple[Stmt, ...]) -> bool:
         """Whether the arms of a last statement read better as steps of their own."""
-        guarded = any(isinstance(inner, Require) for inner in _below((stmt,)))
-        return not rest and (guarded or len(touched((stmt,))) > 1)
+        guarded = any(isinstance(inner, Require) for inner in statements_of((stmt,)))
+        return not rest and (guarded or len(state_written((stmt,))) > 1)
 
     def values(self, owed: Iterable[str], scope: Scope) -> list[Term]:
         """What the variables become, those that stay as they are last."""
@@ -218,9 +219,9 @@ class Bodies(Expressions):
         body = _round(loop)
         bound, inner = self.bind(binder, scope)
         places = []
-        rebound = {stmt.name for stmt in _below(body) if isinstance(stmt, Bind)}
+        rebound = {stmt.name for stmt in statements_of(body) if isinstance(stmt, Bind)}
         for ours, theirs, changing in (
-            (scope.variables, inner.variables, touched(body)),
+            (scope.variables, inner.variables, state_written(body)),
             (scope.locals, inner.locals, rebound & scope.locals.keys()),
         ):
             for name in sorted(changing):
@@ -256,17 +257,6 @@ def _never(required: Term) -> bool:
     return required == FALSE
 
 
-def _below(body: tuple[Stmt, ...]) -> Iterator[Stmt]:
-    """Statements, and those in their arms and rounds."""
-    for stmt in body:
-        yield stmt
-        match stmt:
-            case If(_, then, orelse):
-                yield from _below((*then, *orelse))
-            case For(_, inner):
-                yield from _below(inner)
-
-
 def _round(loop: For) -> tuple[Stmt, ...]:
     """The body of a loop, with the condition under which it is run."""
     condition = loop.binder.condition
@@ -295,12 +285,3 @@ def _refused(stmt: Stmt) -> UsageError:
         f"{line}`choose` in a loop can be written in TLA+ only where the loop runs over a range of "
         "numbers that the parameters fix"
     )
-
-
-def touched(body: tuple[Stmt, ...]) -> set[str]:
-    """The variables that statements may change."""
-    return {stmt.place.var for stmt in _below(body) if isinstance(stmt, Assign | Mutate)}
-
-
-def _chooses(stmt: Stmt) -> bool:
-    return any(isinstance(inner, Choose) for inner in _below((stmt,)))

@@ -21,7 +21,7 @@ from ..ir.types import (
     UnionType,
     cardinality,
 )
-from ..values import types_of
+from ..ir.walk import types_of
 from .names import KEYWORDS, identifier
 from .terms import (
     FALSE,

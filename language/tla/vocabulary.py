@@ -36,7 +36,7 @@ from ..ir.types import (
     Type,
     UnionType,
 )
-from ..values import types_of
+from ..ir.walk import types_of
 from .library import NAMES
 from .names import KEYWORDS, Names, distinct, free
 from .terms import Call, Listed, Name, Record, Term

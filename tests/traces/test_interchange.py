@@ -23,7 +23,7 @@ from quorate.language import instantiate
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Const, SpecIR, Variable
 from quorate.language.ir.types import BOOL, NodeType
-from quorate.language.values import types_of
+from quorate.language.ir.walk import types_of
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
 from quorate.tests.traces.shop import Ballot, Bully, NoOp, Probe, Renamed, Reply, Shop
 from quorate.tests.traces.support import (

@@ -26,8 +26,9 @@ from quorate.language.ir.types import (
     SetType,
     UnionType,
 )
+from quorate.language.ir.walk import types_of
 from quorate.language.labels import Label, Trap
-from quorate.language.values import FrozenMap, Universe, types_of
+from quorate.language.values import FrozenMap, Universe
 from quorate.tests.language.odd_specs import Level, Levels
 from quorate.tests.traces.support import (
     TYPES,

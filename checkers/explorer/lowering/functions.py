@@ -15,10 +15,7 @@ from ....language.ir.drawing import drawn, element_of, guards, membership
 from ....language.ir.nodes import (
     Action,
     Apply,
-    Choose,
     Expr,
-    For,
-    If,
     Op,
     Parameter,
     Property,
@@ -37,6 +34,7 @@ from ....language.ir.types import (
     UnionType,
     cardinality,
 )
+from ....language.ir.walk import has_choice, locals_read, state_written
 from ..control import LEAVE_OUT
 from ..layout import DENSE_LIMIT, Bits, StateLayout, layout_of
 from . import collections, shapes
@@ -46,9 +44,8 @@ from .expressions import adapted, condition, each_of_type, jump_if, lower, lower
 from .fusion import fused
 from .masks import Tables
 from .restriction import variants
-from .rewriting import free_names
 from .safety import safe
-from .statements import Statements, Working, changed_variables, write_guard
+from .statements import Statements, Working, write_guard
 from .symmetry import SymmetryFunctions
 from .text import Function, Module, Pointer, Word
 
@@ -124,7 +121,7 @@ class SpecFunctions:
         cx = self._context(fn, on_trap)
         given = state_places(self.layout, "%state", fn)
         cx.variables = given
-        working = Working.of(fn, self.layout, changed_variables(action.body))
+        working = Working.of(fn, self.layout, state_written(action.body))
         successors = _Successors(fn, self.layout.words, "%start", keep="%keep")
         successors.reserve(most_successors(action))
         end = fn.block()
@@ -323,25 +320,12 @@ class _Successors:
 
 def most_successors(action: Action) -> int | None:
     """How many successors an action can have at most; None where choices make that unclear."""
-    if chooses(action.body):
+    if has_choice(action.body):
         return None
     most = 1
     for parameter in action.parameters:
         most *= cardinality(parameter.type)
     return most
-
-
-def chooses(body: tuple[Stmt, ...]) -> bool:
-    """Whether there is a choice anywhere in a body."""
-    for stmt in body:
-        match stmt:
-            case Choose():
-                return True
-            case If(then=then, orelse=orelse) if chooses((*then, *orelse)):
-                return True
-            case For(body=inner) if chooses(inner):
-                return True
-    return False
 
 
 def _split(action: Action) -> tuple[list[Require], list[Require], tuple[Stmt, ...]]:
@@ -407,7 +391,7 @@ class _Bindings:
         left: list[Require] = []
         for guard in self.guards:
             early = not left or (safe(guard.condition) and all(safe(g.condition) for g in left))
-            if early and not free_names(guard) & unbound:
+            if early and not locals_read(guard) & unbound:
                 ready.append(guard)
             else:
                 left.append(guard)
@@ -421,7 +405,7 @@ class _Bindings:
             source = membership(guard.condition, parameter)
             if source is None and large and (position == 0 or safe(guard.condition)):
                 source = drawn(guard.condition, parameter)
-            if source is not None and not free_names(source) & unbound:
+            if source is not None and not locals_read(source) & unbound:
                 if position == 0:
                     self.guards.pop(0)
                     return source

@@ -9,32 +9,19 @@ into a trap (an early end of the loop would hide it).
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any, cast
 
 from ....language.ir.nodes import Binder, Comprehension, Expr, Fold
-from .rewriting import (
-    N,
-    below,
-    bound_names,
-    conjunction,
-    conjuncts,
-    mapped,
-    substituted,
-)
+from ....language.ir.walk import N, locals_bound, parts_of, rewritten, substituted
+from .rewriting import conjunction, conjuncts
 from .safety import safe
 
-_BODY = 8
+_BODY = 2
 """Nodes of an expression that may be written out for each use of what it stands for."""
 
 
 def fused(node: N) -> N:
-    """A statement, expression or tuple of them, with its comprehensions fused."""
-
-    def change(part: Any) -> Any:
-        part = mapped(part, change)
-        return _fused(part) if isinstance(part, Comprehension) else part
-
-    return cast(N, change(node))
+    """A tree with its comprehensions fused."""
+    return rewritten(node, Comprehension, _fused)
 
 
 def _fused(expr: Comprehension) -> Comprehension:
@@ -50,7 +37,7 @@ def _fused(expr: Comprehension) -> Comprehension:
 def _can(expr: Comprehension, position: int, source: Comprehension) -> bool:
     if source.fold is not Fold.SET or not safe(source):
         return False
-    inner = bound_names(source)
+    inner = locals_bound(source)
     others = replace(
         expr,
         binders=(
@@ -59,8 +46,8 @@ def _can(expr: Comprehension, position: int, source: Comprehension) -> bool:
             *expr.binders[position + 1 :],
         ),
     )
-    short = len(list(below(source.body))) <= _BODY and not bound_names(source.body)
-    return short and not inner & bound_names(others)
+    short = len(list(parts_of(source.body))) <= _BODY and not locals_bound(source.body)
+    return short and not inner & locals_bound(others)
 
 
 def _in_place(expr: Comprehension, position: int, source: Comprehension) -> Comprehension:

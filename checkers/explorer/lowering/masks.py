@@ -17,11 +17,11 @@ from ....language.domains import values_of
 from ....language.ir.expressions import Expressions, Frame
 from ....language.ir.nodes import Const, Expr, Local, SpecIR, Var
 from ....language.ir.types import Type, cardinality
+from ....language.ir.walk import locals_bound, locals_read, mapped, reads_names, substituted
 from ....language.labels import Trapped
 from ....language.values import Universe, Value
 from ..codec import Values
 from ..layout import WORD, Layout, enumerable
-from .rewriting import below, bound_names, free_names, mapped
 from .safety import safe
 
 MOST_ROWS = 1024
@@ -30,6 +30,7 @@ MOST_EVALUATIONS = 40_000
 """Of one table: combinations of keys, words in all, and what it may take to fill it."""
 
 _KEY = "key {}"
+_ELEMENT = "the element"
 
 
 @dataclass(frozen=True)
@@ -46,6 +47,7 @@ class Tables:
     def __init__(self, spec: SpecIR) -> None:
         self._universe = Universe.of(spec)
         self._values: dict[Type, list[Value]] = {}
+        self._rows: dict[tuple[Type, int, Expr], tuple[int, ...] | None] = {}
 
     def masks(
         self, name: str, kind: Type, conditions: Sequence[Expr]
@@ -59,7 +61,7 @@ class Tables:
         elements = self._all(kind) if left and cardinality(kind) <= MOST_EVALUATIONS else []
         admitted = (1 << len(elements)) - 1
         while left and elements:
-            made = self._mask(name, elements, admitted, left[0])
+            made = self._mask(name, kind, admitted, left[0])
             if made is None:
                 break
             left.pop(0)
@@ -81,29 +83,37 @@ class Tables:
             self._values[kind] = list(values_of(kind, self._universe))
         return self._values[kind]
 
-    def _mask(
-        self, name: str, elements: Sequence[Value], admitted: int, condition: Expr
-    ) -> Mask | None:
+    def _mask(self, name: str, kind: Type, admitted: int, condition: Expr) -> Mask | None:
         """The mask of a condition; None where it would be too large, or may run into a trap."""
-        keys = _Keys(name, bound_names(condition))
+        keys = _Keys(name, locals_bound(condition))
         test = keys.replaced(condition)
         if test is None:
             return None
-        count = 1
+        count, elements = 1, self._all(kind)
         for key in keys.found:
             count *= cardinality(key.type)
         words = (len(elements) + WORD - 1) // WORD
         large = count > MOST_ROWS or count * words > MOST_WORDS
         if large or count * admitted.bit_count() > MOST_EVALUATIONS:
             return None
-        expressions = Expressions(self._universe)
+        # Inlined helpers repeat the same condition with other names.
+        table = kind, admitted, substituted(test, name, Local(kind, _ELEMENT))
+        if table not in self._rows:
+            self._rows[table] = self._filled(*table, keys.found)
+        rows = self._rows[table]
+        return None if rows is None else Mask(tuple(keys.found), rows)
+
+    def _filled(
+        self, kind: Type, admitted: int, test: Expr, keys: Sequence[Expr]
+    ) -> tuple[int, ...] | None:
+        """Evaluate a test for all keys and admitted elements; None if it traps."""
+        expressions, elements = Expressions(self._universe), self._all(kind)
         chosen = [(1 << at, element) for at, element in enumerate(elements) if admitted >> at & 1]
-        combinations = product(*(self._all(key.type) for key in keys.found))
+        combinations = product(*(self._all(key.type) for key in keys))
         try:
-            rows = [_row(expressions, test, name, chosen, _named(v)) for v in combinations]
+            return tuple(_row(expressions, test, chosen, _named(v)) for v in combinations)
         except Trapped:
             return None
-        return Mask(tuple(keys.found), tuple(rows))
 
 
 def _named(values: tuple[Value, ...]) -> dict[str, Value]:
@@ -113,13 +123,12 @@ def _named(values: tuple[Value, ...]) -> dict[str, Value]:
 def _row(
     expressions: Expressions,
     test: Expr,
-    name: str,
     elements: Sequence[tuple[int, Value]],
     keys: dict[str, Value],
 ) -> int:
     row = 0
     for bit, element in elements:
-        if expressions.value(test, Frame({}, None, {**keys, name: element})):
+        if expressions.value(test, Frame({}, None, {**keys, _ELEMENT: element})):
             row |= bit
     return row
 
@@ -127,7 +136,7 @@ def _row(
 class _Keys:
     """Takes out of a condition what does not depend on the element."""
 
-    def __init__(self, name: str, bound: set[str]) -> None:
+    def __init__(self, name: str, bound: frozenset[str]) -> None:
         self.found: list[Expr] = []
         self._inner = {name, *bound}
 
@@ -142,7 +151,7 @@ class _Keys:
     def _replaced(self, node: Any) -> Any:
         if isinstance(node, Const) or not isinstance(node, Expr):
             return mapped(node, self._replaced)
-        if free_names(node) & self._inner or not _reads(node):
+        if locals_read(node) & self._inner or not reads_names(node):
             if isinstance(node, Local):
                 return node
             return mapped(node, self._replaced)
@@ -157,8 +166,3 @@ class _Keys:
 
 class _TooLargeError(Exception):
     """Something that a condition depends on has too many values."""
-
-
-def _reads(node: object) -> bool:
-    """Whether an expression depends on anything outside."""
-    return any(isinstance(item, Local | Var) for item in below(node))

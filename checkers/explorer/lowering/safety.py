@@ -21,13 +21,15 @@ from ....language.ir.nodes import (
 )
 from ....language.ir.types import (
     BagType,
-    IntType,
+    Collection,
+    MapType,
     OptionType,
     RecordType,
     SeqType,
     SetType,
     Type,
     UnionType,
+    is_subtype,
 )
 from ..layout import Array, Bits, LayoutError, layout_of
 
@@ -95,24 +97,14 @@ def _defined(expr: Apply, facts: Facts) -> bool:
             divisor = expr.args[1]
             return isinstance(divisor, Const) and divisor.value != 0
         case Op.COERCE:
-            return _fits(expr.args[0].type, expr.type)
+            source = expr.args[0]
+            inner = expr.type.inner if isinstance(expr.type, OptionType) else expr.type
+            # A collection that is converted is built anew, and its layout may run out of room.
+            rebuilt = isinstance(inner, Collection | MapType) and inner != source.type
+            return is_subtype(source.type, expr.type) and not rebuilt
         case Op.AT:
             return False
     return _has_room(expr.type)
-
-
-def _fits(given: Type, wanted: Type) -> bool:
-    """Whether every value of a type is one of another."""
-    match given, wanted:
-        case IntType(), IntType():
-            return wanted.low <= given.low and given.high <= wanted.high
-        case OptionType(inner), OptionType(other):
-            return _fits(inner, other)
-        case _, OptionType(inner):
-            return _fits(given, inner)
-        case RecordType(), UnionType():
-            return True
-    return given == wanted
 
 
 def _has_room(kind: Type) -> bool:

@@ -28,6 +28,7 @@ from ....language.ir.nodes import (
     TrapKind,
 )
 from ....language.ir.types import BagType, MapType, SetType
+from ....language.ir.walk import has_choice
 from ..layout import Bits, LayoutError, StateLayout, layout_of
 from . import collections, sequences
 from .access import Place, Value, clear, item_place, length_of, put, read, write
@@ -66,7 +67,7 @@ class Working:
     wide: dict[str, Pointer]
 
     @classmethod
-    def of(cls, fn: Function, layout: StateLayout, changed: set[str]) -> Working:
+    def of(cls, fn: Function, layout: StateLayout, changed: frozenset[str]) -> Working:
         """Slots for these variables, not initialised."""
         words: dict[int, Pointer] = {}
         wide: dict[str, Pointer] = {}
@@ -136,35 +137,6 @@ def _runs(words: list[int]) -> list[tuple[int, int]]:
         else:
             runs.append((word, word + 1))
     return runs
-
-
-def changed_variables(body: tuple[Stmt, ...]) -> set[str]:
-    """The variables that statements may change."""
-    names: set[str] = set()
-    for stmt in body:
-        match stmt:
-            case Assign(place) | Mutate(_, place):
-                names.add(place.var)
-            case If(_, then, orelse):
-                names |= changed_variables((*then, *orelse))
-            case For(_, inner):
-                names |= changed_variables(inner)
-    return names
-
-
-def has_choice(body: tuple[Stmt, ...]) -> bool:
-    """Whether there is a choice somewhere in the statements."""
-    for stmt in body:
-        match stmt:
-            case Choose():
-                return True
-            case If(_, then, orelse):
-                if has_choice((*then, *orelse)):
-                    return True
-            case For(_, inner):
-                if has_choice(inner):
-                    return True
-    return False
 
 
 def write_guard(cx: Context, stmt: Require, following: str) -> None:

@@ -39,6 +39,7 @@ from ....language.ir.types import (
     Type,
     UnionType,
 )
+from ....language.ir.walk import find, types_of
 from ....language.values import Value
 from ..prove.lifting import Ordered
 
@@ -125,8 +126,8 @@ def _renamed(expr: Expr, names: Mapping[str, str]) -> Expr:
 def _with_quorums(root: object) -> set[str]:
     """The node sets of which a spec asks whether some are a quorum."""
     found: set[str] = set()
-    for part in _inside(root):
-        if isinstance(part, Apply) and part.op is Op.QUORUM:
+    for part in find(root, Apply):
+        if part.op is Op.QUORUM:
             whole = part.args[1].type
             if isinstance(whole, SetType) and isinstance(whole.element, NodeType):
                 found.add(whole.element.sort.name)
@@ -169,7 +170,7 @@ class Grammar:
         found: dict[str, Range] = {}
         for sort in instance.ir.sorts:
             found[sort.name] = Range(NodeType(sort), f"spec.{sort.name}")
-        for kind in _inside(self._kinds):
+        for kind in types_of(self._kinds):
             if isinstance(kind, Ordered):
                 known = found.get(kind.parameter)
                 low = kind.low
@@ -373,27 +374,6 @@ def _range_of(kind: Any) -> str | None:
 
 
 def _constants(instance: Instance) -> tuple[int, ...]:
-    """The numbers with which variables begin: what stands for `none yet` is one of them."""
-    found: set[int] = set()
-
-    def look(expr: Any) -> None:
-        if isinstance(expr, Const) and type(expr.value) is int:
-            found.add(expr.value)
-        elif isinstance(expr, Apply):
-            for arg in expr.args:
-                look(arg)
-
-    for variable in instance.ir.variables:
-        look(variable.initial)
-    return tuple(sorted(found))
-
-
-def _inside(root: Any) -> Iterator[Any]:
-    """All types inside types."""
-    if isinstance(root, tuple):
-        for item in root:
-            yield from _inside(item)
-    elif hasattr(root, "__dataclass_fields__"):
-        yield root
-        for name in root.__dataclass_fields__:
-            yield from _inside(getattr(root, name))
+    """The integers in initial values, among them any that stands for "none yet"."""
+    literals = find(instance.ir.variables, Const)
+    return tuple(sorted({one.value for one in literals if type(one.value) is int}))

@@ -25,6 +25,7 @@ from ....language.failures import UsageError
 from ....language.instance import Instance
 from ....language.ir.nodes import Apply, Const, Expr, Op, Span, SpecIR
 from ....language.ir.types import BagType, IntType, SetType, Sort
+from ....language.ir.walk import find, types_of
 from ....language.shape import parameter_attributes
 
 LIMIT = "limit"
@@ -189,36 +190,19 @@ def extents(ir: Any) -> dict[str, Ordered]:
     return found
 
 
-def _ranges(root: Any) -> Iterator[Ordered]:
-    """What ranges consist of, where that is ordered values."""
-    if isinstance(root, tuple):
-        for item in root:
-            yield from _ranges(item)
-    elif hasattr(root, "__dataclass_fields__"):
-        if isinstance(root, Apply) and root.op is Op.RANGE:
-            yield from _ordered(root.type)
-        for name in root.__dataclass_fields__:
-            yield from _ranges(getattr(root, name))
+def _ranges(ir: Any) -> Iterator[Ordered]:
+    """The ordered element types of ranges."""
+    return _ordered(tuple(one.type for one in find(ir, Apply) if one.op is Op.RANGE))
 
 
 def declared(ir: Any) -> Iterator[Ordered]:
     """The ordered types of variables and of parameters of actions."""
-    for kind in [v.type for v in ir.variables]:
-        yield from _ordered(kind)
-    for kind in [p.type for action in ir.actions for p in action.parameters]:
-        yield from _ordered(kind)
+    parameters = (one for action in ir.actions for one in action.parameters)
+    return _ordered(tuple(one.type for one in (*ir.variables, *parameters)))
 
 
 def _ordered(root: Any) -> Iterator[Ordered]:
-    """The ordered types inside a type."""
-    if isinstance(root, Ordered):
-        yield root
-    elif isinstance(root, tuple):
-        for item in root:
-            yield from _ordered(item)
-    elif hasattr(root, "__dataclass_fields__"):
-        for name in root.__dataclass_fields__:
-            yield from _ordered(getattr(root, name))
+    return (kind for kind in types_of(root) if isinstance(kind, Ordered))
 
 
 class _Lift:

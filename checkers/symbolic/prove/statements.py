@@ -11,7 +11,6 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ....language.ir.nodes import (
-    Apply,
     Assign,
     Bind,
     Change,
@@ -21,12 +20,12 @@ from ....language.ir.nodes import (
     If,
     Key,
     Mutate,
-    Op,
     Require,
     Span,
     Stmt,
 )
 from ....language.ir.types import MapType, OptionType, SetType
+from ....language.ir.walk import conjuncts
 from .. import bits
 from ..bits import Bit
 from .expressions import Expressions, Frame, checked, united
@@ -93,7 +92,7 @@ class Statements:
     def _statement(self, stmt: Stmt, made: Body) -> None:
         match stmt:
             case Require(condition):
-                for part in _parts(condition):
+                for part in conjuncts(condition):
                     self._require(part, made)
             case If(condition, then, orelse):
                 self._branch(self._condition(condition, made), then, orelse, made)
@@ -245,10 +244,3 @@ def _has_integers(kind: Any) -> bool:
         case OptionType(inner) | SetType(inner) | MapType(_, inner):
             return _has_integers(inner)
     return isinstance(kind, Ordered)
-
-
-def _parts(condition: Expr) -> list[Expr]:
-    """The conjuncts of a condition: each by itself can be left out."""
-    if isinstance(condition, Apply) and condition.op is Op.AND:
-        return [part for arg in condition.args for part in _parts(arg)]
-    return [condition]

@@ -22,7 +22,7 @@ from ....language.ir.types import (
 from .. import bits
 from ..bits import Bit
 from .lifting import Ordered
-from .logic import Logic, exists, forall
+from .logic import Logic, forall
 from .values import (
     Case,
     End,
@@ -322,12 +322,5 @@ class Unknowns(ABC):
         """Whether the body holds for all values of a type."""
         return bits.every(
             forall(case.variables, bits.implies(case.fits, body(case.value)))
-            for case in self.cases(kind)
-        )
-
-    def for_some(self, kind: Any, body: Callable[[Meaning], Bit]) -> Bit:
-        """Whether the body holds for some value of a type."""
-        return bits.some(
-            exists(case.variables, bits.both(case.fits, body(case.value)))
             for case in self.cases(kind)
         )
