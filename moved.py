@@ -16,11 +16,29 @@ from typing import Any
 #   old.module > one.module other    names that it no longer has are in these modules
 #   old.module:Name = module:Name    a single name has moved or changed
 TABLE = """
+checkers.explorer.codegen:Code = checkers.explorer.codegen:LinkedCode
+checkers.explorer.lowering.access:Place = checkers.explorer.lowering.access:Location
+checkers.explorer.lowering.functions:chooses = language.ir.walk:has_choice
+checkers.explorer.lowering.rewriting > language.ir.walk
+checkers.explorer.lowering.rewriting:below = language.ir.walk:parts_of
+checkers.explorer.lowering.rewriting:bound_names = language.ir.walk:locals_bound
+checkers.explorer.lowering.rewriting:free_names = language.ir.walk:locals_read
+checkers.explorer.lowering.rewriting:parts = language.ir.walk:children
+checkers.explorer.lowering.statements:changed_variables = language.ir.walk:state_written
+checkers.explorer.search:Finding = checkers.explorer.search:SearchHit
 checkers.mutation.places:Place = checkers.mutation.places:MutationSite
 checkers.mutation.sharing > checkers.processes
 checkers.mutation.trials:Code = checkers.mutation.trials:MutationTarget
+checkers.simulation.code:Code = checkers.simulation.code:PredicateWriter
+checkers.simulation.plain:below = language.ir.walk:children
+checkers.simulation.plain:locals_of = language.ir.walk:locals_read
+checkers.simulation.plain:parts = language.ir.walk:parts_of
 checkers.stateful.code:Code = checkers.stateful.code:NativeCalls
 checkers.stateful.stepper:Finding = checkers.stateful.stepper:Observation
+checkers.validation.kinds > checkers.validation.expressions
+checkers.validation.kinds:always_fits = language.ir.types:is_subtype
+checkers.validation.kinds:bound = language.ir.walk:locals_bound
+checkers.validation.kinds:reads = language.ir.walk:reads_names
 cli.apart > checkers.processes
 cli.check > cli.results cli.result_json cli.settings
 cli.check:Report = cli.results:CheckReport
@@ -66,6 +84,16 @@ implementations.three_phase_commit.termination:rule = implementations.three_phas
 implementations.two_phase_commit.effects > implementations.contract
 implementations.two_phase_commit.errors = implementations.contract.errors
 implementations.two_phase_commit.persistence > implementations.two_phase_commit.records implementations.contract
+language.adopt:Place = language.adopt:Destination
+language.frontend.build:MAX_BINDINGS = language.frontend.build:MOST_TRIED
+language.frontend.scopes:written_variables = language.ir.walk:state_written
+language.frontend.typing_rules:within = language.ir.types:is_subtype
+language.ir.body_rules:Report = language.ir.body_rules:ProblemSink
+language.ir.definedness > language.ir.walk
+language.ir.definedness:bound_here = language.ir.walk:locals_bound
+language.ir.definedness:changed_in = language.ir.walk:state_written
+language.ir.evaluator > language.ir.drawing
+language.tla.bodies:touched = language.ir.walk:state_written
 models.consensus.spec = models.paxos.consensus
 models.distributed_lock.spec = models.locks.distributed
 models.lock_service.spec = models.locks.service

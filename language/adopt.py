@@ -34,16 +34,16 @@ from .values import FrozenBag, FrozenMap, Node, Universe, Value, order_key
 
 
 @dataclasses.dataclass(frozen=True)
-class Place:
+class Destination:
     """Where a value is stored: its declared type, the name messages use, the instance's world."""
 
     type: Type
     subject: str
     universe: Universe
 
-    def of(self, inner: Type, subject: str | None = None) -> Place:
+    def of(self, inner: Type, subject: str | None = None) -> Destination:
         """A place inside this one."""
-        return Place(inner, subject or self.subject, self.universe)
+        return Destination(inner, subject or self.subject, self.universe)
 
 
 class Live:
@@ -119,7 +119,7 @@ def out_of_bound(subject: str, value: object, allowed: str) -> NoReturn:
     trap(TrapKind.BOUND, subject, f"{subject} would be {value!r}; it is declared as {allowed}")
 
 
-def adopt(value: Any, place: Place) -> Any:
+def adopt(value: Any, place: Destination) -> Any:
     """A live copy of `value` for `place`.
 
     Raises `Trapped` (BOUND) where the value is outside the declared bounds, TypeError where it is
@@ -142,7 +142,7 @@ def adopt(value: Any, place: Place) -> Any:
             return check(value, place)
 
 
-def check(value: Any, place: Place) -> Value:
+def check(value: Any, place: Destination) -> Value:
     """The frozen form of `value`, within the bounds of `place`; raises as `adopt` does."""
     match place.type:
         case BoolType():
@@ -168,7 +168,7 @@ def check(value: Any, place: Place) -> Value:
     raise TypeError(f"{place.subject}: {value!r} is not a value of its declared type")
 
 
-def _check_record(value: Any, place: Place) -> Value:
+def _check_record(value: Any, place: Destination) -> Value:
     kind = place.type
     variants = kind.variants if isinstance(kind, UnionType) else (kind,)
     for variant in variants:
@@ -184,7 +184,7 @@ def _check_record(value: Any, place: Place) -> Value:
     raise TypeError(f"{place.subject}: {value!r} is not a value of its declared type")
 
 
-def _check_collection(value: Any, place: Place) -> Value:
+def _check_collection(value: Any, place: Destination) -> Value:
     match place.type:
         case SetType(element, capacity):
             items = FrozenSet(check(item, place.of(element)) for item in value)
@@ -207,7 +207,7 @@ def check_size(size: int, capacity: int | None, subject: str, what: str) -> None
         out_of_bound(subject, f"{size} {what}", f"at most {capacity} {what}")
 
 
-def _check_bag(value: Any, place: Place, kind: BagType) -> FrozenBag[Any]:
+def _check_bag(value: Any, place: Destination, kind: BagType) -> FrozenBag[Any]:
     counts: dict[Any, int] = {}
     pairs = value.items() if isinstance(value, Mapping) else ((item, 1) for item in value)
     for item, copies in pairs:
@@ -218,7 +218,7 @@ def _check_bag(value: Any, place: Place, kind: BagType) -> FrozenBag[Any]:
     return FrozenBag({key: counts[key] for key in sorted(counts, key=order_key)})
 
 
-def _check_map(value: Any, place: Place, kind: MapType) -> FrozenMap[Any, Any]:
+def _check_map(value: Any, place: Destination, kind: MapType) -> FrozenMap[Any, Any]:
     keys = list(values_of(kind.key, place.universe))
     if isinstance(value, Each):
         single = check(value.value, place.of(kind.value))

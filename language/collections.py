@@ -11,9 +11,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Generic, overload
 
 from .adopt import (
+    Destination,
     Empty,
     Live,
-    Place,
     adopt,
     check,
     check_size,
@@ -65,14 +65,14 @@ class Set(Live, Generic[T]):
 
     __slots__ = ("_items", "_place")
     _items: set[Any]
-    _place: Place | None
+    _place: Destination | None
 
     def __init__(self, items: Iterable[T] = ()) -> None:
         self._items = {freeze(item) for item in items}
         self._place = None
 
     @classmethod
-    def at(cls, place: Place, items: Iterable[Any]) -> Set[Any]:
+    def at(cls, place: Destination, items: Iterable[Any]) -> Set[Any]:
         """A copy of `items` for a place in the state."""
         new: Set[Any] = Set()
         new._items = set(check(items, place))
@@ -202,10 +202,10 @@ class Map(Live, Generic[K, V]):
 
     __slots__ = ("_items", "_place")
     _items: dict[Any, Any]
-    _place: Place
+    _place: Destination
 
     @classmethod
-    def at(cls, place: Place, items: Any) -> Map[Any, Any]:
+    def at(cls, place: Destination, items: Any) -> Map[Any, Any]:
         """A copy of a mapping for a place in the state."""
         assert isinstance(place.type, MapType)
         new: Map[Any, Any] = Map()
@@ -271,14 +271,14 @@ class Seq(Live, Generic[T]):
 
     __slots__ = ("_items", "_place")
     _items: list[Any]
-    _place: Place | None
+    _place: Destination | None
 
     def __init__(self, items: Iterable[T] = ()) -> None:
         self._items = [freeze(item) for item in items]
         self._place = None
 
     @classmethod
-    def at(cls, place: Place, items: Iterable[Any]) -> Seq[Any]:
+    def at(cls, place: Destination, items: Iterable[Any]) -> Seq[Any]:
         """A copy of `items` for a place in the state."""
         assert isinstance(place.type, SeqType)
         new: Seq[Any] = Seq()
@@ -368,10 +368,10 @@ class Bag(Live, Generic[T]):
 
     __slots__ = ("_items", "_place")
     _items: dict[Any, int]
-    _place: Place
+    _place: Destination
 
     @classmethod
-    def at(cls, place: Place, items: Any) -> Bag[Any]:
+    def at(cls, place: Destination, items: Any) -> Bag[Any]:
         """A copy of `items` for a place in the state."""
         new: Bag[Any] = Bag()
         source = items.frozen() if isinstance(items, Bag) else items

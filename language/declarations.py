@@ -12,7 +12,7 @@ import types
 from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Any, TypeVar, dataclass_transform
 
-from .adopt import Each, Empty, Live, Place, check, freeze
+from .adopt import Destination, Each, Empty, Live, check, freeze
 from .collections import Set
 from .failures import Disabled, LeftOut, UsageError
 from .frozen import FrozenSeq
@@ -242,7 +242,7 @@ class Run:
     """What is going on while the interpreter runs a method: how to choose, which records fit."""
 
     def __init__(
-        self, choose: Callable[[list[Any]], Any], records: Callable[[str], Place | None]
+        self, choose: Callable[[list[Any]], Any], records: Callable[[str], Destination | None]
     ) -> None:
         self.choose = choose
         self.records = records

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
-from .adopt import Place
+from .adopt import Destination
 from .annotations import AnnotationError, Resolver, evaluated, node_class_of
 from .assumptions import Assumption, AssumptionError, require_assumptions, sentence
 from .collections import Nodes, OrderedNodes
@@ -98,14 +98,14 @@ class Shape:
         """What the parameters satisfy."""
         return _assumptions(self.methods)
 
-    def place(self, name: str) -> Place:
+    def place(self, name: str) -> Destination:
         """Where the variable of that name is stored."""
-        return Place(self.variables[name].type, name, self.universe)
+        return Destination(self.variables[name].type, name, self.universe)
 
-    def record_place(self, name: str) -> Place | None:
+    def record_place(self, name: str) -> Destination | None:
         """The type of a record by the name of its class, where the spec uses it."""
         kind = self.resolver.record_types.get(name)
-        return None if kind is None else Place(kind, name, self.universe)
+        return None if kind is None else Destination(kind, name, self.universe)
 
 
 def attributes_of(spec: type[Spec]) -> list[Attribute]:

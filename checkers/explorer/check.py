@@ -35,7 +35,7 @@ from .lowering.context import NO_ROOM
 from .paths import path_to
 from .possible import out_of_reach
 from .reduction import Doubt
-from .search import TRAPS, Finding, Found, Goals, Limits, Progress, Reason, Search
+from .search import TRAPS, Found, Goals, Limits, Progress, Reason, Search, SearchHit
 from .symmetry import require_held, require_symmetry
 from .tiers import Upgrade
 from .workers import Words
@@ -152,7 +152,7 @@ class Check:
         """A shortest run of representatives to a state."""
         return path_to(self.search.crew, state, level)
 
-    def _report(self, finding: Finding) -> None:
+    def _report(self, finding: SearchHit) -> None:
         """Turn a finding into a violation with its trace.
 
         An invariant `all(...)` may come to an element for which it is false, and in the renamed
@@ -169,7 +169,7 @@ class Check:
                 if number == len(found):
                     raise
 
-    def _renamed(self, finding: Finding) -> Iterator[Finding]:
+    def _renamed(self, finding: SearchHit) -> Iterator[SearchHit]:
         """What a finding about an invariant may be in a renamed state."""
         compiled = self.compiled
         invariants = {
@@ -183,7 +183,7 @@ class Check:
                 numbers = (n for n in range(mask.bit_length()) if mask >> n & 1)
                 yield from (replace(finding, kind=false, number=n) for n in numbers)
 
-    def _confirm(self, finding: Finding) -> None:
+    def _confirm(self, finding: SearchHit) -> None:
         """Report a finding as it is. Raises InternalDisagreement where its trace shows another."""
         compiled, witness = self.compiled, self.witness
         match finding.kind:
@@ -222,7 +222,7 @@ class Check:
         if (violation.property, violation.message) not in known:
             self.violations.append(violation)
 
-    def _trapped(self, finding: Finding) -> None:
+    def _trapped(self, finding: SearchHit) -> None:
         """A value outside its bound, or an expression without a value."""
         if finding.kind is Found.INITIAL_TRAP:
             trap = self.compiled.native.traps[finding.number - 1]
@@ -287,7 +287,7 @@ class Check:
         else:
             self._undecided(name, whole)
 
-    def _seen(self, item: Property, finding: Finding) -> Trace:
+    def _seen(self, item: Property, finding: SearchHit) -> Trace:
         """A shortest run to a witness."""
         if item.kind.of_steps:
             path = self._path(finding.before, finding.level - 1)

@@ -45,14 +45,14 @@ def object_code(text: str, level: int) -> bytes:
 
 
 @dataclass(frozen=True)
-class Code:
+class LinkedCode:
     """Code in memory, alive as long as this object: the addresses of its functions."""
 
     addresses: Mapping[str, int]
     keep: tuple[object, ...]
 
 
-def linked(code: bytes, names: Sequence[str], library: str) -> Code | None:
+def linked(code: bytes, names: Sequence[str], library: str) -> LinkedCode | None:
     """Object code in memory; None where it is none, or lacks one of the named functions."""
     prepare()
     try:
@@ -61,7 +61,7 @@ def linked(code: bytes, names: Sequence[str], library: str) -> Code | None:
         for name in names:
             builder.export_symbol(name)
         made = builder.link(jit, library)
-        return Code({name: made[name] for name in names}, (jit, made))
+        return LinkedCode({name: made[name] for name in names}, (jit, made))
     except (RuntimeError, KeyError):
         return None
 

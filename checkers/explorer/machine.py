@@ -19,7 +19,7 @@ from llvmlite import binding as llvm
 from . import carried
 from .apart import Errand
 from .cache import cache_directory, read, write
-from .codegen import FAST, QUICK, Code, linked, target_machine
+from .codegen import FAST, QUICK, LinkedCode, linked, target_machine
 
 Kernel = Callable[[int, int, int], int]
 """A kernel: address of a control block, and two numbers. Runs without the interpreter's lock."""
@@ -37,7 +37,7 @@ class _Kernels:
 
     level: int
     functions: dict[str, Kernel]
-    code: Code
+    code: LinkedCode
 
 
 _ready: dict[str, _Kernels] = {}

@@ -40,7 +40,7 @@ from ...language.values import State, Universe
 from .apart import Errand
 from .cache import cache_directory, read, write
 from .codec import Codec
-from .codegen import FAST, QUICK, Code, linked, object_code, start_object_code
+from .codegen import FAST, QUICK, LinkedCode, linked, object_code, start_object_code
 from .fingerprint import fingerprint
 from .layout import StateLayout
 from .lowering.context import TrapTable
@@ -292,7 +292,9 @@ class _Source:
             _save(self.folder / f"{key}.obj", key, entry)
         return self._native(level, entry, code, from_cache=False)
 
-    def _native(self, level: int, entry: _Entry, code: Code, *, from_cache: bool) -> NativeSpec:
+    def _native(
+        self, level: int, entry: _Entry, code: LinkedCode, *, from_cache: bool
+    ) -> NativeSpec:
         return NativeSpec(
             spec=self.ir,
             words=self.layout.words,

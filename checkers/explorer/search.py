@@ -92,7 +92,7 @@ TRAPS = frozenset({Found.TRAP, Found.STATE_TRAP, Found.STEP_TRAP, Found.INITIAL_
 
 
 @dataclass(frozen=True)
-class Finding:
+class SearchHit:
     """What was found on a level. `level` is that of the last state concerned, the first being 1.
 
     `before` is a stored state; `after` need not be one. For what concerns one state both are it.
@@ -143,9 +143,9 @@ class Search:
         budget = self.limits.memory_bytes or int(machine_memory() * _DEFAULT_SHARE)
         self.crew = Crew(functions, workers, budget)
         self.figures = Figures()
-        self.findings: list[Finding] = []
-        self.witnesses: dict[int, Finding] = {}
-        self.step_witnesses: dict[int, Finding] = {}
+        self.findings: list[SearchHit] = []
+        self.witnesses: dict[int, SearchHit] = {}
+        self.step_witnesses: dict[int, SearchHit] = {}
         self._sometimes = goals.sometimes
         self._progress = progress
         self._faster = faster
@@ -258,7 +258,7 @@ class Search:
         self._initial = len(states)
         if trap:
             zero = (0,) * self.functions.words
-            self.findings.append(Finding(Found.INITIAL_TRAP, trap, 1, zero, zero))
+            self.findings.append(SearchHit(Found.INITIAL_TRAP, trap, 1, zero, zero))
         for start in range(0, len(states), self.crew.workers[0][c.RAW_LIMIT]):
             part = states[start : start + self.crew.workers[0][c.RAW_LIMIT]]
             for worker in self.crew.workers:
@@ -285,11 +285,11 @@ class Search:
                 image = (ctypes.c_uint64 * item.words)()
                 mapping(ctypes.addressof(source), ctypes.addressof(image), ctypes.addressof(trap))
                 if trap.value:
-                    self.findings.append(Finding(Found.STATE_TRAP, trap.value, 1, state, state))
+                    self.findings.append(SearchHit(Found.STATE_TRAP, trap.value, 1, state, state))
                     break
                 if tuple(image) not in allowed:
                     kind = Found.INITIAL_REFINEMENT
-                    self.findings.append(Finding(kind, number, 1, state, state))
+                    self.findings.append(SearchHit(kind, number, 1, state, state))
                     break
 
     def _allow(self) -> None:
@@ -377,7 +377,7 @@ class Search:
             found = self._least(c.FOUND_PREDICATES, number)
             if found is None:
                 continue
-            finding = Finding(Found.PREDICATE, number, level, found[1], found[2])
+            finding = SearchHit(Found.PREDICATE, number, level, found[1], found[2])
             if self._sometimes >> number & 1:
                 self.witnesses[number] = finding
                 self._sometimes &= ~(1 << number)
@@ -393,14 +393,14 @@ class Search:
                 continue
             found = self._least(c.FOUND_STEPS, number)
             if found is not None and number not in self.step_witnesses:
-                finding = Finding(Found.STEP, number, level, found[1], found[2])
+                finding = SearchHit(Found.STEP, number, level, found[1], found[2])
                 self.step_witnesses[number] = finding
 
     def _gather(self, table: int, index: int, kind: Found, number: int | None, level: int) -> None:
         found = self._least(table, index)
         if found is not None:
             site = found[0] if number is None else number
-            self.findings.append(Finding(kind, site, level, found[1], found[2]))
+            self.findings.append(SearchHit(kind, site, level, found[1], found[2]))
 
     def _least(self, table: int, number: int) -> tuple[int, Words, Words] | None:
         found = [worker.finding(table, number) for worker in self.crew.workers]

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 @dataclass
-class _Place:
+class _Visit:
     """A state on the way, and what may come next.
 
     `blocks`: the log cannot go on from here, and not from what these renamings make of the state,
@@ -57,7 +57,7 @@ class DepthFirst:
         begin = self.cut, self.count
         return any(self._from(self._place(begin[0], s, begin[1])) for s in tuple(self.states))
 
-    def _from(self, place: _Place) -> bool:
+    def _from(self, place: _Visit) -> bool:
         path = [place]
         while path:
             self.search.watch()
@@ -81,13 +81,13 @@ class DepthFirst:
                 return True
         return False
 
-    def _place(self, cut: Cut, state: State, count: int) -> _Place:
+    def _place(self, cut: Cut, state: State, count: int) -> _Visit:
         if count > self.count:
             self.cut, self.count, self.states = cut, count, {}
             self.search.effort = 0
         if cut == self.cut:
             self.states[state] = None
-        place = _Place(cut, state, count, self.renaming.all)
+        place = _Visit(cut, state, count, self.renaming.all)
         place.ways = self._ways(place)
         return place
 
@@ -98,7 +98,7 @@ class DepthFirst:
                 return blocks
         return None
 
-    def _learn(self, place: _Place, state: State, blocks: Blocks) -> None:
+    def _learn(self, place: _Visit, state: State, blocks: Blocks) -> None:
         """A step led to a state from which the log cannot go on, however these blocks rename it."""
         if place.blocks or place.last:
             if blocks != self.renaming.all:
@@ -106,7 +106,7 @@ class DepthFirst:
             place.blocks = common(place.blocks, blocks)
             place.last = common(place.last, blocks)
 
-    def _ways(self, place: _Place) -> Iterator[tuple[Cut, State]]:
+    def _ways(self, place: _Visit) -> Iterator[tuple[Cut, State]]:
         """Where the next event may lead: first without unlogged steps before it."""
         search = self.search
         if place.cut not in self._next:
@@ -123,7 +123,7 @@ class DepthFirst:
                 for state in self._after(place, event, tuple(reached)):
                     yield cut, state
 
-    def _after(self, place: _Place, event: Event, states: tuple[State, ...]) -> Iterator[State]:
+    def _after(self, place: _Visit, event: Event, states: tuple[State, ...]) -> Iterator[State]:
         """The states that an event may lead to; where it changes nothing comes last."""
         if event.before:
             states = self.search.closure(states, event.before)
@@ -139,7 +139,7 @@ class DepthFirst:
         if stays:
             yield place.state
 
-    def _steps(self, place: _Place, event: Event, state: State) -> Iterator[State]:
+    def _steps(self, place: _Visit, event: Event, state: State) -> Iterator[State]:
         """The targets of the steps that an event may be, but for those that renaming rules out.
 
         Where one step has led nowhere, so do those that differ from it only in the names of nodes

@@ -58,7 +58,7 @@ class Problem:
 
 
 @dataclass(frozen=True)
-class Report:
+class ProblemSink:
     """Where problems go, and what is being checked."""
 
     problems: list[Problem]
@@ -74,7 +74,7 @@ class BodyRules:
     """Checks one body or expression. `variables` are the ones it may read."""
 
     variables: dict[str, Type]
-    report: Report
+    report: ProblemSink
     after: bool = False
     fixed: set[str] = field(default_factory=set)
     assigned: dict[str, Type] = field(default_factory=dict)
@@ -269,7 +269,7 @@ class BodyRules:
 class _Rule:
     """Turns a broken type rule into a problem."""
 
-    def __init__(self, report: Report, span: Span | None) -> None:
+    def __init__(self, report: ProblemSink, span: Span | None) -> None:
         self.report = report
         self.span = span
 

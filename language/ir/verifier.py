@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from .body_rules import BodyRules, Problem, Report
+from .body_rules import BodyRules, Problem, ProblemSink
 from .nodes import Action, Property, PropertyKind, Refinement, SpecIR
 from .signatures import INTERMEDIATE_MAX, fits
 from .types import (
@@ -44,19 +44,19 @@ __all__ = ["Problem", "verify"]
 def verify(spec: SpecIR) -> list[Problem]:
     """Everything that is wrong with a spec's IR; empty where nothing is."""
     problems: list[Problem] = []
-    _unique_names(spec, Report(problems, f"spec {spec.name}"))
-    _type_definitions(spec, Report(problems, f"types of {spec.name}"))
+    _unique_names(spec, ProblemSink(problems, f"spec {spec.name}"))
+    _type_definitions(spec, ProblemSink(problems, f"types of {spec.name}"))
     if problems:
         return problems  # Types that are not types would only confuse the rules below.
     variables = {variable.name: variable.type for variable in spec.variables}
     for variable in spec.variables:
-        report = Report(problems, f"variable {variable.name}")
+        report = ProblemSink(problems, f"variable {variable.name}")
         BodyRules({}, report).value(variable.initial, variable.type)
-    BodyRules(variables, Report(problems, "start")).statements(spec.start, {})
+    BodyRules(variables, ProblemSink(problems, "start")).statements(spec.start, {})
     for action in spec.actions:
         _action(action, variables, problems)
     if spec.constraint is not None:
-        BodyRules(variables, Report(problems, "constraint")).value(spec.constraint, BOOL)
+        BodyRules(variables, ProblemSink(problems, "constraint")).value(spec.constraint, BOOL)
     for item in spec.properties:
         _property(item, spec, variables, problems)
     for refinement in spec.refinements:
@@ -65,7 +65,7 @@ def verify(spec: SpecIR) -> list[Problem]:
 
 
 def _action(action: Action, variables: dict[str, Type], problems: list[Problem]) -> None:
-    report = Report(problems, f"action {action.name}")
+    report = ProblemSink(problems, f"action {action.name}")
     names = [parameter.name for parameter in action.parameters]
     _unique(names, "parameters", report)
     rules = BodyRules(variables, report)
@@ -77,7 +77,7 @@ def _action(action: Action, variables: dict[str, Type], problems: list[Problem])
 def _property(
     item: Property, spec: SpecIR, variables: dict[str, Type], problems: list[Problem]
 ) -> None:
-    report = Report(problems, f"property {item.name}")
+    report = ProblemSink(problems, f"property {item.name}")
     rules = BodyRules(variables, report, after=item.kind.of_steps)
     rules.value(item.predicate, BOOL)
     if item.when is not None:
@@ -95,7 +95,7 @@ def _property(
 def _refinement(
     item: Refinement, spec: SpecIR, variables: dict[str, Type], problems: list[Problem]
 ) -> None:
-    report = Report(problems, f"refinement {item.name}")
+    report = ProblemSink(problems, f"refinement {item.name}")
     for problem in verify(item.abstract):
         report(f"{problem.where}: {problem.message}", problem.span)
     for sort in item.abstract.sorts:
@@ -114,7 +114,7 @@ def _refinement(
 # --- Names and types -----------------------------------------------------------------------------
 
 
-def _unique_names(spec: SpecIR, report: Report) -> None:
+def _unique_names(spec: SpecIR, report: ProblemSink) -> None:
     _unique((sort.name for sort in spec.sorts), "sorts", report)
     _unique((variable.name for variable in spec.variables), "variables", report)
     _unique((action.name for action in spec.actions), "actions", report)
@@ -125,7 +125,7 @@ def _unique_names(spec: SpecIR, report: Report) -> None:
             report(f"the name of a variable is an identifier, not {variable.name!r}", variable.span)
 
 
-def _unique(names: Iterable[str], what: str, report: Report) -> None:
+def _unique(names: Iterable[str], what: str, report: ProblemSink) -> None:
     seen: set[str] = set()
     for name in names:
         if name in seen:
@@ -135,7 +135,7 @@ def _unique(names: Iterable[str], what: str, report: Report) -> None:
         seen.add(name)
 
 
-def _type_definitions(spec: SpecIR, report: Report) -> None:
+def _type_definitions(spec: SpecIR, report: ProblemSink) -> None:
     """Rule 2, over every type that occurs, also in nested abstract specs."""
     named: dict[str, Type] = {}
     for kind in types_of(spec):

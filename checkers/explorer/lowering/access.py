@@ -1,7 +1,7 @@
 """Values and places: reading and writing bit fields and words by layout.
 
 A `Value` of a small type is a register: its code, for an int the number itself. A wide one is the
-address of words that do not change while the value is in use. A `Place` is where a value is kept.
+address of words that do not change while the value is in use. A `Location` is where a value is kept.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Value:
 
 
 @dataclass(frozen=True)
-class Place:
+class Location:
     """A value in memory: in the word at `pointer` from bit `shift` on, or the words from there.
 
     `alone`: a small value with a word of its own, all other bits of which are zero.
@@ -69,7 +69,7 @@ def extract(fn: Function, layout: Layout, word: Word, shift: Word) -> Value:
     return decoded(fn, layout, fn.masked(fn.right(word, shift), mask_of(layout.width)))
 
 
-def read(fn: Function, place: Place) -> Value:
+def read(fn: Function, place: Location) -> Value:
     """The value at a place; of a wide one the address, so copy it before the place changes."""
     if not place.layout.small:
         return Value(place.layout, place.pointer)
@@ -80,7 +80,7 @@ def read(fn: Function, place: Place) -> Value:
     return extract(fn, place.layout, fn.load(place.pointer), place.shift)
 
 
-def write(fn: Function, place: Place, value: Value) -> None:
+def write(fn: Function, place: Location, value: Value) -> None:
     """Store a value of the place's layout, or an int that fits it."""
     if not place.layout.small:
         fn.copy(place.pointer, value.address, place.layout.words)
@@ -88,7 +88,7 @@ def write(fn: Function, place: Place, value: Value) -> None:
         put(fn, place, code_in(fn, value, place.layout))
 
 
-def put(fn: Function, place: Place, bits: Word) -> None:
+def put(fn: Function, place: Location, bits: Word) -> None:
     """Store a bit field."""
     width = place.layout.width
     if width == 0:
@@ -101,7 +101,7 @@ def put(fn: Function, place: Place, bits: Word) -> None:
     fn.store(place.pointer, fn.either(rest, fn.left(bits, place.shift)))
 
 
-def clear(fn: Function, place: Place) -> None:
+def clear(fn: Function, place: Location) -> None:
     """Store the value whose representation is all zeros: the empty collection, None, the first."""
     if place.layout.small:
         put(fn, place, 0)
@@ -109,16 +109,16 @@ def clear(fn: Function, place: Place) -> None:
         fn.clear(place.pointer, place.layout.words)
 
 
-def temporary(fn: Function, layout: Layout) -> Place:
+def temporary(fn: Function, layout: Layout) -> Location:
     """A place of its own, cleared."""
-    place = Place(layout, fn.slot(layout.size), alone=layout.small)
+    place = Location(layout, fn.slot(layout.size), alone=layout.small)
     fn.clear(place.pointer, layout.size)
     return place
 
 
-def copied(fn: Function, value: Value) -> Place:
+def copied(fn: Function, value: Value) -> Location:
     """A place of its own with a copy of the value."""
-    place = Place(value.layout, fn.slot(value.layout.size), alone=value.layout.small)
+    place = Location(value.layout, fn.slot(value.layout.size), alone=value.layout.small)
     if value.layout.small:
         fn.store(place.pointer, code(fn, value))
     else:
@@ -126,11 +126,11 @@ def copied(fn: Function, value: Value) -> Place:
     return place
 
 
-def part_place(fn: Function, place: Place, part: Part) -> Place:
+def part_place(fn: Function, place: Location, part: Part) -> Location:
     """The place of a field."""
     if place.layout.small:
-        return Place(part.layout, place.pointer, fn.add(place.shift, part.shift))
-    return Place(part.layout, fn.offset(place.pointer, part.word), part.shift)
+        return Location(part.layout, place.pointer, fn.add(place.shift, part.shift))
+    return Location(part.layout, fn.offset(place.pointer, part.word), part.shift)
 
 
 def part_named(fn: Function, value: Value, name: str) -> Value:
@@ -144,23 +144,23 @@ def part_of(fn: Function, value: Value, part: Part) -> Value:
     """A field of a value."""
     if value.layout.small:
         return extract(fn, part.layout, value.raw, part.shift)
-    return read(fn, part_place(fn, Place(value.layout, value.address), part))
+    return read(fn, part_place(fn, Location(value.layout, value.address), part))
 
 
-def item_place(fn: Function, place: Place, index: Word) -> Place:
+def item_place(fn: Function, place: Location, index: Word) -> Location:
     """The place of an item of an array; the index is in range."""
     array = place.layout
     assert isinstance(array, Array)
     if array.small:
         shift = fn.add(place.shift, item_shift(fn, array, index))
-        return Place(array.item, place.pointer, shift)
+        return Location(array.item, place.pointer, shift)
     if array.stride:
         start = fn.add(array.lead, fn.mul(index, array.stride))
-        return Place(array.item, fn.offset(place.pointer, start))
+        return Location(array.item, fn.offset(place.pointer, start))
     slot = fn.add(index, array.lead)
     word = fn.op("udiv", slot, array.per_word)
     within = fn.op("urem", slot, array.per_word)
-    return Place(array.item, fn.offset(place.pointer, word), fn.mul(within, array.step))
+    return Location(array.item, fn.offset(place.pointer, word), fn.mul(within, array.step))
 
 
 def item_shift(fn: Function, array: Array, index: Word) -> Word:
@@ -176,7 +176,7 @@ def item_of(fn: Function, value: Value, index: Word) -> Value:
     assert isinstance(array, Array)
     if array.small:
         return extract(fn, array.item, value.raw, item_shift(fn, array, index))
-    return read(fn, item_place(fn, Place(array, value.address), index))
+    return read(fn, item_place(fn, Location(array, value.address), index))
 
 
 def length_of(fn: Function, value: Value) -> Word:
@@ -187,7 +187,7 @@ def length_of(fn: Function, value: Value) -> Word:
     return part_of(fn, value, array.header).raw
 
 
-def set_length(fn: Function, place: Place, length: Word) -> None:
+def set_length(fn: Function, place: Location, length: Word) -> None:
     """Change the length; the items beyond have to be zero."""
     array = place.layout
     assert isinstance(array, Array)

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from ....language.ir.types import BagType, IntType, SeqType, SetType
 from ..layout import COUNT, KEY, WORD, Array, Bits, Layout, Struct, layout_of
 from .access import (
-    Place,
+    Location,
     Value,
     argument,
     clear,
@@ -96,7 +96,7 @@ def copies_of(fn: Function, bag: Value, element: Value) -> Word:
     fn.store(result, 0)
 
     def count() -> None:
-        entry = item_place(fn, Place(layout, address), fn.right(found, 1))
+        entry = item_place(fn, Location(layout, address), fn.right(found, 1))
         fn.store(result, _part(fn, entry, COUNT).raw)
 
     fn.when(fn.both(inside, fn.compare("ne", fn.masked(found, 1), 0)), count)
@@ -117,11 +117,11 @@ def _address(fn: Function, value: Value) -> str:
     return copied(fn, value).pointer if value.layout.small else value.address
 
 
-def _part(fn: Function, entry: Place, name: str) -> Value:
+def _part(fn: Function, entry: Location, name: str) -> Value:
     return read(fn, _part_place(fn, entry, name))
 
 
-def _part_place(fn: Function, entry: Place, name: str) -> Place:
+def _part_place(fn: Function, entry: Location, name: str) -> Location:
     assert isinstance(entry.layout, Struct)
     return part_place(fn, entry, entry.layout.parts[name])
 
@@ -172,7 +172,7 @@ def _scan(fn: Function, sequence: Value, element: Value) -> Word:
 
 
 def _at(fn: Function, layout: Layout, address: str) -> Value:
-    return read(fn, Place(layout, address))
+    return read(fn, Location(layout, address))
 
 
 def _call(
@@ -292,7 +292,7 @@ def distinct(fn: Function, collection: Value) -> Word:
 # Change
 
 
-def insert(fn: Function, place: Place, element: Value, full: Refuse) -> None:
+def insert(fn: Function, place: Location, element: Value, full: Refuse) -> None:
     """Put an element into a set."""
     match place.layout:
         case Bits(kind=SetType(_, capacity), count=count):
@@ -312,7 +312,7 @@ def insert(fn: Function, place: Place, element: Value, full: Refuse) -> None:
             fn.when(fn.compare("eq", status, FULL), full)
 
 
-def remove(fn: Function, place: Place, element: Value) -> Bit:
+def remove(fn: Function, place: Location, element: Value) -> Bit:
     """Take an element out of a set; whether it was there."""
     match place.layout:
         case Bits():
@@ -330,7 +330,7 @@ def remove(fn: Function, place: Place, element: Value) -> Bit:
     raise AssertionError(f"not a set: {place.layout.kind}")
 
 
-def add_copies(fn: Function, place: Place, element: Value, copies: Word, full: Refuse) -> None:
+def add_copies(fn: Function, place: Location, element: Value, copies: Word, full: Refuse) -> None:
     """Put copies of an element (at least 1) into a bag."""
     layout = place.layout
     assert isinstance(layout, Array)
@@ -354,7 +354,7 @@ def add_copies(fn: Function, place: Place, element: Value, copies: Word, full: R
         fn.when(over, full)
 
 
-def remove_copy(fn: Function, place: Place, element: Value) -> Bit:
+def remove_copy(fn: Function, place: Location, element: Value) -> Bit:
     """Take one copy of an element out of a bag; whether there was one."""
     layout = place.layout
     assert isinstance(layout, Array)
@@ -371,7 +371,7 @@ def remove_copy(fn: Function, place: Place, element: Value) -> Bit:
 def _change(
     fn: Function,
     name: str,
-    place: Place,
+    place: Location,
     element: Value,
     fill: Callable[[Function], None],
     extra: str = "",
@@ -391,7 +391,7 @@ def _change(
     return status
 
 
-def _open_gap(fn: Function, place: Place, position: Word, length: Word) -> None:
+def _open_gap(fn: Function, place: Location, position: Word, length: Word) -> None:
     """Move the items from a position on one further; the item at the position is cleared."""
     moved = fn.sub(length, position)
 
@@ -404,7 +404,7 @@ def _open_gap(fn: Function, place: Place, position: Word, length: Word) -> None:
     clear(fn, item_place(fn, place, position))
 
 
-def close_gap(fn: Function, place: Place, position: Word, length: Word) -> None:
+def close_gap(fn: Function, place: Location, position: Word, length: Word) -> None:
     """Move the items after a position one back, and clear the last."""
 
     def move(index: Word, _after: str) -> None:
@@ -418,7 +418,7 @@ def close_gap(fn: Function, place: Place, position: Word, length: Word) -> None:
 
 
 def _fill_insert(fn: Function, layout: Array) -> None:
-    place, element = Place(layout, "%at"), Value(element_layout(layout), "%element")
+    place, element = Location(layout, "%at"), Value(element_layout(layout), "%element")
     found = _search(fn, "%at", element, layout)
     fn.when(fn.compare("ne", fn.masked(found, 1), 0), lambda: fn.give(0))
     length = length_of(fn, read(fn, place))
@@ -431,7 +431,7 @@ def _fill_insert(fn: Function, layout: Array) -> None:
 
 
 def _fill_remove(fn: Function, layout: Array) -> None:
-    place, element = Place(layout, "%at"), Value(element_layout(layout), "%element")
+    place, element = Location(layout, "%at"), Value(element_layout(layout), "%element")
     found = _search(fn, "%at", element, layout)
     fn.when(fn.compare("eq", fn.masked(found, 1), 0), lambda: fn.give(0))
     close_gap(fn, place, fn.right(found, 1), length_of(fn, read(fn, place)))
@@ -441,7 +441,7 @@ def _fill_remove(fn: Function, layout: Array) -> None:
 def _fill_add(fn: Function, layout: Array, single: bool) -> None:
     assert isinstance(layout.kind, BagType)
     limit = layout.kind.copies
-    place, element = Place(layout, "%at"), Value(element_layout(layout), "%element")
+    place, element = Location(layout, "%at"), Value(element_layout(layout), "%element")
     copies: Word = 1 if single else fn.load("%extra")
     found = _search(fn, "%at", element, layout)
     position = fn.right(found, 1)
@@ -468,7 +468,7 @@ def _fill_add(fn: Function, layout: Array, single: bool) -> None:
 
 
 def _fill_take(fn: Function, layout: Array) -> None:
-    place, element = Place(layout, "%at"), Value(element_layout(layout), "%element")
+    place, element = Location(layout, "%at"), Value(element_layout(layout), "%element")
     found = _search(fn, "%at", element, layout)
     fn.when(fn.compare("eq", fn.masked(found, 1), 0), lambda: fn.give(0))
     position = fn.right(found, 1)

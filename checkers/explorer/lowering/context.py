@@ -24,7 +24,7 @@ from ....language.ir.type_text import shown
 from ....language.ir.types import BagType, SeqType, SetType, Type, cardinality
 from ....language.labels import Trap
 from ..layout import DENSE_LIMIT, Layout, LayoutError, StateLayout, layout_of
-from .access import Place, Value
+from .access import Location, Value
 from .collections import Refuse
 from .masks import Tables
 from .text import Function, Pointer
@@ -68,9 +68,9 @@ class Context:
     trap_slot: Pointer
     on_trap: str
     tables: Tables
-    variables: dict[str, Place] = field(default_factory=dict)
-    after: dict[str, Place] = field(default_factory=dict)
-    locals: dict[str, Value | Place] = field(default_factory=dict)
+    variables: dict[str, Location] = field(default_factory=dict)
+    after: dict[str, Location] = field(default_factory=dict)
+    locals: dict[str, Value | Location] = field(default_factory=dict)
     left_out: Mapping[str, Pointer] = field(default_factory=dict)
     goes_on: bool = False
     place: Span | None = None  # of the expression at hand
@@ -99,10 +99,10 @@ class Context:
         return self.refuse_with(Trap(TrapKind.BOUND, subject, NO_ROOM, line))
 
 
-def state_places(layout: StateLayout, pointer: Pointer, fn: Function) -> dict[str, Place]:
+def state_places(layout: StateLayout, pointer: Pointer, fn: Function) -> dict[str, Location]:
     """The places of the variables in a packed state."""
     return {
-        name: Place(part.layout, fn.offset(pointer, part.word), part.shift)
+        name: Location(part.layout, fn.offset(pointer, part.word), part.shift)
         for name, part in layout.parts.items()
     }
 

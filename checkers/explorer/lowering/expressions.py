@@ -40,7 +40,7 @@ from ....language.ir.types import (
 from ..layout import Array, Bits, Layout, LayoutError, Scalar, enumerable, layout_of
 from . import collections, sequences, shapes
 from .access import (
-    Place,
+    Location,
     Value,
     copied,
     item_place,
@@ -73,7 +73,7 @@ def lower(cx: Context, expr: Expr) -> Value:
                 return _constant(cx, expr)
             case Local(_, name):
                 found = cx.locals[name]
-                return read(cx.fn, found) if isinstance(found, Place) else found
+                return read(cx.fn, found) if isinstance(found, Location) else found
             case Var(_, name, after):
                 return read(cx.fn, (cx.after if after else cx.variables)[name])
             case Apply(op=Op.AND | Op.OR):
@@ -591,7 +591,7 @@ def _each_listed(cx: Context, layout: Layout, body: Callable[[Value], None]) -> 
     size = max(layout.words, 1)
 
     def one(number: Word, _after: str) -> None:
-        place = Place(layout, fn.offset(table, fn.mul(number, size)), alone=True)
+        place = Location(layout, fn.offset(table, fn.mul(number, size)), alone=True)
         body(read(fn, place))
 
     fn.count(0, cardinality(layout.kind), one)
@@ -741,13 +741,13 @@ def bind(cx: Context, stmt: Bind) -> None:
     write(cx.fn, slot, adapted(cx, value, slot.layout))
 
 
-def local_slot(cx: Context, name: str, kind: Type, room: Callable[[], int]) -> Place:
+def local_slot(cx: Context, name: str, kind: Type, room: Callable[[], int]) -> Location:
     """The place of a local that changes, made where it is first set."""
     found = cx.locals.get(name)
-    if isinstance(found, Place):
+    if isinstance(found, Location):
         return found
     layout = roomy_layout(kind, lambda: max(64, room()))
-    slot = Place(layout, cx.fn.slot(layout.size), alone=layout.small)
+    slot = Location(layout, cx.fn.slot(layout.size), alone=layout.small)
     cx.locals[name] = slot
     return slot
 

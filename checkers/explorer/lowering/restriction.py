@@ -7,7 +7,7 @@ from collections.abc import Callable
 from ....language.ir.nodes import Apply, Expr, Local, Op
 from ....language.ir.types import RecordType, UnionType, cardinality
 from ..layout import WORD, Bits
-from .access import Place, Value, decoded, read
+from .access import Location, Value, decoded, read
 from .context import Context
 from .masks import Mask
 from .text import Bit, Function, Pointer, Word, mask_of
@@ -76,7 +76,7 @@ def variants(fn: Function, bits: Value, name: str, target: Bits) -> Value:
     slot = fn.slot(target.words)
     for index, word in enumerate(words):
         fn.store(fn.offset(slot, index), word)
-    return read(fn, Place(target, slot))
+    return read(fn, Location(target, slot))
 
 
 def _word_from(fn: Function, bits: Value, start: int) -> Word:

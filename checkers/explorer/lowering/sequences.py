@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ..layout import Array, Layout
 from .access import (
-    Place,
+    Location,
     Value,
     code,
     decoded,
@@ -35,7 +35,7 @@ def element_at(fn: Function, sequence: Value, index: Word, missing: Refuse) -> V
     return item_of(fn, sequence, position(fn, length_of(fn, sequence), index, missing))
 
 
-def append(fn: Function, place: Place, element: Value, full: Refuse) -> None:
+def append(fn: Function, place: Location, element: Value, full: Refuse) -> None:
     """Put an element at the end."""
     array = _array(place.layout)
     length = length_of(fn, read(fn, place))
@@ -44,7 +44,7 @@ def append(fn: Function, place: Place, element: Value, full: Refuse) -> None:
     set_length(fn, place, fn.add(length, 1))
 
 
-def pop_first(fn: Function, place: Place, missing: Refuse) -> None:
+def pop_first(fn: Function, place: Location, missing: Refuse) -> None:
     """Drop the first element."""
     value = read(fn, place)
     length = length_of(fn, value)
@@ -55,7 +55,7 @@ def pop_first(fn: Function, place: Place, missing: Refuse) -> None:
         close_gap(fn, place, 0, length)
 
 
-def pop_last(fn: Function, place: Place, missing: Refuse) -> None:
+def pop_last(fn: Function, place: Location, missing: Refuse) -> None:
     """Drop the last element."""
     length = length_of(fn, read(fn, place))
     fn.when(fn.compare("eq", length, 0), missing)

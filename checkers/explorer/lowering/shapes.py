@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from ....language.ir.types import RecordType, UnionType
 from ..layout import TAG, VALUE, WORD, Array, Layout, Nullable
 from .access import (
-    Place,
+    Location,
     Value,
     code,
     code_in,
@@ -160,4 +160,4 @@ def with_item(fn: Function, mapping: Value, key: Value, value: Value) -> Value:
 def variant_place(fn: Function, union: Value, name: str) -> Value:
     """The record in a wide union as it lies there: good for reading fields, not as a value."""
     part = structure(union.layout).parts[name]
-    return read(fn, part_place(fn, Place(union.layout, union.address), part))
+    return read(fn, part_place(fn, Location(union.layout, union.address), part))

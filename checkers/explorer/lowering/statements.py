@@ -31,7 +31,7 @@ from ....language.ir.types import BagType, MapType, SetType
 from ....language.ir.walk import has_choice
 from ..layout import Bits, LayoutError, StateLayout, layout_of
 from . import collections, sequences
-from .access import Place, Value, clear, item_place, length_of, put, read, write
+from .access import Location, Value, clear, item_place, length_of, put, read, write
 from .context import Context, most_elements
 from .expressions import (
     adapted,
@@ -79,14 +79,14 @@ class Working:
                 words[part.word] = fn.slot()
         return cls(layout, words, wide)
 
-    def places(self, given: dict[str, Place]) -> dict[str, Place]:
+    def places(self, given: dict[str, Location]) -> dict[str, Location]:
         """The places of all variables: of unchanged ones the given."""
         found = dict(given)
         for name, part in self.layout.parts.items():
             if name in self.wide:
-                found[name] = Place(part.layout, self.wide[name])
+                found[name] = Location(part.layout, self.wide[name])
             elif part.layout.small and part.word in self.words:
-                found[name] = Place(part.layout, self.words[part.word], part.shift)
+                found[name] = Location(part.layout, self.words[part.word], part.shift)
         return found
 
     def take(self, fn: Function, state: Pointer) -> None:
@@ -237,7 +237,7 @@ class Statements:
         fn = self.cx.fn
         slots = self.working.slots()
         for place in self.cx.locals.values():
-            if isinstance(place, Place):
+            if isinstance(place, Location):
                 slots.append((place.pointer, place.layout.size))
         copies = [(slot, fn.slot(words), words) for slot, words in slots]
         for slot, copy, words in copies:
@@ -301,7 +301,7 @@ class Statements:
         def collect(value: Value) -> None:
             at = fn.load(count)
             target = fn.offset(table, fn.mul(at, layout.size))
-            write(fn, Place(layout, target, alone=layout.small), value)
+            write(fn, Location(layout, target, alone=layout.small), value)
             fn.store(count, fn.add(at, 1))
 
         each_element(cx, binder.source, collect)
@@ -318,7 +318,7 @@ class Statements:
                 fn.at(there)
                 source = fn.offset(table, index * layout.size)
                 fn.copy(items[index], source, layout.size)
-                value = read(fn, Place(layout, items[index], alone=layout.small))
+                value = read(fn, Location(layout, items[index], alone=layout.small))
                 cx.locals[binder.name] = value
                 cx.step_ends_at(after)
                 if binder.condition is None:
@@ -340,7 +340,7 @@ class Statements:
 
     # Changes
 
-    def _place(self, stmt: Assign | Mutate) -> Place:
+    def _place(self, stmt: Assign | Mutate) -> Location:
         cx, fn = self.cx, self.cx.fn
         place = cx.variables[stmt.place.var]
         for step in stmt.place.steps:
@@ -375,10 +375,10 @@ class Statements:
             case _:
                 self._change_sequence(stmt, place, args)
 
-    def _element(self, place: Place, value: Value) -> Value:
+    def _element(self, place: Location, value: Value) -> Value:
         return adapted(self.cx, value, collections.element_layout(place.layout))
 
-    def _change_set(self, stmt: Mutate, place: Place, value: Value) -> None:
+    def _change_set(self, stmt: Mutate, place: Location, value: Value) -> None:
         cx, fn = self.cx, self.cx.fn
         full = cx.refuse(TrapKind.BOUND, stmt)
         match stmt.change:
@@ -391,7 +391,7 @@ class Statements:
                 if stmt.change is Change.REMOVE:
                     fn.when(fn.negated(there), cx.refuse(TrapKind.MISSING, stmt))
 
-    def _unite(self, place: Place, value: Value, full: collections.Refuse) -> None:
+    def _unite(self, place: Location, value: Value, full: collections.Refuse) -> None:
         fn = self.cx.fn
         if isinstance(place.layout, Bits) and isinstance(value.layout, Bits) and place.layout.small:
             put(fn, place, fn.either(read(fn, place).raw, value.raw))
@@ -405,7 +405,7 @@ class Statements:
         own = snapshot(self.cx, value)
         collections.iterate(fn, own, lambda e, _: collections.insert(fn, place, e, full))
 
-    def _change_bag(self, stmt: Mutate, place: Place, value: Value) -> None:
+    def _change_bag(self, stmt: Mutate, place: Location, value: Value) -> None:
         cx, fn = self.cx, self.cx.fn
         element = self._element(place, value)
         if stmt.change is Change.ADD:
@@ -416,7 +416,7 @@ class Statements:
         if stmt.change is Change.REMOVE:
             fn.when(fn.negated(there), cx.refuse(TrapKind.MISSING, stmt))
 
-    def _change_sequence(self, stmt: Mutate, place: Place, args: list[Value]) -> None:
+    def _change_sequence(self, stmt: Mutate, place: Location, args: list[Value]) -> None:
         cx, fn = self.cx, self.cx.fn
         missing = cx.refuse(TrapKind.MISSING, stmt)
         match stmt.change:
