@@ -39,6 +39,7 @@ checkers.validation.kinds > checkers.validation.expressions
 checkers.validation.kinds:always_fits = language.ir.types:is_subtype
 checkers.validation.kinds:bound = language.ir.walk:locals_bound
 checkers.validation.kinds:reads = language.ir.walk:reads_names
+checkers.validation.search > checkers.validation.moves
 cli.apart > checkers.processes
 cli.check > cli.results cli.result_json cli.settings
 cli.check:Report = cli.results:CheckReport

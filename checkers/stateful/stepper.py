@@ -13,11 +13,11 @@ from functools import cached_property
 from ...language.diagnostics import Code, Diagnostic, SpecErrors
 from ...language.instance import Instance
 from ...language.ir.nodes import Property, PropertyKind, SpecIR
+from ...language.ir.walk import has_choice
 from ...language.labels import Label
 from ...language.values import State, Universe
 from ..explorer.codec import Codec
 from ..explorer.layout import LayoutError, Part
-from ...language.ir.walk import has_choice
 from ..explorer.native import compile_quickly
 from .code import NativeCalls
 from .notes import Branch, noted

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from .log import Event, read_log
+from .moves import Limits
 from .order import Order
 from .reasons import Reason, shown_state
-from .search import Limits
 from .validator import Validation, Verdict, validate
 
 __all__ = [

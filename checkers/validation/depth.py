@@ -10,15 +10,12 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
 from ...language.values import Node, State
 from .log import Event
+from .moves import Moves
 from .order import Cut
 from .renaming import Blocks, Renaming, common, wider, without
-
-if TYPE_CHECKING:
-    from .search import Search
 
 
 @dataclass
@@ -44,7 +41,7 @@ class DepthFirst:
     leads. Of states that differ in names only, not all are among them.
     """
 
-    def __init__(self, search: Search, renaming: Renaming) -> None:
+    def __init__(self, search: Moves, renaming: Renaming) -> None:
         self.search = search
         self.renaming = renaming
         self.cut, self.count = search.ways[0].cut, search.ways[0].count

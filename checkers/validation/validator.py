@@ -17,10 +17,11 @@ from ...language.ir.types import cardinality
 from ...language.values import State, Universe
 from ...traces.log_map import LogMap
 from .log import UNLOGGED, Candidate, Event, is_declared
+from .moves import LimitReachedError, Limits
 from .order import Order, Runs, chosen, unused
 from .patterns import Exact
 from .reasons import Reason, reasons
-from .search import LimitReachedError, Limits, Search
+from .search import Search
 from .steps import Steps
 from .unlogged import keeping, needless, rooms
 

@@ -1,7 +1,8 @@
 """Values and places: reading and writing bit fields and words by layout.
 
 A `Value` of a small type is a register: its code, for an int the number itself. A wide one is the
-address of words that do not change while the value is in use. A `Location` is where a value is kept.
+address of words that do not change while the value is in use. A `Location` is where a value is
+kept.
 """
 
 from __future__ import annotations

@@ -7,7 +7,7 @@ used up, to `next`). A guard that fails jumps there as well.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial
 
@@ -67,7 +67,7 @@ class Working:
     wide: dict[str, Pointer]
 
     @classmethod
-    def of(cls, fn: Function, layout: StateLayout, changed: frozenset[str]) -> Working:
+    def of(cls, fn: Function, layout: StateLayout, changed: Collection[str]) -> Working:
         """Slots for these variables, not initialised."""
         words: dict[int, Pointer] = {}
         wide: dict[str, Pointer] = {}
