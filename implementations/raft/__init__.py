@@ -1,59 +1,58 @@
 """Raft as a sans-IO core: events in, effects out, nothing else.
 
-A driver owns one `Raft` a server. It passes what happens to `handle` and carries out the effects in
-order, each completely before the next: a forced `Persist` has returned from the device before the
-`Send` behind it leaves. After a crash, and at the first start, `Raft.recover` makes the core from
-the log. Time and chance come from the driver: it decides when timers run out.
+A driver owns one `Raft` per server and runs it as `implementations.contract` describes.
+`Raft.recover` builds the core from its log, at the first start and after a crash. Time and
+randomness come from the driver, which decides when timers expire.
 
 Network: messages may be lost, duplicated, reordered and delayed without limit, across restarts too;
-they are not forged or altered. A leader returns once a majority is up and exchanges messages well
-within an election time-out. Only `Reads.LEASE` rests on clocks, within `Options.clock_drift`.
+they are not forged or altered. A leader is elected once a majority is up and exchanges messages
+well within an election timeout. Only `Reads.LEASE` relies on clocks (`Options.clock_drift`).
 
 Disk: a crash may come between any two effects. It leaves a prefix of the records, each whole and
 with all its fields, up to the last forced one at least. The records of one step count together or
 not at all; a checkpoint holds the whole state and counts by itself. A server that has lost its log
 must not come back under its name.
 
-Upgrades: with `configuration_at_apply`, never during a change of members (`Options.elects_by_log`).
+Upgrades: with `configuration_at_apply`, never during a membership change (`Options.elects_by_log`).
 
 The protocol is that of Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm
-(Extended Version)" (2014), Figures 2 and 13. `Options` add, each by itself, what Ongaro's
-dissertation, "Consensus: Bridging Theory and Practice" (2014), describes: pre-votes, a leader that
-checks its quorum, refusal of needless elections, reads without log entries, changes of members,
-transfer of leadership, pipelining. Numbers in parentheses are sections: of the paper for what the
-two figures have, of the dissertation for the rest.
+(Extended Version)" (2014), Figures 2 and 13. `Options` and further events add the extensions of
+Ongaro's dissertation, "Consensus: Bridging Theory and Practice" (2014): Pre-Vote, CheckQuorum,
+leader stickiness, ReadIndex and leases, membership changes, leadership transfer, pipelining.
+Section numbers refer to the paper for the two figures, and to the dissertation otherwise.
+
+Start reading at `server.py` (the state) and `rules.py` (which rule handles which event).
 """
 
-from .configuration import Configuration
-from .core import Raft
-from .effects import (
-    Accepted,
-    AlreadyApplied,
-    Apply,
+from ..contract import (
     CancelTimer,
-    Effect,
+    Clock,
+    DamagedRecordError,
+    LocalError,
     Persist,
-    ReadFailed,
-    ReadReady,
-    Restore,
+    ProtocolError,
+    Received,
+    RemoteError,
     Send,
     SetTimer,
+    TimedOut,
 )
-from .errors import DamagedRecordError, LocalError, NotLeaderError, ProtocolError, RemoteError
+from . import flaws as flaws  # registers the flawed variant
+from .configuration import Configuration
+from .core import Raft
+from .effects import Accepted, AlreadyApplied, Apply, Effect, ReadFailed, ReadReady, Restore
+from .errors import NotLeaderError
 from .events import (
     AddServer,
     ApplyCommitted,
     ClientRequest,
-    Clock,
     Compact,
     Event,
     Heartbeat,
     ReadRequest,
-    Received,
     Reconfigure,
     RemoveServer,
     Replicate,
-    TimedOut,
     Timer,
     TransferLeadership,
 )

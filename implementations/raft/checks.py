@@ -1,12 +1,11 @@
-"""Messages that cannot come here: what is refused before anything changes."""
+"""Validates incoming messages before they change any state."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import pairwise
 
-from .errors import RemoteError
-from .following import overwrites_committed
+from ..contract import RemoteError
 from .messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -21,47 +20,51 @@ from .messages import (
 from .server import Role, Server
 
 
-def check(server: Server, sender: str, message: Message) -> None:
-    """Raise RemoteError if no correct server can have sent this message to this one."""
-    if sender == server.name:
-        raise RemoteError(f"a message of {sender!r} to itself")
-    if not server.options.strict:
-        return
-    if message.term < 0 or not _is_well_formed(message):
-        raise RemoteError(f"{sender!r} sends a message that says nothing possible: {message}")
-    match message:
-        case AppendEntries() | InstallSnapshot() | TimeoutNow():
-            _check_leader(server, sender, message.term)
-        case _:
-            pass
-    if (
-        isinstance(message, AppendEntries)
-        and message.term >= server.current_term
-        and overwrites_committed(server, message)
-    ):
-        raise RemoteError(f"{sender!r} overwrites committed entries")
-    if isinstance(message, AppendEntriesReply | InstallSnapshotReply):
-        _check_reply(server, sender, message)
+class MessageChecks(Server):
+    """Checks that raise RemoteError."""
 
+    def check_message(self, sender: str, message: Message) -> None:
+        """Reject a message that no correct server can have sent to this one."""
+        if sender == self.name:
+            raise RemoteError(f"a message of {sender!r} to itself")
+        self.check_contents(sender, message)
 
-def _check_leader(server: Server, sender: str, term: int) -> None:
-    """There is one leader in a term (5.2)."""
-    if term != server.current_term:
-        return
-    if server.leader not in (None, sender):
-        raise RemoteError(f"{sender!r} and {server.leader!r} lead in term {term}")
+    def check_contents(self, sender: str, message: Message) -> None:
+        """Reject a message that is malformed or contradicts this server's state."""
+        if message.term < 0 or not _is_well_formed(message):
+            raise RemoteError(f"{sender!r} sends a malformed message: {message}")
+        match message:
+            case AppendEntries():
+                self._check_leader(sender, message.term)
+                if message.term >= self.current_term and self.overwrites_committed(message):
+                    raise RemoteError(f"{sender!r} overwrites committed entries")
+            case AppendEntriesReply() | InstallSnapshotReply():
+                self._check_reply(sender, message)
+            case InstallSnapshot() | TimeoutNow():
+                self._check_leader(sender, message.term)
 
+    def overwrites_committed(self, message: AppendEntries) -> bool:
+        """True if one of the entries conflicts with a committed entry."""
+        for index, entry in enumerate(message.entries, message.prev_log_index + 1):
+            if index > self.commit_index:
+                return False
+            if self.log.term_at(index) not in (None, entry.term):
+                return True
+        return False
 
-def _check_reply(
-    server: Server, sender: str, reply: AppendEntriesReply | InstallSnapshotReply
-) -> None:
-    if reply.term != server.current_term or server.role is not Role.LEADER:
-        return
-    known = reply.match_index if isinstance(reply, AppendEntriesReply) else reply.last_index
-    if known > server.log.last_index:
-        raise RemoteError(f"{sender!r} acknowledges entry {known}, which we do not have")
-    if reply.round > server.round:
-        raise RemoteError(f"{sender!r} answers round {reply.round}, which has not begun")
+    def _check_leader(self, sender: str, term: int) -> None:
+        """A term has at most one leader (5.2)."""
+        if term == self.current_term and self.leader not in (None, sender):
+            raise RemoteError(f"{sender!r} and {self.leader!r} lead in term {term}")
+
+    def _check_reply(self, sender: str, reply: AppendEntriesReply | InstallSnapshotReply) -> None:
+        if reply.term != self.current_term or self.role is not Role.LEADER:
+            return
+        known = reply.match_index if isinstance(reply, AppendEntriesReply) else reply.last_index
+        if known > self.log.last_index:
+            raise RemoteError(f"{sender!r} acknowledges entry {known}, which we do not have")
+        if reply.round > self.round:
+            raise RemoteError(f"{sender!r} answers round {reply.round}, which has not begun")
 
 
 def _is_well_formed(message: Message) -> bool:
@@ -83,6 +86,6 @@ def _is_well_formed(message: Message) -> bool:
 
 
 def _is_ascending(previous: int, entries: Sequence[Entry], term: int) -> bool:
-    """Whether terms never decrease, and none is later than the leader's."""
+    """True if the terms never decrease and none exceeds the leader's."""
     terms = [previous, *(entry.term for entry in entries), term]
     return all(earlier <= later for earlier, later in pairwise(terms))

@@ -1,79 +1,71 @@
-"""From replicated to committed to applied: sections 5.3 and 5.4.2, and 8 for repetitions."""
+"""Committing and applying entries: sections 5.3 and 5.4.2, and 8 for duplicate commands."""
 
 from __future__ import annotations
 
 from .effects import AlreadyApplied, Apply
 from .messages import Command
-from .options import Flaw
 from .server import Server
 
 
-def advance(server: Server) -> None:
-    """Leaders: commit what a majority stores, up to an entry of this term (5.3, 5.4.2)."""
-    agreed = _agreed(server)
-    if agreed <= server.commit_index:
-        return
-    current = server.current_term
-    breaks = server.has_flaw(Flaw.COMMIT_SCAN_BREAKS_ON_OLD_TERM)
-    if breaks and server.log.term_at(server.commit_index + 1) != current:
-        return  # terms never decrease, so a scan that ends at an old one ends at the first entry
-    if server.log.term_at(agreed) == current or server.has_flaw(Flaw.COMMIT_ANY_TERM):
-        server.commit_to(agreed)
+class Commitment(Server):
+    """The rules for commitIndex and lastApplied."""
 
+    def advance_commit_index(self) -> None:
+        """Leaders: commit the entries that a majority stores (5.3)."""
+        index = self._majority_index()
+        if index > self.commit_index and self.may_commit(index):
+            self.commit_to(index)
 
-def _agreed(server: Server) -> int:
-    """The last index that is stored by a majority, as far as the leader knows."""
-    stored = {peer: progress.match_index for peer, progress in server.progress.items()}
-    stored[server.name] = server.log.last_index
-    for index in sorted(set(stored.values()), reverse=True):
-        names = [name for name, last in stored.items() if last >= index]
-        if server.configuration.has_quorum(names, server.options.flaws):
-            return min(index, server.log.last_index)
-    return 0
+    def may_commit(self, index: int) -> bool:
+        """Only an entry of the current term is committed by counting replicas (5.4.2)."""
+        return self.log.term_at(index) == self.current_term
 
+    def _majority_index(self) -> int:
+        """The highest index that a majority is known to store."""
+        stored = {peer: progress.match_index for peer, progress in self.progress.items()}
+        stored[self.name] = self.log.last_index
+        for index in sorted(set(stored.values()), reverse=True):
+            if self.has_quorum([name for name, last in stored.items() if last >= index]):
+                return min(index, self.log.last_index)
+        return 0
 
-def follow_commit(server: Server, leader_commit: int, last_new: int) -> None:
-    """AppendEntries, step 5: commit what the leader has, up to the last new entry (5.3)."""
-    own = server.has_flaw(Flaw.COMMIT_MIN_OWN_LOG)
-    index = min(leader_commit, server.log.last_index if own else last_new)
-    if index > server.commit_index or server.has_flaw(Flaw.COMMIT_NOT_MONOTONIC):
-        server.commit_to(index)
+    def follow_commit(self, leader_commit: int, last_new: int) -> None:
+        """AppendEntries, step 5: raise commitIndex to the leader's, up to the last new entry."""
+        index = min(leader_commit, last_new)
+        if index > self.commit_index:
+            self.commit_to(index)
 
+    def apply_all(self) -> None:
+        """All servers: apply the committed entries in order (5.3)."""
+        while self.can_apply():
+            self.apply_next()
 
-def apply_all(server: Server) -> None:
-    """All servers: apply what is committed, in order (5.3)."""
-    while can_apply(server):
-        apply_next(server)
+    def can_apply(self) -> bool:
+        """True if a committed entry has not been applied yet."""
+        return self.last_applied < min(self.commit_index, self.log.last_index)
 
+    def apply_next(self) -> None:
+        """Apply one entry, after persisting any unsaved state."""
+        self.flush()
+        self.last_applied += 1
+        payload = self.log.entry_at(self.last_applied).payload
+        if not isinstance(payload, Command):
+            return
+        if self.is_duplicate(payload.client, payload.sequence):
+            assert payload.client is not None
+            self.effects.append(AlreadyApplied(payload.client, payload.sequence))
+            return
+        note_session(self.sessions, payload)
+        self.effects.append(Apply(self.last_applied, payload))
 
-def can_apply(server: Server) -> bool:
-    """Whether an entry is committed and not applied."""
-    return server.last_applied < min(server.commit_index, server.log.last_index)
-
-
-def apply_next(server: Server) -> None:
-    """Apply one entry; what a leader counted as stored here is durable by then."""
-    server.flush()
-    server.last_applied += 1
-    payload = server.log.entry_at(server.last_applied).payload
-    if not isinstance(payload, Command):
-        return
-    if is_repetition(server, payload.client, payload.sequence):
-        assert payload.client is not None
-        server.effects.append(AlreadyApplied(payload.client, payload.sequence))
-        return
-    note_session(server.sessions, payload)
-    server.effects.append(Apply(server.last_applied, payload))
-
-
-def is_repetition(server: Server, client: str | None, sequence: int) -> bool:
-    """Whether a client's command was applied before (section 8; dissertation 6.3)."""
-    if not server.options.deduplicate or server.has_flaw(Flaw.NO_CLIENT_DEDUP):
-        return False
-    return client is not None and sequence <= server.sessions.get(client, -1)
+    def is_duplicate(self, client: str | None, sequence: int) -> bool:
+        """True if the client's command has been applied before (section 8; dissertation 6.3)."""
+        if not self.options.deduplicate:
+            return False
+        return client is not None and sequence <= self.sessions.get(client, -1)
 
 
 def note_session(sessions: dict[str, int], command: Command) -> None:
-    """Remember a client's last command."""
+    """Record a client's highest sequence number."""
     if command.client is not None:
         sessions[command.client] = max(command.sequence, sessions.get(command.client, -1))

@@ -1,4 +1,4 @@
-"""Who may vote: a set of servers, or two while one replaces the other (sections 4.1, 4.3)."""
+"""Cluster configurations: one set of voters, or two during joint consensus (4.1, 4.3)."""
 
 from __future__ import annotations
 
@@ -6,22 +6,23 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from functools import cached_property
 
+from .flawed_quorums import QUORUM_FLAWS, has_flawed_quorum
 from .options import Flaw
 
 
 @dataclass(frozen=True)
 class Configuration:
-    """The servers that vote. Numbers of sections are those of Ongaro's dissertation.
+    """The servers that vote. Section numbers refer to Ongaro's dissertation.
 
     Invariants: 1. Names are sorted, without repetition. 2. `outgoing` is empty except in a joint
-    configuration, where a decision needs a majority of it and one of `voters`. 3. Nobody is both a
-    member and retired.
+    configuration, where a decision needs a majority of it and one of `voters`. 3. No server is both
+    a member and retired.
     """
 
     voters: tuple[str, ...]
     outgoing: tuple[str, ...] = ()
     retired: tuple[str, ...] = ()
-    """Names of members of old: not to be given again, since what a name promised binds for ever."""
+    """Former members. Their names are never reused, because their votes remain binding."""
 
     @classmethod
     def of(cls, voters: Iterable[str]) -> Configuration:
@@ -30,20 +31,20 @@ class Configuration:
 
     @cached_property
     def members(self) -> frozenset[str]:
-        """Everybody who votes, in whichever majority."""
+        """All voting servers, outgoing ones included."""
         return frozenset(self.voters) | frozenset(self.outgoing)
 
     @property
     def is_joint(self) -> bool:
-        """Whether two majorities decide (4.3)."""
+        """True if decisions need two majorities (4.3)."""
         return bool(self.outgoing)
 
     def has_quorum(self, names: Collection[str], flaws: frozenset[Flaw] = frozenset()) -> bool:
-        """Whether these suffice for a decision: a majority, or both majorities if joint."""
-        if self.is_joint and Flaw.JOINT_QUORUM_OVER_UNION in flaws:
-            return _is_majority(names, tuple(self.members), flaws)
-        return _is_majority(names, self.voters, flaws) and (
-            not self.is_joint or _is_majority(names, self.outgoing, flaws)
+        """True if `names` include a majority, or both majorities in a joint configuration."""
+        if flaws & QUORUM_FLAWS:
+            return has_flawed_quorum(names, self.voters, self.outgoing, flaws)
+        return _is_majority(names, self.voters) and (
+            not self.outgoing or _is_majority(names, self.outgoing)
         )
 
     def entering(self, voters: Iterable[str]) -> Configuration:
@@ -56,20 +57,14 @@ class Configuration:
         return Configuration(self.voters, (), tuple(sorted(gone | set(self.retired))))
 
     def adding(self, name: str) -> Configuration:
-        """With one server more (4.1)."""
+        """A copy with one server added (4.1)."""
         return Configuration(tuple(sorted({*self.voters, name})), (), self.retired)
 
     def removing(self, name: str) -> Configuration:
-        """With one server less (4.1)."""
+        """A copy with one server removed (4.1)."""
         voters = tuple(voter for voter in self.voters if voter != name)
         return Configuration(voters, (), tuple(sorted({*self.retired, name})))
 
 
-def _is_majority(names: Collection[str], voters: tuple[str, ...], flaws: frozenset[Flaw]) -> bool:
-    if Flaw.DUPLICATE_VOTES_COUNTED in flaws:
-        count = sum(1 for name in names if name in voters)
-    else:
-        count = len(set(names) & set(voters))
-    if Flaw.MAJORITY_HALF in flaws:
-        return 2 * count >= len(voters) > 0
-    return 2 * count > len(voters)
+def _is_majority(names: Collection[str], voters: tuple[str, ...]) -> bool:
+    return 2 * len(set(names).intersection(voters)) > len(voters)

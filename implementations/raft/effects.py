@@ -1,43 +1,19 @@
-"""Effects: what a core asks of its driver, to be carried out in order."""
+"""The effects that Raft adds to those of the contract."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from ..contract import (
+    CancelTimer,
+    Persist,
+    Send,
+    SetTimer,
+)
 from .events import Timer
 from .messages import Command, Message, Snapshot
 from .records import Record
-
-
-@dataclass(frozen=True)
-class Send:
-    """Send a message. It may be lost, delayed, duplicated and overtaken."""
-
-    to: str
-    message: Message
-
-
-@dataclass(frozen=True)
-class Persist:
-    """Append a record to the log; if `forced`, later effects wait until it is durable."""
-
-    record: Record
-    forced: bool
-
-
-@dataclass(frozen=True)
-class SetTimer:
-    """Set a timer, in place of the same one that is running."""
-
-    timer: Timer
-
-
-@dataclass(frozen=True)
-class CancelTimer:
-    """Stop a timer: its `TimedOut` must not come any more."""
-
-    timer: Timer
 
 
 @dataclass(frozen=True)
@@ -58,7 +34,7 @@ class Apply:
 
 @dataclass(frozen=True)
 class AlreadyApplied:
-    """A client repeats a command that was executed: answer with the result of that time."""
+    """A client retried a command that was executed: reply with the original result."""
 
     client: str
     sequence: int
@@ -73,23 +49,23 @@ class Restore:
 
 @dataclass(frozen=True)
 class ReadReady:
-    """Read the state machine now and answer: it has all that was committed when the read came."""
+    """Serve the read now: all entries committed before it arrived have been applied."""
 
     number: int
 
 
 @dataclass(frozen=True)
 class ReadFailed:
-    """The server leads no more: the client should ask another."""
+    """The server has lost its leadership: the client should try another."""
 
     number: int
 
 
 Effect: TypeAlias = (
-    Send
-    | Persist
-    | SetTimer
-    | CancelTimer
+    Send[Message]
+    | Persist[Record]
+    | SetTimer[Timer]
+    | CancelTimer[Timer]
     | Accepted
     | Apply
     | AlreadyApplied

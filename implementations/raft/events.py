@@ -1,4 +1,4 @@
-"""Events: what a driver tells a core. All randomness and all time come in here."""
+"""The events that Raft adds to those of the contract."""
 
 from __future__ import annotations
 
@@ -6,46 +6,25 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TypeAlias
 
+from ..contract import (
+    Clock,
+    Received,
+    TimedOut,
+)
 from .messages import Message
 
 
 class Timer(Enum):
-    """What a timer waits for; the driver chooses how long.
+    """A server's timers. The driver chooses their durations.
 
-    ELECTION: a random time, at least `Options.election_timeout` (5.2). HEARTBEAT: much shorter.
-    QUORUM: an election time-out, over which a leader listens (6.2). TRANSFER: as long (3.10).
+    ELECTION: random, at least `Options.election_timeout` (5.2). HEARTBEAT: much shorter.
+    QUORUM (6.2) and TRANSFER (3.10): one election timeout.
     """
 
     ELECTION = "election"
     HEARTBEAT = "heartbeat"
     QUORUM = "quorum"
     TRANSFER = "transfer"
-
-
-@dataclass(frozen=True)
-class TimedOut:
-    """The timer that `SetTimer` set ran out."""
-
-    timer: Timer
-
-
-@dataclass(frozen=True)
-class Clock:
-    """The local clock shows `now` ticks; it never goes back.
-
-    Leases and the refusal of needless elections go by the last of these: without one right before
-    every other event, a lease is worth nothing. Nothing else asks for the time.
-    """
-
-    now: int
-
-
-@dataclass(frozen=True)
-class Received:
-    """A message arrived from `sender`. May happen any number of times for one sending."""
-
-    sender: str
-    message: Message
 
 
 @dataclass(frozen=True)
@@ -70,7 +49,7 @@ class ReadRequest:
 
 @dataclass(frozen=True)
 class Replicate:
-    """Send a server the entries that it lacks, now. `Options.eager` does so unasked."""
+    """Send a follower the entries that it lacks. `Options.eager` does this automatically."""
 
     to: str
 
@@ -97,14 +76,14 @@ class Compact:
 
 @dataclass(frozen=True)
 class AddServer:
-    """Let one more server vote (4.1)."""
+    """Add one voting server (4.1)."""
 
     name: str
 
 
 @dataclass(frozen=True)
 class RemoveServer:
-    """Let one server vote no more (4.1)."""
+    """Remove one voting server (4.1)."""
 
     name: str
 
@@ -124,9 +103,9 @@ class TransferLeadership:
 
 
 Event: TypeAlias = (
-    TimedOut
+    TimedOut[Timer]
     | Clock
-    | Received
+    | Received[Message]
     | ClientRequest
     | ReadRequest
     | Replicate

@@ -1,37 +1,19 @@
-"""Between effects and a log: writes records, forces once for many, reads them back."""
+"""Writes a server's records to a log with group commit, and reads them back."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Protocol
 
-from .effects import Effect, Persist
-from .errors import DamagedRecordError
+from ..contract import DamagedRecordError, Persist, RecordLog
+from .effects import Effect
 from .records import CheckpointRecord, Record, decode, encode
 
 
-class RecordLog(Protocol):
-    """The part of a log that the core needs; `quorate.implementations.storage` has logs."""
-
-    def append(self, key: str, entry: bytes, *, forced: bool) -> None:
-        """Add an entry under a key; durable on return if `forced`."""
-
-    def force(self) -> None:
-        """Make every entry appended so far durable."""
-
-    def entries(self) -> tuple[tuple[str, bytes], ...]:
-        """All entries as (key, entry), oldest first."""
-
-    def discard(self, key: str) -> None:
-        """Drop all entries of a key at once, never only some; durable with the next force."""
-
-
 class Journal:
-    """A server's records in a log.
+    """A server's records, stored under the number of their generation.
 
-    A checkpoint begins a new generation, the key of all records until the next, and lets go of the
-    old one. What a crash leaves is a prefix of what was done: the old generation whole, or the
-    checkpoint, with the old generation before it or without. All three recover alike.
+    A checkpoint starts a new generation and discards the old one. A crash leaves the old
+    generation, the checkpoint, or both, and recovery works from each.
     """
 
     def __init__(self, log: RecordLog) -> None:
@@ -46,10 +28,10 @@ class Journal:
 
         Group commit: pass the effects of many events together, and carry out what is returned
         afterwards. Moving a record before an earlier send is safe, the reverse is not. Records
-        behind the last forced one are not forced with it.
+        after the last forced one are not forced with it.
         """
         rest: list[Effect] = []
-        records: list[Persist] = []
+        records: list[Persist[Record]] = []
         for effect in effects:
             if isinstance(effect, Persist):
                 records.append(effect)

@@ -10,7 +10,7 @@ from .messages import Entry
 
 
 class RaftLog:
-    """Entries behind a base, which is 0 or the last entry that a snapshot covers.
+    """The entries after a base, which is 0 or the last entry that a snapshot covers.
 
     Invariants: 1. Indexes run from `base_index` + 1 to `last_index` without a gap. 2. Terms never
     decrease. 3. `configurations` has the entries that are configurations, with their indexes.
@@ -25,7 +25,7 @@ class RaftLog:
         self._entries: list[Entry] = []
         self._revisions: list[int] = []
         self.revision = 0
-        """How often the log was changed."""
+        """The number of changes to this log."""
         self.replace_from(base_index + 1, tuple(entries))
 
     @property
@@ -54,7 +54,7 @@ class RaftLog:
     def entry_at(self, index: int) -> Entry:
         """The entry at an index. Raises IndexError if it is compacted or not there."""
         if not self.base_index < index <= self.last_index:
-            raise IndexError(f"no entry {index}: {self.base_index + 1} to {self.last_index} are")
+            raise IndexError(f"no entry {index} in {self.base_index + 1} to {self.last_index}")
         return self._entries[index - self.base_index - 1]
 
     def slice(self, first: int, most: int) -> tuple[Entry, ...]:
@@ -64,8 +64,12 @@ class RaftLog:
         start = first - self.base_index - 1
         return tuple(self._entries[start : start + most])
 
+    def after(self, index: int) -> RaftLog:
+        """A copy of this log, compacted up to and including the entry at `index`."""
+        return RaftLog(index, self.term_at(index) or 0, self._entries[index - self.base_index :])
+
     def replace_from(self, first: int, entries: Sequence[Entry]) -> None:
-        """Remove what is at `first` and behind, and append entries there."""
+        """Replace the entries from `first` on."""
         start = first - self.base_index - 1
         del self._entries[start:]
         self.revision += 1
@@ -80,19 +84,19 @@ class RaftLog:
         )
 
     def tail(self, start: int) -> tuple[Entry, ...]:
-        """The entries that are not compacted but for the first `start` of them."""
+        """The uncompacted entries, skipping the first `start` of them."""
         return tuple(self._entries[start:])
 
     def unchanged_since(self, revision: int) -> int:
-        """How many of the first entries are those that were there at an earlier `revision`."""
-        # What is changed is changed up to the end, so revisions never decrease from entry to entry.
+        """The number of leading entries that have not changed since `revision`."""
+        # Every change replaces a suffix, so the revisions are sorted.
         return bisect_right(self._revisions, revision)
 
     def agreement_before(self, index: int, term: int) -> int:
-        """The last index, at most `index`, where an entry of a log with `term` there may be ours.
+        """The highest index at which this log may match another that has `term` at `index`.
 
-        Terms never decrease in either log, so an entry of a later term than `term` cannot be.
-        Never before the base.
+        Terms never decrease in either log, so entries of a later term are skipped. The search stops
+        at the base.
         """
         index = min(index, self.last_index)
         while index > self.base_index and (self.term_at(index) or 0) > term:

@@ -1,7 +1,7 @@
-"""Messages between servers: the RPCs of Figures 2 and 13, requests and replies apart.
+"""Messages between servers: the requests and replies of Figures 2 and 13.
 
-A message says nothing of its sender: that comes with `Received`. Terms count from 0 (nobody's
-term), indexes of the log from 1; 0 is the place before the first entry.
+The sender is not part of a message; `Received` names it. Terms start at 0, which has no leader.
+Log indexes start at 1, and 0 is the position before the first entry.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from .configuration import Configuration
 
 @dataclass(frozen=True)
 class Command:
-    """What a client wants the state machine to do; `client` and `sequence` tell repetitions."""
+    """A client's command to the state machine. `client` and `sequence` identify duplicates."""
 
     data: bytes
     client: str | None = None
@@ -23,7 +23,7 @@ class Command:
 
 @dataclass(frozen=True)
 class NoOp:
-    """Nothing: an entry by which a leader commits what its predecessors left (8)."""
+    """An empty entry, by which a new leader commits the entries of earlier terms (8)."""
 
 
 Payload: TypeAlias = Command | NoOp | Configuration
@@ -31,7 +31,7 @@ Payload: TypeAlias = Command | NoOp | Configuration
 
 @dataclass(frozen=True)
 class Entry:
-    """An entry of the log: what a leader received in `term` (5.3)."""
+    """A log entry, created by the leader of `term` (5.3)."""
 
     term: int
     payload: Payload
@@ -39,10 +39,10 @@ class Entry:
 
 @dataclass(frozen=True)
 class RequestVote:
-    """Candidate to all: vote for me (5.2).
+    """A candidate asks for a vote (5.2).
 
-    `pre_vote`: would you, in that term? Nothing changes by it (9.6). `transfer`: the leader asked
-    for this election, so hearing from it is no reason to refuse (3.10, 4.2.3).
+    With `pre_vote` it only asks if it would get one in `term` (9.6). With `transfer` the leader
+    requested this election, which overrides stickiness (3.10, 4.2.3).
     """
 
     term: int
@@ -63,9 +63,9 @@ class RequestVoteReply:
 
 @dataclass(frozen=True)
 class AppendEntries:
-    """Leader to follower: entries behind `prev_log_index`; without any, a heartbeat (5.3).
+    """A leader sends the entries after `prev_log_index`; with none, it is a heartbeat (5.3).
 
-    `round` counts the leader's calls for confirmation; the reply repeats it (6.4).
+    `round` numbers the leader's heartbeat rounds, and the reply echoes it (6.4).
     """
 
     term: int
@@ -78,9 +78,9 @@ class AppendEntries:
 
 @dataclass(frozen=True)
 class Conflict:
-    """Why AppendEntries with `prev_log_index` = `rejected` was refused, and what may do (5.3).
+    """A hint in the rejection of AppendEntries with `prev_log_index` = `rejected` (5.3).
 
-    No entry behind `index`, whose term here is `term`, can agree with the leader's up to there.
+    `index` is the last entry that may still match the leader's log, and `term` is its term.
     """
 
     rejected: int
@@ -90,7 +90,7 @@ class Conflict:
 
 @dataclass(frozen=True)
 class AppendEntriesReply:
-    """`match_index`: up to where the follower's log is the leader's, if `success`; 0 if not."""
+    """On success, the follower's log matches the leader's up to `match_index`; else that is 0."""
 
     term: int
     success: bool
@@ -101,9 +101,9 @@ class AppendEntriesReply:
 
 @dataclass(frozen=True)
 class Snapshot:
-    """The state machine after the entry at `last_index`, and what the log up to there said.
+    """The state after the entry at `last_index`.
 
-    `data` is the application's; `sessions` has the last sequence number of each client.
+    `data` belongs to the application; `sessions` has the last sequence number of each client.
     """
 
     last_index: int
@@ -115,7 +115,7 @@ class Snapshot:
 
 @dataclass(frozen=True)
 class InstallSnapshot:
-    """Leader to a follower far behind: a part of a snapshot, from byte `offset` on (Figure 13)."""
+    """A chunk of the leader's snapshot, starting at byte `offset` (Figure 13)."""
 
     term: int
     part: Snapshot
@@ -137,7 +137,7 @@ class InstallSnapshotReply:
 
 @dataclass(frozen=True)
 class TimeoutNow:
-    """Leader to the server that is to lead next: begin an election at once (3.10)."""
+    """A leader asks its successor to start an election at once (3.10)."""
 
     term: int
 

@@ -1,4 +1,4 @@
-"""Variants of the protocol, each off unless asked for, and its known mistakes as switches."""
+"""Protocol options, and the names of the known mistakes."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from enum import Enum
 
 
 class Reads(Enum):
-    """How the leader answers a read without writing to its log (Ongaro's dissertation, 6.4).
+    """Ways to answer a read without writing to the log (Ongaro's dissertation, 6.4).
 
-    NONE: it does not; reads are commands like any other.
-    READ_INDEX: a majority confirms that it still leads, after the read came (6.4).
-    LEASE: a majority that answered lately elects nobody else for a while: clocks count (6.4.1).
+    NONE: reads go through the log like any other command.
+    READ_INDEX: after the read arrives, a majority confirms the leader (6.4).
+    LEASE: a majority that replied recently elects no other leader; relies on clocks (6.4.1).
     """
 
     NONE = "none"
@@ -20,7 +20,7 @@ class Reads(Enum):
 
 
 class Membership(Enum):
-    """How the set of servers changes: not at all, one server at a time (4.1), or jointly (4.3)."""
+    """Kinds of membership change: none, one server at a time (4.1), or joint consensus (4.3)."""
 
     NONE = "none"
     SINGLE = "single"
@@ -28,7 +28,9 @@ class Membership(Enum):
 
 
 class Flaw(Enum):
-    """Known mistakes, for checking the checkers; the values are the names in specs and traces."""
+    """The mistakes that `flaws.py` implements. The values are their names in specs and traces."""
+
+    __hash__ = object.__hash__  # Enum's own is slow, and flawed rules look flaws up all the time.
 
     # Elections
     VOTE_NOT_PERSISTED = "vote_not_persisted"
@@ -65,7 +67,7 @@ class Flaw(Enum):
     NEXT_LE_MATCH = "next_le_match"
     NO_CLIENT_DEDUP = "no_client_dedup"
 
-    # Reads and leases; each shows with the option that it spoils
+    # Reads and leases; each needs the matching value of `Options.reads`
     LOCAL_READ_AT_LEADER = "local_read_at_leader"
     READINDEX_WITHOUT_CURRENT_TERM_COMMIT = "readindex_without_current_term_commit"
     READINDEX_ACK_REUSED = "readindex_ack_reused"
@@ -99,18 +101,18 @@ class Flaw(Enum):
 class Options:
     """A variant; every server of a cluster must run the same one. The default is Figure 2.
 
-    Times are in ticks of the driver's choice, those of `Clock`. Raises ValueError for values that
-    make no sense, alone or together.
+    Times are in ticks of the driver's choice, those of `Clock`. Raises ValueError for invalid
+    values or combinations.
     """
 
     eager: bool = True
     """Send entries as soon as there are some; else only on `Replicate`, `Heartbeat`, time-outs."""
     max_batch: int = 64
-    """Entries that one AppendEntries carries at most."""
+    """Maximum number of entries in one AppendEntries."""
     max_in_flight: int = 1
-    """AppendEntries with entries to one follower that may be unanswered; above 1: pipelining."""
+    """Maximum number of unacknowledged batches per follower. A value above 1 enables pipelining."""
     conflict_hints: bool = False
-    """A refusal says where the logs may agree, so that nextIndex skips whole terms (5.3)."""
+    """Add a hint to each rejection, so that nextIndex can skip whole terms (5.3)."""
     no_op: bool | None = None
     """A leader begins its term with an empty entry; by default, if reads or members need it."""
     deduplicate: bool = False
@@ -122,32 +124,33 @@ class Options:
     check_quorum: bool = False
     """A leader that hears from no majority for an election time-out steps down (6.2)."""
     stickiness: bool = False
-    """Who hears from a leader takes part in no election (4.2.3). Use it with `check_quorum`."""
+    """Ignore RequestVote while there is a live leader (4.2.3). Use it with `check_quorum`."""
     reads: Reads = Reads.NONE
     election_timeout: int = 100
-    """Ticks: the shortest time after which a driver lets an election timer run out."""
+    """The driver's minimum election timeout, in ticks."""
     clock_drift: int = 10
-    """Ticks: how much less one clock may show than another over an election time-out."""
+    """Maximum drift between two clocks over one election timeout, in ticks."""
     membership: Membership = Membership.NONE
     configuration_at_apply: bool = False
-    """A configuration counts once applied, not once in the log; and nobody campaigns between."""
+    """A configuration takes effect when applied. Between commit and apply, no election starts."""
     elects_by_log: bool = True
     """With `configuration_at_apply`, only the leader that appended a configuration waits for it.
 
-    A candidate goes by the last one in its log, and keeps it as leader: it cannot know whether that
+    A candidate uses the last one in its log, and keeps it as leader: it cannot know whether that
     one is committed and the removed servers are gone. False is etcd's rule, by which every server
     waits. It is as safe, but a cluster may then stay without a leader after a removal.
 
-    The two rules must not meet in a change of members: they can elect two leaders. Versions without
+    Never mix the two rules during a membership change: that can elect two leaders. Versions without
     this option follow etcd's. Upgrade or switch only when all servers have applied the last
     configuration, and begin no change until all follow the same rule.
     """
     snapshot_chunk: int | None = None
-    """Bytes of a snapshot that one InstallSnapshot carries at most; None: all of them."""
+    """Maximum number of snapshot bytes in one InstallSnapshot; None for no limit."""
     flaws: frozenset[Flaw] = frozenset()
+    """For tests only: any flaw selects the rules in `flaws.py` instead of the correct ones."""
 
     def __post_init__(self) -> None:
-        """Refuse what makes no sense."""
+        """Validate the values."""
         if self.max_batch < 1 or self.max_in_flight < 1:
             raise ValueError("max_batch and max_in_flight are at least 1")
         if self.snapshot_chunk is not None and self.snapshot_chunk < 1:
@@ -157,9 +160,9 @@ class Options:
 
     @property
     def appends_no_op(self) -> bool:
-        """Whether a leader begins its term with an empty entry (6.4).
+        """True if a leader begins its term with an empty entry (6.4).
 
-        Without one, neither a read nor a change of members is possible until a client has written.
+        Without one, reads and membership changes have to wait for a client's first write.
         """
         if self.no_op is not None:
             return self.no_op
@@ -167,15 +170,10 @@ class Options:
 
     @property
     def sticky(self) -> bool:
-        """Whether votes are refused while a leader is heard from; a lease rests on that (6.4.1)."""
-        if Flaw.NO_STICKINESS in self.flaws:
-            return False
+        """True if RequestVote is ignored while there is a live leader, as leases need (6.4.1)."""
         return self.stickiness or self.reads is Reads.LEASE
 
     @property
     def strict(self) -> bool:
-        """Whether messages that no correct server sends are refused.
-
-        With a flaw they are the flaw's consequences, which somebody wants to see.
-        """
+        """True if impossible messages are rejected. Flawed servers accept them."""
         return not self.flaws

@@ -1,39 +1,40 @@
-"""Writes down what a core does, for `quorate validate` (the map `raft`)."""
+"""Records a core's steps for `quorate validate`; `log_map.py` reads them."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from typing import Any
 
+from ..contract import Received, Send, TimedOut
 from ..event_log import Clock, EventLog
 from .core import Raft
-from .effects import Effect, Send
-from .events import ClientRequest, Event, Received, TimedOut, Timer
+from .effects import Effect
+from .events import ClientRequest, Event, Timer
 from .messages import AppendEntries, Command, Message
 
 
 class Recorder:
-    """The log of one server: a line for each event that changes it, and for what a leader sends."""
+    """Logs a line for each event that changes a server, and for each AppendEntries it sends."""
 
     def __init__(self, log: EventLog) -> None:
         self._log = log
 
     @property
     def clock(self) -> Clock:
-        """What goes along with the messages that are sent now."""
+        """The vector clock to attach to outgoing messages."""
         return dict(self._log.clock)
 
     def handled(
         self, core: Raft, event: Event, effects: Iterable[Effect], heard: Clock | None = None
     ) -> None:
-        """After `core.handle(event)`; `heard` came along with a message."""
+        """Call after `core.handle(event)`. `heard` is the vector clock of a received message."""
         sent = [one for one in effects if isinstance(one, Send)]
-        answers = [_told(one.to, one.message) for one in sent if not _is_append(one)]
+        answers = [_fields(one.to, one.message) for one in sent if not _is_append(one)]
         state = _state(core)
         match event:
             case Received(sender, message):
-                told = {"sender": sender, "message": _told(core.name, message)}
-                self._log.write("Received", heard=heard, **told, sent=answers, state=state)
+                fields = {"sender": sender, "message": _fields(core.name, message)}
+                self._log.write("Received", heard=heard, **fields, sent=answers, state=state)
             case TimedOut(Timer.ELECTION):
                 self._log.write("ElectionTimeout", sent=answers, state=state)
             case TimedOut(Timer.QUORUM):
@@ -41,18 +42,18 @@ class Recorder:
             case ClientRequest(data):
                 self._log.write("ClientRequest", data=data, state=state)
         for one in filter(_is_append, sent):
-            self._log.write("Send", message=_told(one.to, one.message))
+            self._log.write("Send", message=_fields(one.to, one.message))
 
     def recovered(self, core: Raft) -> None:
-        """After a start that was not the first."""
+        """Call after each restart."""
         self._log.write("Recovered", state=_state(core))
 
 
-def _is_append(effect: Send) -> bool:
+def _is_append(effect: Send[Message]) -> bool:
     return isinstance(effect.message, AppendEntries)
 
 
-def _told(to: str, message: Message) -> dict[str, Any]:
+def _fields(to: str, message: Message) -> dict[str, Any]:
     return {"type": type(message).__name__, "to": to, **vars(message)}
 
 

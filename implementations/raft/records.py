@@ -16,17 +16,17 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
+from ..contract import DamagedRecordError, decoding
 from .configuration import Configuration
-from .errors import DamagedRecordError
 from .messages import Command, Entry, NoOp, Payload, Snapshot
 
 WHOLE = (1, 1)
-"""The `part` of a record that counts by itself."""
+"""The `part` of a record that is a complete write."""
 
 
 @dataclass(frozen=True)
 class TermRecord:
-    """currentTerm and votedFor (Figure 2); and what is committed, if configurations wait for that.
+    """currentTerm and votedFor (Figure 2), and commitIndex if configurations depend on it.
 
     Figure 2 lets a restart forget commitIndex. A server that acts on a configuration only once it
     is committed must not: it would vote in a configuration that others have left behind.
@@ -40,7 +40,7 @@ class TermRecord:
 
 @dataclass(frozen=True)
 class EntriesRecord:
-    """Entries of the Raft log from index `first` on; what was there and behind is void (5.3)."""
+    """Entries that replace the Raft log from index `first` on (5.3)."""
 
     first: int
     entries: tuple[Entry, ...]
@@ -49,7 +49,7 @@ class EntriesRecord:
 
 @dataclass(frozen=True)
 class CheckpointRecord:
-    """All that is durable: written when a snapshot replaces the beginning of the log (7)."""
+    """The whole persistent state, written when a snapshot replaces a prefix of the log (7)."""
 
     term: int
     voted_for: str | None
@@ -62,7 +62,7 @@ Record: TypeAlias = TermRecord | EntriesRecord | CheckpointRecord
 
 
 def completed(records: Iterable[Record]) -> Iterator[Record]:
-    """The records of the steps that were written to the end. Raises DamagedRecordError."""
+    """Yield the records of completely written steps. Raises DamagedRecordError."""
     step: list[Record] = []
     for record in records:
         number, parts = _part_of(record)
@@ -109,8 +109,8 @@ def encode(record: Record) -> bytes:
 
 
 def decode(entry: bytes) -> Record:
-    """The record that `encode` made this entry of. Raises DamagedRecordError."""
-    try:
+    """The inverse of `encode`. Raises DamagedRecordError."""
+    with decoding(entry):
         fields: dict[str, Any] = json.loads(entry)
         match fields["record"]:
             case "term":
@@ -134,8 +134,6 @@ def decode(entry: bytes) -> Record:
                 )
             case other:
                 raise ValueError(f"unknown kind {other!r}")
-    except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise DamagedRecordError(f"not a record: {entry[:80]!r} ({error})") from error
 
 
 def _part(fields: dict[str, Any]) -> tuple[int, int]:
@@ -197,7 +195,7 @@ def _read_snapshot(fields: dict[str, Any]) -> Snapshot:
 
 def _number(value: object) -> int:
     if not isinstance(value, int) or isinstance(value, bool) or value < 0:
-        raise TypeError(f"{value!r} is not a number from 0 on")
+        raise TypeError(f"{value!r} is not a non-negative integer")
     return value
 
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from .commitment import advance
-from .errors import LocalError
+from ..contract import LocalError
+from .commitment import Commitment
 from .events import Timer
 from .messages import (
     AppendEntries,
@@ -12,191 +12,170 @@ from .messages import (
     Entry,
     InstallSnapshotReply,
     Payload,
-    TimeoutNow,
 )
-from .options import Flaw
-from .reads import acknowledge, begin_round, number_of_round
-from .server import Progress, Role, Server
-from .snapshot_sending import needs_snapshot, note_snapshot_reply, send_snapshot
+from .server import Progress
+from .snapshot_sending import SnapshotSending
+from .transfer import LeadershipTransfer
 
 
-def append(server: Server, payload: Payload) -> int:
-    """Leaders: append an entry to the log; returns its index (5.3)."""
-    index = server.log.last_index + 1
-    server.store(index, (Entry(server.current_term, payload),))
-    advance(server)
-    return index
+class Replication(Commitment, SnapshotSending, LeadershipTransfer):
+    """The rules for sending AppendEntries, and for nextIndex and matchIndex."""
 
+    def append(self, payload: Payload) -> int:
+        """Append an entry to the leader's log and return its index (5.3)."""
+        index = self.log.last_index + 1
+        self.store(index, (Entry(self.current_term, payload),))
+        self.advance_commit_index()
+        return index
 
-def replicate(server: Server) -> None:
-    """Send everybody what it lacks, as far as what is in flight allows."""
-    for peer in server.peers:
-        send_what_is_missing(server, peer)
+    # Sending
 
+    def replicate(self) -> None:
+        """Send all followers the entries that they lack."""
+        for peer in self.peers:
+            self.replicate_to(peer)
 
-def send_what_is_missing(server: Server, peer: str) -> None:
-    """Send one follower entries until it has all, or enough are in flight."""
-    progress = server.progress[peer]
-    while _has_more(server, progress) and _may_send(server, progress):
-        send_append(server, peer)
+    def replicate_to(self, peer: str) -> None:
+        """Send a follower entries until all are sent or its window is full."""
+        progress = self.progress[peer]
+        while self._has_unsent(progress) and self.may_send(progress):
+            self.send_append_entries(peer)
 
+    def _has_unsent(self, progress: Progress) -> bool:
+        return self.log.last_index >= progress.next_index
 
-def _has_more(server: Server, progress: Progress) -> bool:
-    return server.log.last_index >= progress.next_index
+    def may_send(self, progress: Progress) -> bool:
+        """Flow control: one snapshot chunk, one probe, or `max_in_flight` batches at a time."""
+        if progress.offset is not None and self.needs_snapshot(progress):
+            return False
+        return len(progress.in_flight) < (1 if progress.probing else self.options.max_in_flight)
 
+    def _is_pipelined(self, progress: Progress) -> bool:
+        """True if nextIndex advances without waiting for replies."""
+        return self.options.max_in_flight > 1 and not progress.probing
 
-def _may_send(server: Server, progress: Progress) -> bool:
-    if progress.offset is not None and needs_snapshot(server, progress):
-        return False
-    return len(progress.in_flight) < (1 if progress.probing else server.options.max_in_flight)
+    def send_append_entries(self, peer: str, *, entries: bool = True) -> None:
+        """Send AppendEntries starting at nextIndex, or the snapshot if that is compacted (7)."""
+        progress = self.progress[peer]
+        if self.needs_snapshot(progress):
+            self.send_snapshot(peer)
+            return
+        previous = progress.next_index - 1
+        new = self.log.slice(progress.next_index, self.options.max_batch if entries else 0)
+        message = AppendEntries(
+            self.current_term,
+            previous,
+            self.log.term_at(previous) or 0,
+            new,
+            self.commit_index,
+            self.round_to_send(),
+        )
+        if new:
+            last = previous + len(new)
+            if last not in progress.in_flight:
+                progress.in_flight.append(last)
+            if self._is_pipelined(progress):
+                progress.next_index = last + 1
+        self.send(peer, message)
 
+    def on_heartbeat_timeout(self) -> None:
+        """Repeat AppendEntries during idle periods to prevent election timeouts (5.2)."""
+        self.set_timer(Timer.HEARTBEAT)
+        for progress in self.progress.values():
+            if not progress.answered:
+                # The messages in flight may be lost, so their entries are sent again.
+                if self._is_pipelined(progress):
+                    progress.next_index = progress.match_index + 1
+                progress.probing = True
+                progress.in_flight = []
+            progress.answered = False
+        self.send_heartbeats()
 
-def send_append(server: Server, peer: str, *, entries: bool = True) -> None:
-    """AppendEntries from nextIndex on, or a snapshot if the log does not reach back so far (7)."""
-    progress = server.progress[peer]
-    if needs_snapshot(server, progress):
-        send_snapshot(server, peer)
-        return
-    previous = progress.next_index - 1
-    most = server.options.max_batch if entries else 0
-    new = server.log.slice(progress.next_index, most)
-    term = server.log.term_at(previous)
-    message = AppendEntries(
-        server.current_term,
-        previous,
-        term if term is not None else 0,
-        new,
-        server.commit_index,
-        number_of_round(server),
-    )
-    if new:
-        last = previous + len(new)
-        if last not in progress.in_flight:
-            progress.in_flight.append(last)
-        if _is_pipelined(server, progress):
-            progress.next_index = last + 1
-    server.send(peer, message)
+    def send_heartbeats(self) -> None:
+        """Send all followers AppendEntries in a new heartbeat round (5.2, 6.4)."""
+        self.begin_round()
+        for peer in self.peers:
+            progress = self.progress[peer]
+            # Unacknowledged entries are resent, except in a pipeline: a rejection reveals a gap.
+            waits = self._is_pipelined(progress) and progress.in_flight
+            self.send_append_entries(peer, entries=not waits)
 
+    def send_on_request(self, peer: str, *, entries: bool) -> None:
+        """Handle the driver's `Replicate` or `Heartbeat`."""
+        progress = self.progress.get(peer)
+        if progress is None:
+            raise LocalError(f"{peer!r} is not one of the others: {sorted(self.progress)}")
+        if entries and not self._has_unsent(progress) and not self.needs_snapshot(progress):
+            raise LocalError(f"{peer!r} has been sent all entries")
+        self.send_append_entries(peer, entries=entries)
 
-def _is_pipelined(server: Server, progress: Progress) -> bool:
-    """Whether nextIndex runs ahead of the answers."""
-    return server.options.max_in_flight > 1 and not progress.probing
+    # Replies
 
+    def on_append_entries_reply(self, sender: str, reply: AppendEntriesReply) -> None:
+        """Update the follower's progress, then commitIndex (5.3)."""
+        if not self._accept_reply(sender, reply):
+            return
+        if reply.success:
+            self.on_acceptance(sender, reply)
+        else:
+            self.on_rejection(sender, reply)
+        self.advance_commit_index()
 
-def on_heartbeat_time_out(server: Server) -> None:
-    """Repeat AppendEntries during idle periods, so that nobody begins an election (5.2)."""
-    server.set_timer(Timer.HEARTBEAT)
-    for progress in server.progress.values():
-        if not progress.answered:
-            # Nothing came back: what was sent may be lost, so it is sent again.
-            if _is_pipelined(server, progress):
-                progress.next_index = progress.match_index + 1
-            progress.probing = True
-            progress.in_flight = []
-        progress.answered = False
-    call(server)
+    def on_install_snapshot_reply(self, sender: str, reply: InstallSnapshotReply) -> None:
+        """Send the next chunk, or continue with the entries after the snapshot (7)."""
+        if not self._accept_reply(sender, reply):
+            return
+        if self.note_snapshot_reply(self.progress[sender], reply) and self.options.eager:
+            self.send_snapshot(sender)
+        self.send_timeout_now(sender)
 
+    def _accept_reply(self, sender: str, reply: AppendEntriesReply | InstallSnapshotReply) -> bool:
+        """Record that a follower is alive. Return False if the reply is to be ignored."""
+        self.see_term(reply.term)
+        if not self.is_current(reply) or sender not in self.progress:
+            return False
+        self.active.add(sender)
+        self.progress[sender].answered = True
+        self.confirm_round(sender, reply.round)
+        return True
 
-def call(server: Server) -> None:
-    """Send everybody AppendEntries that asks for confirmation in a new round (5.2, 6.4)."""
-    begin_round(server)
-    for peer in server.peers:
-        progress = server.progress[peer]
-        # Entries that may be lost go along; in a pipeline a refusal would tell.
-        waits = _is_pipelined(server, progress) and progress.in_flight
-        send_append(server, peer, entries=not waits)
+    def on_acceptance(self, sender: str, reply: AppendEntriesReply) -> None:
+        """If successful: update nextIndex and matchIndex for the follower (Figure 2)."""
+        progress = self.progress[sender]
+        self.update_match_index(progress, reply.match_index)
+        progress.in_flight = [last for last in progress.in_flight if last > progress.match_index]
+        if self._is_pipelined(progress):
+            progress.next_index = max(progress.next_index, progress.match_index + 1)
+        else:
+            progress.next_index = progress.match_index + 1
+        progress.probing = False
+        self.send_timeout_now(sender)
 
+    def update_match_index(self, progress: Progress, index: int) -> None:
+        """Keep matchIndex monotonic, although replies may arrive out of order."""
+        progress.match_index = max(progress.match_index, index)
 
-def on_request(server: Server, peer: str, *, entries: bool) -> None:
-    """The driver wants AppendEntries sent to a server now."""
-    progress = server.progress.get(peer)
-    if progress is None:
-        raise LocalError(f"{peer!r} is not one of the others: {sorted(server.progress)}")
-    if entries and not _has_more(server, progress) and not needs_snapshot(server, progress):
-        raise LocalError(f"{peer!r} has been sent all entries")
-    send_append(server, peer, entries=entries)
+    def on_rejection(self, sender: str, reply: AppendEntriesReply) -> None:
+        """If the logs are inconsistent: decrement nextIndex and retry (Figure 2)."""
+        if self._decrement_next_index(self.progress[sender], reply.conflict) and self.options.eager:
+            self.send_append_entries(sender)
 
+    def _decrement_next_index(self, progress: Progress, conflict: Conflict | None) -> bool:
+        """Move nextIndex back by one, or as far as the hint says. Return True if it moved."""
+        before, lowest = progress.next_index, self.lowest_next_index(progress)
+        if conflict is not None and not lowest <= conflict.rejected < before:
+            return False  # The rejection is outdated.
+        if self._is_pipelined(progress):
+            progress.next_index = lowest  # The rest of the pipeline will be rejected too.
+        elif conflict is None:
+            progress.next_index = max(before - 1, lowest)
+        else:
+            agreed = self.log.agreement_before(conflict.index, conflict.term)
+            progress.next_index = max(min(agreed, conflict.rejected - 1) + 1, lowest)
+        progress.probing = True
+        progress.in_flight = []
+        return progress.next_index != before
 
-def on_append_entries_reply(server: Server, sender: str, reply: AppendEntriesReply) -> None:
-    """Leaders: update nextIndex and matchIndex, or go back and retry (5.3)."""
-    server.see_term(reply.term)
-    stale = reply.term != server.current_term
-    if stale and not server.has_flaw(Flaw.STALE_APPEND_REPLY_ACCEPTED):
-        return
-    progress = server.progress.get(sender)
-    if server.role is not Role.LEADER or progress is None:
-        return
-    _note_answer(server, sender, reply.round)
-    if reply.success or server.has_flaw(Flaw.NACK_ADVANCES_MATCH):
-        _note_match(server, progress, reply.match_index)
-    if reply.success:
-        _note_success(server, progress)
-        send_timeout_now(server, sender)
-    elif _go_back(server, progress, reply.conflict) and server.options.eager:
-        send_append(server, sender)
-    advance(server)
-
-
-def on_install_snapshot_reply(server: Server, sender: str, reply: InstallSnapshotReply) -> None:
-    """Leaders: send the next part, or go on with the log behind the snapshot (7)."""
-    server.see_term(reply.term)
-    progress = server.progress.get(sender)
-    if reply.term != server.current_term or server.role is not Role.LEADER or progress is None:
-        return
-    _note_answer(server, sender, reply.round)
-    more = note_snapshot_reply(server, progress, reply)
-    if more and server.options.eager:
-        send_snapshot(server, sender)
-    send_timeout_now(server, sender)
-
-
-def _note_answer(server: Server, sender: str, confirmed: int) -> None:
-    server.active.add(sender)
-    server.progress[sender].answered = True
-    acknowledge(server, sender, confirmed)
-
-
-def _note_match(server: Server, progress: Progress, match_index: int) -> None:
-    if match_index > progress.match_index or server.has_flaw(Flaw.MATCH_NOT_MONOTONIC):
-        progress.match_index = match_index
-
-
-def _note_success(server: Server, progress: Progress) -> None:
-    progress.in_flight = [last for last in progress.in_flight if last > progress.match_index]
-    after = progress.match_index + 1
-    if _is_pipelined(server, progress):
-        progress.next_index = max(progress.next_index, after)
-    else:
-        progress.next_index = after
-    progress.probing = False
-
-
-def _go_back(server: Server, progress: Progress, conflict: Conflict | None) -> bool:
-    """5.3: try an earlier place; a hint skips what cannot agree. Never what is known to agree.
-
-    Returns whether nextIndex moved.
-    """
-    before = progress.next_index
-    lowest = 1 if server.has_flaw(Flaw.NEXT_LE_MATCH) else progress.match_index + 1
-    if conflict is not None and not lowest <= conflict.rejected < before:
-        return False  # an old refusal, from before more was known
-    if _is_pipelined(server, progress):
-        progress.next_index = lowest  # what was sent behind the refused one is refused as well
-    elif conflict is None:
-        progress.next_index = max(before - 1, lowest)
-    else:
-        agreed = server.log.agreement_before(conflict.index, conflict.term)
-        progress.next_index = max(min(agreed, conflict.rejected - 1) + 1, lowest)
-    progress.probing = True
-    progress.in_flight = []
-    return progress.next_index != before
-
-
-def send_timeout_now(server: Server, peer: str) -> None:
-    """3.10: the server that is to lead has the whole log: tell it to begin."""
-    progress = server.progress[peer]
-    if server.transferee == peer and progress.match_index == server.log.last_index:
-        # NOTE(lease-transfer): the election that follows ignores stickiness, so no lease holds
-        # from here on; and the message may arrive at any time while this term lasts.
-        server.lease_forfeited = True
-        server.send(peer, TimeoutNow(server.current_term))
+    def lowest_next_index(self, progress: Progress) -> int:
+        """A rejection never moves nextIndex back to an entry that is known to match."""
+        return progress.match_index + 1

@@ -1,22 +1,23 @@
-"""The state of a server (Figure 2, "State"), and the few ways in which all rules change it."""
+"""A server's state (Figure 2, "State"), and the operations that all rules share."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
+from ..contract import CancelTimer, Persist, Send, SetTimer
 from .configuration import Configuration
-from .effects import CancelTimer, Effect, Persist, ReadFailed, Send, SetTimer
+from .effects import Effect, ReadFailed
 from .events import Timer
 from .log import RaftLog
 from .messages import Entry, Message, Snapshot
-from .options import Flaw, Options
+from .options import Options
 from .records import CheckpointRecord, EntriesRecord, Record, TermRecord
 
 
 class Role(Enum):
-    """What a server takes itself for (5.1); the pre-candidate is that of 9.6."""
+    """The server states of 5.1, and the pre-candidate of 9.6."""
 
     FOLLOWER = "follower"
     PRE_CANDIDATE = "pre_candidate"
@@ -26,7 +27,7 @@ class Role(Enum):
 
 @dataclass
 class Progress:
-    """What a leader knows of one follower.
+    """A leader's view of one follower.
 
     Invariants: 1. 0 <= `match_index` < `next_index`. 2. `in_flight` has the last indexes of
     unanswered AppendEntries, ascending. 3. `offset` is set exactly while the follower gets the
@@ -36,16 +37,16 @@ class Progress:
     next_index: int
     match_index: int = 0
     probing: bool = True
-    """Whether it is unknown where the logs agree: one AppendEntries at a time until then."""
+    """True until the logs are known to match. Meanwhile only one batch is in flight at a time."""
     in_flight: list[int] = field(default_factory=list)
     answered: bool = True
-    """Whether it has answered since the last heartbeat: if not, what is in flight may be lost."""
+    """True if it has replied since the last heartbeat. If not, messages are presumed lost."""
     snapshot_index: int = 0
     offset: int | None = None
     round: int = 0
-    """The last call for confirmation that it has answered."""
+    """The latest heartbeat round that it has confirmed."""
     promised_until: int = 0
-    """Until when, by the leader's clock, it elects nobody (6.4.1)."""
+    """The end of its NOTE(promise), on the leader's clock (6.4.1)."""
 
 
 @dataclass
@@ -59,20 +60,20 @@ class PendingRead:
 
 @dataclass
 class Arriving:
-    """A snapshot of which some bytes have come."""
+    """A partly received snapshot."""
 
     source: tuple[str, int, int]
-    """Who sends it, in which term, and its last index: others may write the same in other bytes."""
+    """Sender, term and last index. Another sender may serialize the same state differently."""
     data: bytearray
 
 
 @dataclass
 class Server:
-    """One server. Rules live in the modules beside; they change this and ask for effects.
+    """The state of one server. Subclasses add the rules, and `rules.Rules` combines them.
 
     Invariants: 1. `current_term` >= the term of every entry. 2. base of the log <= `last_applied`
     <= `commit_index` <= last entry. 3. `voted_for` changes only when `current_term` grows, or from
-    None. 4. What `unsaved` marks is written before a message leaves. With flaws, none may hold.
+    None. 4. Unsaved state is written before a message is sent. 5. Only a leader has `progress`.
     """
 
     name: str
@@ -93,9 +94,9 @@ class Server:
     sessions: dict[str, int] = field(default_factory=dict)
     now: int = 0
     quiet_until: int | None = None
-    """NOTE(promise): having answered a leader, a server elects nobody until then, or until its own
-    election timer runs out, which takes as long. A newer term, or a restart, is no reason to break
-    the promise: a lease may rest on it."""
+    """NOTE(promise): after replying to a leader, a server grants no vote until this time or until
+    its own election timeout. That holds across new terms and restarts, since leases rely on it.
+    """
     arriving: Arriving | None = None
 
     # Volatile, on candidates
@@ -104,35 +105,30 @@ class Server:
     # Volatile, on leaders
     progress: dict[str, Progress] = field(default_factory=dict)
     active: set[str] = field(default_factory=set)
-    """Who has been heard from since the last QUORUM time-out."""
+    """The followers that have replied since the last QUORUM timeout."""
     round: int = 0
     round_began: dict[int, int] = field(default_factory=dict)
     reads: dict[int, PendingRead] = field(default_factory=dict)
     transferee: str | None = None
     lease_forfeited: bool = False
-    """A TimeoutNow is or was on its way in this term: followers keep no promise to this leader."""
+    """True once TimeoutNow has been sent in this term: NOTE(lease-transfer)."""
 
-    # The step that is being taken
+    # The current step
     unsaved: bool = False
     written: int = 0
     """The number of records among the effects."""
     effects: list[Effect] = field(default_factory=list)
 
-    def has_flaw(self, flaw: Flaw) -> bool:
-        """Whether a known mistake is switched on."""
-        flaws = self.options.flaws
-        return bool(flaws) and flaw in flaws
-
     @property
     def configuration(self) -> Configuration:
         """The configuration in force: the last in the log, committed or not (4.1).
 
-        With `configuration_at_apply`, the last that waits for nothing: see `Options.elects_by_log`.
+        With `configuration_at_apply` it may be an earlier one: see `Options.elects_by_log`.
         """
         options = self.options
         if not options.configuration_at_apply:
             return self.configuration_at(self.log.last_index)
-        if options.elects_by_log and not self.has_flaw(Flaw.CONFIG_AT_APPLY_TIME_WITHOUT_GUARD):
+        if options.elects_by_log:
             for index, configuration in reversed(self.log.configurations):
                 own = self.role is Role.LEADER and self.log.term_at(index) == self.current_term
                 if index <= self.last_applied or not own:
@@ -144,9 +140,15 @@ class Server:
         for found, configuration in reversed(self.log.configurations):
             if found <= index:
                 return configuration
-        if self.snapshot is None or self.has_flaw(Flaw.SNAPSHOT_WITHOUT_CONFIGURATION):
-            return self.first_configuration
-        return self.snapshot.configuration
+        return self.base_configuration()
+
+    def base_configuration(self) -> Configuration:
+        """The configuration before the first uncompacted entry (7)."""
+        return self.first_configuration if self.snapshot is None else self.snapshot.configuration
+
+    def has_quorum(self, names: Collection[str]) -> bool:
+        """True if these servers are a quorum of the configuration in force."""
+        return self.configuration.has_quorum(names)
 
     @property
     def peers(self) -> tuple[str, ...]:
@@ -155,46 +157,40 @@ class Server:
 
     @property
     def last_log_term(self) -> int:
-        """The term of the last entry, as a candidate says it (5.4.1)."""
-        empty = self.log.last_index == self.log.base_index
-        if empty and self.has_flaw(Flaw.LAST_LOG_TERM_ZERO_AFTER_COMPACTION):
-            return 0
+        """A candidate's lastLogTerm, even if its last entry is compacted (5.4.1, 7)."""
         return self.log.last_term
 
     @property
     def has_own_term_commit(self) -> bool:
-        """Whether an entry of the current term is committed: then all before are known to be."""
+        """True once an entry of the current term is committed, and with it all earlier ones."""
         return self.log.term_at(self.commit_index) == self.current_term
 
     def align_progress(self) -> None:
-        """Keep `progress` for the other members exactly.
+        """Make `progress` track exactly the other members.
 
-        To new ones, the entry by which they are members is sent first, so that they hear at once.
+        A new member starts at the entry that added it, so that it gets a message at once.
         """
         if self.role is not Role.LEADER:
             return
-        peers, known = self.peers, self.progress
-        if known.keys() != set(peers):
+        known = self.progress
+        if known.keys() != self.configuration.members - {self.name}:
             last = self.log.last_index
-            self.progress = {peer: known.get(peer) or Progress(last) for peer in peers}
+            self.progress = {peer: known.get(peer) or Progress(last) for peer in self.peers}
 
     @property
     def hears_leader(self) -> bool:
-        """Whether a leader was heard less than the shortest election time-out ago (4.2.3).
-
-        See NOTE(promise).
-        """
+        """True within the minimum election timeout of hearing from a leader: NOTE(promise)."""
         return self.quiet_until is not None and self.now < self.quiet_until
 
-    # Asking for effects
+    # Effects
 
     def send(self, to: str, message: Message) -> None:
-        """Send; what is durable by then includes everything so far."""
+        """Send a message, after persisting any unsaved state."""
         self.flush()
         self.effects.append(Send(to, message))
 
     def set_timer(self, timer: Timer) -> None:
-        """Start a timer anew."""
+        """Start or restart a timer."""
         self.effects.append(SetTimer(timer))
 
     def cancel_timer(self, timer: Timer) -> None:
@@ -205,25 +201,24 @@ class Server:
         """Write currentTerm and votedFor if they changed."""
         if self.unsaved:
             self.unsaved = False
-            self._persist(TermRecord(*self._term_and_vote(), self._durable_commit))
+            self.persist(TermRecord(*self.persistent_term_and_vote(), self._durable_commit))
 
     def store(self, first: int, entries: Sequence[Entry]) -> None:
-        """Put entries at `first` in place of what is there and behind; durable before any reply."""
+        """Replace the log from `first` on, and persist the change."""
         self.flush()
         self.log.replace_from(first, entries)
-        forced = not self.has_flaw(Flaw.ACK_BEFORE_FSYNC)
-        self._persist(EntriesRecord(first, tuple(entries)), forced=forced)
+        self.persist(EntriesRecord(first, tuple(entries)))
 
     def checkpoint(self, snapshot: Snapshot, log: RaftLog) -> None:
-        """Put a snapshot and what follows it in place of the log."""
+        """Replace the log with a snapshot and the entries after it, and persist both."""
         self.snapshot = snapshot
         self.log = log
         self.unsaved = False
-        term, vote = self._term_and_vote()
-        self._persist(CheckpointRecord(term, vote, snapshot, log.entries, self._durable_commit))
+        term, vote = self.persistent_term_and_vote()
+        self.persist(CheckpointRecord(term, vote, snapshot, log.entries, self._durable_commit))
 
     def commit_to(self, index: int) -> None:
-        """Set commitIndex. A configuration that takes effect by that is not to be forgotten."""
+        """Set commitIndex, and persist it if that puts a configuration into effect."""
         if self.options.configuration_at_apply and any(
             self.commit_index < found <= index for found, _ in self.log.configurations
         ):
@@ -231,31 +226,22 @@ class Server:
         self.commit_index = index
 
     def end_step(self) -> tuple[Effect, ...]:
-        """Hand out the effects of the step."""
+        """Return the effects of the current step."""
         if self.written > 1:
-            self._join_records()
+            records = {
+                at: effect.record
+                for at, effect in enumerate(self.effects)
+                if isinstance(effect, Persist) and not isinstance(effect.record, CheckpointRecord)
+            }
+            if len(records) == self.written:  # A checkpoint is atomic by itself.
+                self.join_records(records)
         effects = tuple(self.effects)
         self.effects.clear()
         self.written = 0
         return effects
 
-    def _join_records(self) -> None:
-        """Number the records of the step, and move them up to the first. See NOTE(one-write).
-
-        A checkpoint holds the whole state, and only a flaw leaves a record unforced.
-        """
-        records = {
-            at: one.record
-            for at, one in enumerate(self.effects)
-            if isinstance(one, Persist)
-            and one.forced
-            and not isinstance(one.record, CheckpointRecord)
-        }
-        if len(records) < self.written:
-            return
-        apart = self.has_flaw(Flaw.COMMIT_INDEX_WRITTEN_APART) and self.role is Role.FOLLOWER
-        if apart and isinstance(records[max(records)], TermRecord):
-            records.popitem()
+    def join_records(self, records: dict[int, TermRecord | EntriesRecord]) -> None:
+        """Turn the records at these positions among the effects into one write: NOTE(one-write)."""
         first = min(records)
         self.effects = [one for at, one in enumerate(self.effects) if at not in records]
         self.effects[first:first] = [
@@ -265,21 +251,19 @@ class Server:
 
     @property
     def _durable_commit(self) -> int:
-        """The index of the last committed configuration, where a restart has to know it."""
+        """The index of the last committed configuration, if recovery needs it; else 0."""
         if not self.options.configuration_at_apply:
             return 0
         return max((at for at, _ in self.log.configurations if at <= self.commit_index), default=0)
 
-    def _persist(self, record: Record, *, forced: bool = True) -> None:
+    def persist(self, record: Record) -> None:
+        """Write a record to stable storage before any later effect."""
         self.written += 1
-        self.effects.append(Persist(record, forced))
+        self.effects.append(Persist(record, forced=True))
 
-    def _term_and_vote(self) -> tuple[int, str | None]:
-        lost = self.has_flaw(Flaw.VOTE_NOT_PERSISTED) or (
-            self.has_flaw(Flaw.LEADER_SELF_VOTE_LOST) and self.voted_for == self.name
-        )
-        term = 0 if self.has_flaw(Flaw.TERM_NOT_PERSISTED) else self.current_term
-        return term, None if lost else self.voted_for
+    def persistent_term_and_vote(self) -> tuple[int, str | None]:
+        """The state that must survive a crash besides the log: currentTerm and votedFor."""
+        return self.current_term, self.voted_for
 
     # Changing role and term
 
@@ -289,25 +273,26 @@ class Server:
         self.unsaved = True
 
     def see_term(self, term: int) -> None:
-        """All servers: a term above currentTerm is taken, and makes a follower (5.1)."""
-        if term <= self.current_term:
-            return
-        self.current_term = term
-        self.unsaved = True
-        if not self.has_flaw(Flaw.TERM_BUMP_KEEPS_VOTE):
-            self.voted_for = None
-        self.become_follower(None)
+        """All servers: adopt a term above currentTerm, and convert to follower (5.1)."""
+        if term > self.current_term:
+            self.current_term = term
+            self.vote_for(None)
+            self.become_follower(None)
+
+    def is_current(self, message: Message) -> bool:
+        """True if the message belongs to the current term (5.1)."""
+        return message.term == self.current_term
 
     def become_follower(self, leader: str | None) -> None:
-        """Follow `leader`, or nobody yet, in the current term. votedFor stays as it is."""
+        """Convert to follower of `leader` (None if unknown), keeping term and vote."""
         led = self.role is Role.LEADER
         self.role = Role.FOLLOWER
         self.leader = leader
         self.votes = ()
         if led:
-            self._lead_no_more()
+            self._stop_leading()
 
-    def _lead_no_more(self) -> None:
+    def _stop_leading(self) -> None:
         for timer in (Timer.HEARTBEAT, Timer.QUORUM, Timer.TRANSFER):
             self.cancel_timer(timer)
         self.set_timer(Timer.ELECTION)

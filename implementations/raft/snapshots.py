@@ -1,128 +1,89 @@
-"""Log compaction, and InstallSnapshot at its receiver: section 7, Figure 13."""
+"""Log compaction, and the follower's side of InstallSnapshot: section 7, Figure 13."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
+from ..contract import LocalError
 from .commitment import note_session
 from .effects import Restore
-from .errors import LocalError
-from .following import confirmed_round, follow
+from .following import Following
 from .log import RaftLog
 from .messages import Command, InstallSnapshot, InstallSnapshotReply, Snapshot
-from .options import Flaw
-from .server import Arriving, Server
+from .server import Arriving
 
 
-def compact(server: Server, index: int, data: bytes) -> None:
-    """Replace the log up to an applied entry by the application's state after it (7)."""
-    log = server.log
-    if not log.base_index < index <= server.last_applied:
-        raise LocalError(
-            f"no snapshot at {index}: {log.base_index + 1} to {server.last_applied} are applied"
-        )
-    term = log.term_at(index)
-    assert term is not None
-    snapshot = Snapshot(
-        index, term, server.configuration_at(index), _sessions_at(server, index), data
-    )
-    rest = log.slice(index + 1, log.last_index - index)
-    server.checkpoint(snapshot, RaftLog(index, term, rest))
-    if server.has_flaw(Flaw.SNAPSHOT_WITHOUT_SESSIONS):
-        server.sessions = {}  # they go with the entries that say them
-        _note_sessions(server.sessions, server.log, index + 1, server.last_applied)
+class Compaction(Following):
+    """The rules for taking and installing snapshots."""
 
+    def compact(self, index: int, data: bytes) -> None:
+        """Replace the log up to an applied entry with the application's state after it."""
+        log = self.log
+        if not log.base_index < index <= self.last_applied:
+            raise LocalError(
+                f"no snapshot at {index}: {log.base_index + 1} to {self.last_applied} are applied"
+            )
+        term = log.term_at(index)
+        assert term is not None
+        sessions = self.sessions_at(index)
+        snapshot = Snapshot(index, term, self.configuration_at(index), sessions, data)
+        self.checkpoint(snapshot, log.after(index))
 
-def _sessions_at(server: Server, index: int) -> tuple[tuple[str, int], ...]:
-    """The clients' last commands up to an entry; more may have been applied since."""
-    if server.has_flaw(Flaw.SNAPSHOT_WITHOUT_SESSIONS):
-        return ()
-    sessions = dict(server.snapshot.sessions) if server.snapshot else {}
-    _note_sessions(sessions, server.log, server.log.base_index + 1, index)
-    return tuple(sorted(sessions.items()))
+    def sessions_at(self, index: int) -> tuple[tuple[str, int], ...]:
+        """The client sessions as of an entry. Later entries may have been applied already."""
+        sessions = dict(self.snapshot.sessions) if self.snapshot else {}
+        for entry in self.log.slice(self.log.base_index + 1, index - self.log.base_index):
+            if isinstance(entry.payload, Command):
+                note_session(sessions, entry.payload)
+        return tuple(sorted(sessions.items()))
 
+    def on_install_snapshot(self, sender: str, message: InstallSnapshot) -> None:
+        """InstallSnapshot, receiver implementation (Figure 13)."""
+        self.see_term(message.term)
+        part = message.part
+        if not self.follow(sender, message):
+            offset, done = 0, False
+        elif self.is_obsolete(part):
+            offset, done = message.offset, True
+        else:
+            data = self._write_chunk(sender, message)
+            offset = len(data)
+            done = message.done and message.offset + len(part.data) == offset
+            if done:
+                self.arriving = None
+                self.install_snapshot(replace(part, data=bytes(data)))
+        confirmed = self.confirmed_round(message)
+        reply = InstallSnapshotReply(self.current_term, part.last_index, offset, done, confirmed)
+        self.send(sender, reply)
 
-def _note_sessions(sessions: dict[str, int], log: RaftLog, first: int, last: int) -> None:
-    for entry in log.slice(first, last - first + 1):
-        if isinstance(entry.payload, Command):
-            note_session(sessions, entry.payload)
+    def is_obsolete(self, snapshot: Snapshot) -> bool:
+        """True if all entries that the snapshot covers are committed here already."""
+        return snapshot.last_index <= self.commit_index
 
+    def _write_chunk(self, sender: str, message: InstallSnapshot) -> bytearray:
+        """Steps 2 to 4: append the chunk if it is the next one, and return the data so far."""
+        source = (sender, message.term, message.part.last_index)
+        if self.arriving is None or self.arriving.source != source:
+            self.arriving = Arriving(source, bytearray())
+        if message.offset == len(self.arriving.data):
+            self.arriving.data += message.part.data
+        return self.arriving.data
 
-def on_install_snapshot(server: Server, sender: str, message: InstallSnapshot) -> None:
-    """Figure 13, receiver implementation: collect the parts, then install the whole."""
-    server.see_term(message.term)
-    part = message.part
-    if not follow(server, sender, message):
-        server.send(sender, _reply(server, message, 0, done=False))
-        return
-    if _is_known(server, part):
-        server.send(sender, _reply(server, message, message.offset, done=True))
-        return
-    arriving = _collect(server, sender, message)
-    if not message.done or message.offset + len(part.data) != len(arriving.data):
-        server.send(sender, _reply(server, message, len(arriving.data), done=False))
-        return
-    server.arriving = None
-    snapshot = Snapshot(
-        part.last_index, part.last_term, part.configuration, part.sessions, bytes(arriving.data)
-    )
-    _install(server, snapshot)
-    server.send(sender, _reply(server, message, len(arriving.data), done=True))
+    def install_snapshot(self, snapshot: Snapshot) -> None:
+        """Steps 5 to 8. Neither commitIndex nor lastApplied ever decreases."""
+        self.save_snapshot(snapshot)
+        self.commit_index = max(self.commit_index, snapshot.last_index)
+        if snapshot.last_index > self.last_applied:
+            self.reset_state_machine(snapshot)
 
+    def save_snapshot(self, snapshot: Snapshot) -> None:
+        """Steps 5 to 7: retain the entries after a matching last entry, else discard the log."""
+        index, term = snapshot.last_index, snapshot.last_term
+        matches = self.log.term_at(index) == term
+        self.checkpoint(snapshot, self.log.after(index) if matches else RaftLog(index, term))
 
-def _reply(
-    server: Server, message: InstallSnapshot, offset: int, *, done: bool
-) -> InstallSnapshotReply:
-    return InstallSnapshotReply(
-        server.current_term, message.part.last_index, offset, done, confirmed_round(server, message)
-    )
-
-
-def _is_known(server: Server, part: Snapshot) -> bool:
-    """Whether all that the snapshot covers is committed here: it is an old one, or a repetition.
-
-    With the flaws that install it all the same, one does not take the place of a newer one.
-    """
-    flawed = {Flaw.SNAPSHOT_IGNORES_COMMIT_CHECK, Flaw.SNAPSHOT_MOVES_COMMIT_BACK}
-    if flawed & server.options.flaws:
-        return part.last_index < server.log.base_index
-    return part.last_index <= server.commit_index
-
-
-def _collect(server: Server, sender: str, message: InstallSnapshot) -> Arriving:
-    """Steps 2 to 4: parts in order; one that does not fit is asked for again."""
-    source = (sender, message.term, message.part.last_index)
-    arriving = server.arriving
-    if arriving is None or arriving.source != source:
-        arriving = server.arriving = Arriving(source, bytearray())
-    if message.offset == len(arriving.data):
-        arriving.data += message.part.data
-    return arriving
-
-
-def _install(server: Server, snapshot: Snapshot) -> None:
-    """Steps 5 to 8: keep what follows the snapshot's last entry, or discard the whole log."""
-    log = _remaining(server, snapshot)
-    server.checkpoint(replace(snapshot, last_term=log.base_term), log)
-    if server.has_flaw(Flaw.SNAPSHOT_SETS_TERM):
-        server.current_term = snapshot.last_term
-        server.unsaved = True
-    back = server.has_flaw(Flaw.SNAPSHOT_MOVES_COMMIT_BACK)
-    if back or snapshot.last_index > server.commit_index:
-        server.commit_index = snapshot.last_index
-    if back or snapshot.last_index > server.last_applied:
-        server.last_applied = snapshot.last_index
-        server.sessions = dict(snapshot.sessions)
-        server.effects.append(Restore(snapshot))
-
-
-def _remaining(server: Server, snapshot: Snapshot) -> RaftLog:
-    log, index = server.log, snapshot.last_index
-    own_term = log.term_at(index)
-    agrees = own_term == snapshot.last_term
-    keeps = agrees and not server.has_flaw(Flaw.SNAPSHOT_DROPS_SUFFIX)
-    survives = own_term is not None and not agrees and server.has_flaw(Flaw.SNAPSHOT_KEEPS_CONFLICT)
-    if keeps or survives:
-        rest = log.slice(index + 1, log.last_index - index)
-        return RaftLog(index, own_term or 0, rest)
-    return RaftLog(index, snapshot.last_term)
+    def reset_state_machine(self, snapshot: Snapshot) -> None:
+        """Step 8: load the snapshot's contents, client sessions included."""
+        self.last_applied = snapshot.last_index
+        self.sessions = dict(snapshot.sessions)
+        self.effects.append(Restore(snapshot))

@@ -12,9 +12,8 @@ from quorate.checkers.simulation import Judge
 from quorate.cli import check, registry
 from quorate.implementations import multi_paxos
 from quorate.implementations.multi_paxos.gate import Gate
-from quorate.implementations.raft import membership
 from quorate.implementations.raft.adapters.membership import MembershipSession
-from quorate.implementations.raft.server import Server
+from quorate.implementations.raft.rules import Rules
 from quorate.implementations.simulation import RAISES, SETTLES, simulate
 
 
@@ -27,8 +26,8 @@ def refusals_from_acceptors_only(patch: pytest.MonkeyPatch) -> None:
 
 
 def records_apart(patch: pytest.MonkeyPatch) -> None:
-    patch.setattr(Server, "_join_records", lambda self: None)
-    patch.setattr(membership, "known_committed", lambda server: 0)
+    patch.setattr(Rules, "join_records", lambda self, records: None)
+    patch.setattr(Rules, "known_committed", lambda server: 0)
 
 
 def candidates_wait(patch: pytest.MonkeyPatch) -> None:
