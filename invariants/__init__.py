@@ -1,3 +1,3 @@
-"""Named properties, each with its source, that hold of any spec with the methods they ask for."""
+"""Named properties, with their sources, for any spec that has the methods they call."""
 
 from .. import moved  # noqa: F401 - keeps old import paths working

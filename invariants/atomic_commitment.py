@@ -1,12 +1,12 @@
-"""Atomic commitment: what a commit protocol has to keep.
+"""Properties of atomic commitment.
 
 AC1 to AC5 are numbered and stated as in Bernstein, Hadzilacos and Goodman, 'Concurrency Control
 and Recovery in Database Systems' (1987), section 7.2. (Babaoglu and Toueg 1993 number differently:
 their AC2 is AC3 here, AC3 is AC4, AC4 is AC2.) Non-blocking is theirs too (section 7.3), and that
 of Skeen, 'Nonblocking Commit Protocols' (SIGMOD 1981).
 
-The properties ask a spec for the methods below and for nothing else. A decision counts for ever:
-`committed` and `aborted` speak of a process that has decided so at some time, crashed or not.
+A spec needs only the methods of the protocols below. `committed` and `aborted` are history: they
+stay true when the process crashes.
 """
 
 from __future__ import annotations
@@ -23,35 +23,35 @@ class AtomicCommitment(Protocol):
         """The participants."""
 
     def voted_yes(self, participant: Node) -> bool:
-        """Whether the participant has voted yes."""
+        """The participant has voted yes."""
 
     def committed(self, participant: Node) -> bool:
-        """Whether the participant has decided to commit."""
+        """The participant has decided to commit."""
 
     def aborted(self, participant: Node) -> bool:
-        """Whether the participant has decided to abort."""
+        """The participant has decided to abort."""
 
     def coordinator_committed(self) -> bool:
-        """Whether the coordinator has decided to commit; False where there is none."""
+        """There is a coordinator, and it has decided to commit."""
 
     def coordinator_aborted(self) -> bool:
-        """Whether the coordinator has decided to abort; False where there is none."""
+        """There is a coordinator, and it has decided to abort."""
 
 
 class FailingCommitment(AtomicCommitment, Protocol):
-    """One that knows of failures."""
+    """A commit protocol that models failures."""
 
     def failure_occurred(self) -> bool:
-        """Whether anything has failed so far: a crash, a lost message, a partition."""
+        """A crash, message loss or partition has occurred."""
 
     def failed(self, participant: Node) -> bool:
-        """Whether the participant counts as failed: it is down, or was at some time."""
+        """The participant counts as failed: it is down, or was at some time."""
 
     def coordinator_failed(self) -> bool:
-        """Whether the coordinator counts as failed."""
+        """The coordinator counts as failed."""
 
     def tolerated(self) -> bool:
-        """Whether the failures so far are among those that the protocol promises to survive."""
+        """The protocol claims to tolerate all failures so far."""
 
 
 def some_commit(spec: AtomicCommitment) -> bool:
@@ -105,7 +105,7 @@ def ac3(spec: AtomicCommitment) -> bool:
 def ac4(spec: FailingCommitment) -> bool:
     """AC4: if there are no failures and all processes voted yes, the decision is to commit.
 
-    As safety: then nobody aborts. That somebody does commit is `ac4_reached`.
+    This is the safety half: no process aborts. `ac4_reached` is the other half.
     """
     return spec.failure_occurred() or not unanimous(spec) or not some_abort(spec)
 
@@ -157,5 +157,5 @@ def all_abort(spec: AtomicCommitment) -> bool:
 @named("some-abort")
 @witness
 def yes_voter_aborts(spec: AtomicCommitment) -> bool:
-    """Somebody aborts that voted yes: the decision was not its own."""
+    """A participant that voted yes aborts."""
     return any(spec.voted_yes(p) and spec.aborted(p) for p in spec.voters())

@@ -1,11 +1,10 @@
-"""Consensus: what an algorithm that chooses a single value has to keep.
+"""Properties of consensus on a single value.
 
 Stated as in Lamport, 'Paxos Made Simple' (2001), section 2.1: only a value that has been proposed
 may be chosen; only a single value is chosen; a process never learns that a value has been chosen
-unless it actually has been. Integrity is what a choice is for: it stays.
+unless it actually has been. Integrity adds that a choice is final.
 
-The properties ask a spec for the methods below and for nothing else. A choice counts for ever, and
-so does what somebody has learned.
+A spec needs only the methods of the protocols below. `is_chosen` and `learned` are history.
 """
 
 from __future__ import annotations
@@ -20,26 +19,26 @@ class Choosing(Protocol):
     """A spec in which values are proposed, and one is chosen."""
 
     def choosable(self) -> Set[Value]:
-        """The values there are."""
+        """All values."""
 
     def proposed(self, value: Value) -> bool:
-        """Whether the value has been proposed."""
+        """The value has been proposed."""
 
     def is_chosen(self, value: Value) -> bool:
-        """Whether the value has been chosen."""
+        """The value has been chosen."""
 
 
 class Learning(Choosing, Protocol):
-    """One in which processes learn what is chosen, and things go wrong on the way."""
+    """A consensus spec with learners and failures."""
 
     def listeners(self) -> Set[Node]:
         """The processes that learn."""
 
     def learned(self, listener: Node, value: Value) -> bool:
-        """Whether the process has taken the value for chosen at some time."""
+        """The process has learned the value at some time."""
 
     def given_up(self) -> bool:
-        """Whether nothing more can be asked of the proposers: their numbers have run out."""
+        """The proposers have run out of ballot numbers."""
 
 
 @named("Agreement")
@@ -63,14 +62,14 @@ def validity(spec: Choosing) -> bool:
 @named("Integrity")
 @step_property
 def integrity(spec: Choosing, after: Choosing) -> bool:
-    """Integrity: what is chosen stays chosen."""
+    """Integrity: a chosen value stays chosen."""
     return all(after.is_chosen(value) or not spec.is_chosen(value) for value in spec.choosable())
 
 
 @named("learners-agree")
 @invariant
 def learners_agree(spec: Learning) -> bool:
-    """Agreement, as learners see it: all that was ever learned is the same value."""
+    """Agreement among learners: only a single value is ever learned."""
     return all(
         value == other
         or not any(spec.learned(listener, value) for listener in spec.listeners())
@@ -101,7 +100,7 @@ def can_choose(spec: Choosing) -> bool:
 @named("can-learn")
 @always_possible()
 def can_learn(spec: Learning) -> bool:
-    """All that learn can still learn a value, as long as proposers have numbers left."""
+    """All learners can still learn a value, as long as proposers have numbers left."""
     return spec.given_up() or all(
         any(spec.learned(listener, value) for value in spec.choosable())
         for listener in spec.listeners()
@@ -124,7 +123,7 @@ def some_chosen(spec: Choosing) -> bool:
 @named("all-learn")
 @witness
 def all_learn(spec: Learning) -> bool:
-    """All that learn have learned a value."""
+    """All learners have learned a value."""
     return all(
         any(spec.learned(listener, value) for value in spec.choosable())
         for listener in spec.listeners()

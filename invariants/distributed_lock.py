@@ -1,8 +1,7 @@
-"""A lock that is handed from node to node: who holds it, and who has.
+"""Properties of a lock that is handed from node to node.
 
-What the lock service of Hawblitzel et al. (IronFleet, SOSP 2015, section 3) promises, and an
-inductive invariant for it: whoever is to have the lock next has an epoch above all others. The
-properties ask a spec for the names below and for nothing else.
+The guarantees of the lock service of Hawblitzel et al. (IronFleet, SOSP 2015, section 3), and an
+inductive invariant: the holder, or the transfer in flight, has the highest epoch.
 """
 
 from __future__ import annotations
@@ -142,7 +141,7 @@ def transfer_is_ahead_of_transfers(spec: Handing) -> bool:
 @named("holders-know-their-epoch")
 @invariant
 def holders_know_their_epoch(spec: Handing) -> bool:
-    """A node that has held the lock in an epoch has forgotten no later one than that."""
+    """A node's epoch is at least as high as any in which it has held the lock."""
     return all(locked.epoch <= spec.epoch[locked.node] for locked in holdings(spec))
 
 
@@ -168,5 +167,5 @@ def handed_back(spec: Handing) -> bool:
 @named("old-transfer-is-refused")
 @witness
 def old_transfer_is_refused(spec: Handing) -> bool:
-    """A transfer has come to a node that has left its epoch behind."""
+    """A transfer is stale: its receiver has a higher epoch."""
     return any(transfer.epoch < spec.epoch[transfer.to] for transfer in transfers(spec))

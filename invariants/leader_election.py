@@ -1,8 +1,8 @@
-"""Leader election: who may lead, and why nobody else does on a ring.
+"""Properties of leader election on a ring.
 
-What an election is for, and the inductive invariant of the algorithm of Chang and Roberts (1979),
-conjunct by conjunct: Padon et al., 'Ivy: Safety Verification by Interactive Generalization' (PLDI
-2016), section 2. The properties ask a spec for the names below and for nothing else.
+The guarantees of the algorithm of Chang and Roberts (1979), and the conjuncts of its inductive
+invariant from Padon et al., 'Ivy: Safety Verification by Interactive Generalization' (PLDI 2016),
+section 2.
 """
 
 from __future__ import annotations
@@ -23,10 +23,10 @@ class Ring(Protocol):
     leaders: Set[Process]
 
     def is_between(self, start: Process, middle: Process, end: Process) -> bool:
-        """Whether a message from `start` passes `middle` before it is at `end`."""
+        """A message from `start` passes `middle` before it reaches `end`."""
 
     def is_next(self, process: Process, successor: Process) -> bool:
-        """Whether a message of the one goes to the other."""
+        """`successor` directly follows `process` on the ring."""
 
 
 @named("UniqueLeader")
@@ -80,7 +80,7 @@ def highest_comes_back(spec: Ring) -> bool:
 @named("passed-are-lower")
 @invariant
 def passed_are_lower(spec: Ring) -> bool:
-    """A number that has passed a process on its way from its own is above that process's."""
+    """A number is at least as high as that of every process that it has passed."""
     return all(
         spec.number[passed] <= spec.number[owner]
         for owner in spec.processes

@@ -1,9 +1,8 @@
-"""A lock service with fencing tokens: what it promises, and why.
+"""Properties of a lock service with fencing tokens.
 
 Kleppmann, 'How to do distributed locking' (2016); Burrows, 'The Chubby lock service' (OSDI 2006),
-section 2.4. That no two clients believe to hold the lock is not promised: without clocks it cannot
-be. What the storage accepts is in order all the same. The properties ask a spec for the names below
-and for nothing else.
+section 2.4. Without clocks, two clients can believe that they hold the lock at the same time. The
+storage still accepts writes in token order.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ class Fencing(Protocol):
 
 
 def granted(spec: Fencing) -> Set[Lease]:
-    """All leases that clients were ever told of."""
+    """All leases that were ever granted."""
     return {message for message in spec.messages if isinstance(message, Lease)}
 
 
@@ -42,7 +41,7 @@ def fencing(spec: Fencing) -> bool:
 @named("TokensRise")
 @step_property
 def tokens_rise(spec: Fencing, after: Fencing) -> bool:
-    """Fencing, step by step: what the storage accepts is never older than what it accepted last."""
+    """Fencing, step by step: the token of the last accepted write never decreases."""
     return spec.last <= after.last
 
 
@@ -73,14 +72,14 @@ def tokens_are_given_once(spec: Fencing) -> bool:
 @named("OneLease")
 @invariant
 def one_lease(spec: Fencing) -> bool:
-    """Mutual exclusion, as far as the service goes: at most one lease runs."""
+    """Mutual exclusion at the service: at most one lease is active."""
     return all(lease == other for lease in spec.leases for other in spec.leases)
 
 
 @named("leases-lock")
 @invariant
 def leases_lock(spec: Fencing) -> bool:
-    """While a lease runs, the service takes the lock for held."""
+    """While a lease is active, the service considers the lock held."""
     return spec.locked or len(spec.leases) == 0
 
 
@@ -94,7 +93,7 @@ def given_tokens_are_known(spec: Fencing) -> bool:
 @named("leases-were-granted")
 @invariant
 def leases_were_granted(spec: Fencing) -> bool:
-    """A client believes to hold the lock only with a token that it was given."""
+    """A client holds only a token that it was granted."""
     return all(
         spec.believed[client] == 0 or Lease(spec.believed[client], client) in spec.messages
         for client in spec.clients
@@ -122,7 +121,7 @@ def accepted_were_sent(spec: Fencing) -> bool:
 @named("two-believe")
 @witness
 def two_believe(spec: Fencing) -> bool:
-    """Two clients believe at once to hold the lock."""
+    """Two clients believe that they hold the lock at the same time."""
     return any(
         spec.believed[client] > 0 and spec.believed[other] > 0 and client != other
         for client in spec.clients

@@ -1,12 +1,9 @@
-"""Paxos: what acceptors, their votes and the messages about them keep.
+"""Invariants of Paxos about acceptors, votes and messages.
 
-The inductive invariant of Lamport's proof, conjunct by conjunct, so that a failure names the one
-that broke: `Inv` of the modules Paxos and Voting of tlaplus/Examples. What Voting says asks for the
-methods of `Voters`; what Paxos adds, for those of `Messengers`. Type correctness is the business of
-the language. Quorums are the majorities.
-
-The properties ask a spec for the methods below and for nothing else. A vote counts for ever, as
-does a message that was sent.
+These are the conjuncts of `Inv` in the modules Paxos and Voting of tlaplus/Examples, kept apart so
+that a failure names the one that broke. Those of Voting need the methods of `Voters`; those of
+Paxos need `Messengers`. The language checks type correctness. Quorums are the majorities. Votes and
+messages are history: they are never removed.
 """
 
 from __future__ import annotations
@@ -26,35 +23,35 @@ class Voters(Protocol):
     ballots: int
 
     def voted_for(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
-        """Whether the acceptor has voted for the value in the ballot."""
+        """The acceptor has voted for the value in the ballot."""
 
     def left_behind(self, acceptor: Acceptor, ballot: int) -> bool:
-        """Whether the acceptor has promised to vote in no ballot up to this one."""
+        """The acceptor has promised a higher ballot."""
 
 
 class Messengers(Voters, Protocol):
-    """One in which leaders of ballots and acceptors send messages."""
+    """A voting spec in which leaders and acceptors exchange messages."""
 
     def asked_for(self, ballot: int, value: Value) -> bool:
-        """Whether an accept request (2a) has been sent for the value in the ballot."""
+        """An accept request (2a) has been sent for the value in the ballot."""
 
     def promised(self, acceptor: Acceptor, ballot: int) -> bool:
-        """Whether the acceptor has sent a promise (1b) of the ballot."""
+        """The acceptor has sent a promise (1b) for the ballot."""
 
     def reported(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
-        """Whether some promise of the acceptor names this as its last vote."""
+        """A promise of the acceptor reports this as its last vote."""
 
     def last_vote(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
-        """Whether the acceptor has this down as its last vote."""
+        """The acceptor has stored this as its last vote."""
 
     def takes_part(self, acceptor: Acceptor, ballot: int) -> bool:
-        """Whether the highest ballot it has taken part in is this one or a later one."""
+        """The acceptor has promised this ballot or a higher one."""
 
     def voted_since(self, acceptor: Acceptor, ballot: int) -> bool:
-        """Whether what it has down is a vote in this ballot or a later one."""
+        """The acceptor's stored vote is in this ballot or a later one."""
 
     def reported_none_from(self, acceptor: Acceptor, ballot: int, first: int) -> bool:
-        """Whether some promise of the ballot names no vote in `first` or later."""
+        """The acceptor's promise for the ballot reports no vote in `first` or later."""
 
 
 def voted_at(spec: Voters, acceptor: Acceptor, ballot: int) -> bool:
@@ -91,7 +88,7 @@ def safe_at(spec: Voters, ballot: int, value: Value) -> bool:
 
 
 def silent_since(spec: Voters, last: int, ballot: int) -> Set[Acceptor]:
-    """The acceptors that vote below `ballot` no more, and after `last` have not."""
+    """The acceptors that cast no vote between `last` and `ballot`, and never will."""
     return {
         a
         for a in spec.acceptors
@@ -101,7 +98,7 @@ def silent_since(spec: Voters, last: int, ballot: int) -> Set[Acceptor]:
 
 
 def shown_safe_by(spec: Voters, quorum: Set[Acceptor], last: int, value: Value) -> bool:
-    """They are a quorum; one voted for the value in `last`, or that is no ballot."""
+    """The set is a quorum, and a member voted for the value in `last`, unless that is -1."""
     return is_quorum(quorum, spec.acceptors) and (
         last == -1 or any(spec.voted_for(a, last, value) for a in quorum)
     )
@@ -143,7 +140,7 @@ def one_value_per_ballot(spec: Voters) -> bool:
 @named("P1a")
 @step_property
 def votes_are_kept(spec: Voters, after: Voters) -> bool:
-    """P1a: nobody votes in a ballot that it has promised to leave alone."""
+    """P1a: an acceptor never votes in a ballot below its promise."""
     return all(
         spec.voted_for(a, ballot, value)
         or not (spec.left_behind(a, ballot) and after.voted_for(a, ballot, value))
@@ -156,7 +153,7 @@ def votes_are_kept(spec: Voters, after: Voters) -> bool:
 @named("last-vote-was-cast")
 @invariant
 def last_vote_was_cast(spec: Messengers) -> bool:
-    """What an acceptor has down as its last vote is a vote that it has cast."""
+    """An acceptor's stored vote is one that it has cast."""
     return all(
         spec.voted_for(a, ballot, value) or not spec.last_vote(a, ballot, value)
         for a in spec.acceptors
@@ -168,7 +165,7 @@ def last_vote_was_cast(spec: Messengers) -> bool:
 @named("promises-are-kept")
 @invariant
 def promises_are_kept(spec: Messengers) -> bool:
-    """Whoever has promised a ballot has left all below it behind."""
+    """An acceptor that has sent a promise no longer takes part in lower ballots."""
     return all(
         not spec.promised(a, ballot)
         or all(spec.left_behind(a, earlier) for earlier in range(ballot))
@@ -192,7 +189,7 @@ def reported_votes_were_cast(spec: Messengers) -> bool:
 @named("P2c")
 @invariant
 def requests_are_shown_safe(spec: Messengers) -> bool:
-    """P2c: of the value that an accept request is for, some quorum shows that it is safe."""
+    """P2c: some quorum shows that the value of each accept request is safe."""
     return all(
         shows_safe_at(spec, ballot, value) or not spec.asked_for(ballot, value)
         for ballot in range(spec.ballots)
@@ -215,7 +212,7 @@ def one_request_per_ballot(spec: Messengers) -> bool:
 @named("votes-were-asked-for")
 @invariant
 def votes_were_asked_for(spec: Messengers) -> bool:
-    """Acceptors vote for nothing but what an accept request of the ballot is for."""
+    """Every vote matches an accept request of its ballot."""
     return all(
         spec.asked_for(ballot, value) or len(voters_for(spec, ballot, value)) == 0
         for ballot in range(spec.ballots)
@@ -226,7 +223,7 @@ def votes_were_asked_for(spec: Messengers) -> bool:
 @named("voters-take-part")
 @invariant
 def voters_take_part(spec: Messengers) -> bool:
-    """Whoever has voted in a ballot takes part in no lower one."""
+    """An acceptor that has voted in a ballot takes part in no lower one."""
     return all(
         spec.takes_part(a, ballot) or not spec.voted_for(a, ballot, value)
         for a in spec.acceptors
@@ -238,7 +235,7 @@ def voters_take_part(spec: Messengers) -> bool:
 @named("no-vote-is-forgotten")
 @invariant
 def no_vote_is_forgotten(spec: Messengers) -> bool:
-    """Nobody has voted in a ballot later than that of the last vote it has down."""
+    """An acceptor has cast no vote later than its stored one."""
     return all(
         spec.voted_since(a, ballot) or not spec.voted_for(a, ballot, value)
         for a in spec.acceptors
@@ -265,8 +262,8 @@ def promises_report_the_last_vote(spec: Messengers) -> bool:
 def no_other_is_choosable(spec: Messengers) -> bool:
     """Below a ballot with an accept request, no quorum voted, or still may, for another value.
 
-    It follows from P2c and lasts: what makes agreement inductive, without a search for the quorum
-    that once showed the value to be safe (Padon, Losa, Sagiv and Shoham, 'Paxos Made EPR', 2017).
+    This stable consequence of P2c makes agreement inductive without naming the quorum that showed
+    the value to be safe (Padon, Losa, Sagiv and Shoham, 'Paxos Made EPR', 2017).
     """
     return all(
         value == other
@@ -319,7 +316,7 @@ def outvoted(spec: Voters) -> bool:
 @named("chosen-twice")
 @witness
 def chosen_twice(spec: Voters) -> bool:
-    """A value is chosen in two ballots: whoever comes later proposes it again."""
+    """A value is chosen in two ballots, because a later leader proposes it again."""
     return any(
         chosen_at(spec, ballot, value)
         and any(chosen_at(spec, earlier, value) for earlier in range(ballot))

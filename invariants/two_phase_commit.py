@@ -1,4 +1,4 @@
-"""Two-phase commit: what keeps AC1 true, step by step, with any number of resource managers.
+"""An inductive invariant of two-phase commit, for any number of resource managers.
 
 Together with AC1 and AC3 these conjuncts are inductive for the module TwoPhase (Gray and Lamport,
 'Consensus on Transaction Commit', 2006, section 3): messages and states never contradict each
@@ -36,14 +36,14 @@ def decided_on_all_votes(spec: TwoPhaseCommit) -> bool:
 @named("heard-what-was-sent")
 @invariant
 def heard_what_was_sent(spec: TwoPhaseCommit) -> bool:
-    """Whoever the transaction manager has heard Prepared from has sent it."""
+    """Every resource manager in `tm_prepared` has sent Prepared."""
     return all(Prepared(rm) in spec.messages for rm in spec.tm_prepared)
 
 
 @named("votes-bind")
 @invariant
 def votes_bind(spec: TwoPhaseCommit) -> bool:
-    """Whoever has sent Prepared is not working, and has aborted only if told to."""
+    """A resource manager that has sent Prepared is not working, and aborts only on Abort."""
     return all(
         Prepared(rm) not in spec.messages
         or (
@@ -57,7 +57,7 @@ def votes_bind(spec: TwoPhaseCommit) -> bool:
 @named("committed-when-told")
 @invariant
 def committed_when_told(spec: TwoPhaseCommit) -> bool:
-    """Whoever has committed was told to."""
+    """A resource manager has committed only if Commit was sent."""
     return all(
         spec.rm_state[rm] is not RmState.COMMITTED or Commit() in spec.messages for rm in spec.rms
     )

@@ -64,16 +64,15 @@ __all__ = [
 class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
     """Three-phase commit in which a majority of the sites decides, one transaction.
 
-    The coordinator, itself a site, collects votes, pre-commits, and commits once a quorum has
-    pre-committed. Whenever it changes who is connected, the connected sites elect a leader, which
-    collects their states and by rule moves them to pre-committed or to pre-aborted; a quorum there
-    decides. Keidar and Dolev, 'Increasing the Resilience of Distributed and Replicated Database
-    Systems' (JCSS 57(3), 1998), sections 4 and 5.
+    Keidar and Dolev, 'Increasing the Resilience of Distributed and Replicated Database Systems'
+    (JCSS 57(3), 1998), sections 4 and 5. The coordinator, itself a site, collects votes,
+    pre-commits, and commits once a quorum has pre-committed. After each change of connectivity the
+    connected sites elect a leader. It collects their states, moves them to pre-committed or
+    pre-aborted, and decides once a quorum has moved.
 
-    The network splits into two sides; a message between the sides is lost. Electing takes no
-    messages: a membership service says who is connected and who leads, once after each change, and
-    keeps what was sent before a change from arriving after the election (view synchrony; without it
-    two leaders can come to wait for each other). Left out: electing again and again.
+    The network splits into two sides; messages between them are lost. A membership service names
+    members and leader, once after each change. Messages sent before a change do not arrive after
+    the election (view synchrony); otherwise two leaders could wait for each other.
     """
 
     # The environment: on which side a site is, and whether that changed since the last election.
@@ -99,9 +98,9 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
 
     @timeout
     def elect(self, leader: Node) -> None:
-        """The sites connected have changed: one that knows the transaction leads them.
+        """After a change of connectivity, a site that knows the transaction leads its side.
 
-        What they had sent each other before is not delivered any more.
+        Earlier messages among the members are discarded.
         """
         require(self.up[leader] and self.changed[leader])
         require(self.state[leader] is not State.INITIAL)
@@ -140,19 +139,19 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
 
     @deliver
     def receive_attempt(self, sender: Node, to: Node, message: Attempt) -> None:
-        """A site that follows the sender moves, as far as it may, and accepts."""
+        """A site that follows the sender in this election moves to the target, and accepts."""
         self.receive(sender, to, message)
         self.on_attempt(sender, to, message)
 
     @deliver
     def receive_accept(self, sender: Node, to: Node, message: Accept) -> None:
-        """A quorum that has moved decides."""
+        """The leader counts an acceptance, and decides once it has a quorum."""
         self.receive(sender, to, message)
         self.on_accept(sender, to, message)
 
     @deliver
     def receive_decision(self, sender: Node, to: Node, message: DecisionNotice) -> None:
-        """A site is told the decision. A notice that contradicts what it did is refused."""
+        """A site receives the decision. A notice that contradicts its state is refused."""
         self.receive(sender, to, message)
         self.on_decision(to, message)
 
@@ -160,7 +159,7 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
 
     @partition
     def regroup(self, node: Node) -> None:
-        """A site comes to the other side; what is between the sides is lost."""
+        """A site changes sides; messages between the sides are lost."""
         within(self.regroupings < self.max_regroupings, "more changes of sides")
         self.regroupings += 1
         if node in self.far_side:
@@ -174,7 +173,7 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
 
     @crash
     def crash_node(self, node: Node) -> None:
-        """A site crashes; what is on its way to it or from it is lost."""
+        """A site crashes; messages to and from it are lost."""
         super().crash_node(node)
         self.changed = each(True)
         for other in self.sites:
@@ -185,20 +184,20 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
         self.changed = each(True)
 
     def cut(self, one: Node, other: Node) -> None:
-        """What is between two sites is lost."""
+        """Drop all messages between two sites."""
         self.channels[one][other] = empty()
         self.channels[other][one] = empty()
 
     def same_side(self, one: Node, other: Node) -> bool:
-        """Whether no partition separates two sites."""
+        """No partition separates the two sites."""
         return (one in self.far_side) == (other in self.far_side)
 
     def connected(self, one: Node, other: Node) -> bool:
-        """Whether two sites are up and can talk to each other."""
+        """Both sites are up and on the same side."""
         return self.up[one] and self.up[other] and self.same_side(one, other)
 
     def dispatch(self, sender: Node, to: Node, message: Message) -> None:
-        """A site sends to another; what cannot arrive is lost at once."""
+        """Send a message, or drop it if the sites are not connected."""
         if self.connected(sender, to):
             self.send(sender, to, message)
 
@@ -208,14 +207,14 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
     def quorum_never_blocks(self) -> bool:
         """No leader of a quorum blocks.
 
-        One that blocks follows itself, and nothing is under way that could tell it more.
+        A blocked leader follows itself, with no election or message pending.
         """
         return not any(
             self.follows(s, s) and self.in_quorum(s) and self.left_alone(s) for s in self.sites
         )
 
     def left_alone(self, site: Node) -> bool:
-        """Whether no election is due or under way at a site, and no message."""
+        """No election or message is pending for the site."""
         return not self.changed[site] and not any(
             self.connected(site, s)
             and (self.role[s] is not Role.FOLLOWING or len(self.channels[s][site]) > 0)
@@ -234,5 +233,5 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
         )
 
     def in_quorum(self, site: Node) -> bool:
-        """Whether the site is connected to a quorum, itself included."""
+        """The site is connected to a quorum, counting itself."""
         return is_quorum(Set(s for s in self.sites if self.connected(site, s)), self.sites)

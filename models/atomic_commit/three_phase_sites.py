@@ -29,7 +29,7 @@ Number = Annotated[int, between(0, "max_regroupings + 2 * max_crashes + 1")]
 
 
 class State(Enum):
-    """Where a site stands (the letters of Skeen 1982)."""
+    """The durable state of a site; the values are Skeen's letters."""
 
     INITIAL = "q"
     UNCERTAIN = "w"
@@ -54,7 +54,7 @@ class Decision(Enum):
 
 
 class Role(Enum):
-    """What an undecided site is about."""
+    """The current task of an undecided site."""
 
     FOLLOWING = "following"  # it does what its leader says
     COUNTING = "counting"  # the coordinator: it collects votes
@@ -77,7 +77,7 @@ class VoteReply:
 
 @record
 class Inquiry:
-    """Elected leader to site: report."""
+    """Elected leader to site: a request for its counter."""
 
 
 @record
@@ -89,7 +89,7 @@ class Counter:
 
 @record
 class Numbered:
-    """Leader to site: the number of this election, higher than all it was told."""
+    """Leader to site: the number of this election, above the counters of all members."""
 
     number: Number
 
@@ -147,14 +147,14 @@ class QuorumCommit(CrashRestart):
     sites: Nodes
     max_regroupings: int = parameter(2, at_least=0, at_most=6)
 
-    # What survives a crash: the state, the last election it took part in, the last attempt.
+    # Stable storage: the state, Last_Elected and Last_Attempt.
     state: Map[Node, State] = durable(each(State.INITIAL))
     last_elected: Map[Node, Number] = durable(each(1))
     last_attempt: Map[Node, Number] = durable(each(0))
 
-    # What an undecided site is about: whom it follows; of a leader, whom it waits for, whom it
-    # leads and the highest counter (while numbering), what it was told, where it moves the sites
-    # and who has moved.
+    # An undecided site's role and leader. A leader also has the sites whose answer is missing, its
+    # members and their highest counter (while numbering), their reports, the target of its
+    # attempt, and the sites that have accepted it.
     role: Map[Node, Role] = volatile(each(Role.FOLLOWING))
     leader: Map[Node, Node | None] = volatile(each(None))
     awaited: Map[Node, Set[Node]] = volatile(each(empty()))
@@ -210,7 +210,7 @@ class QuorumCommit(CrashRestart):
     # Recovery: section 5 of the paper
 
     def lead(self, leader: Node, others: Set[Node]) -> None:
-        """An elected leader tells the other members its decision, or asks for their counters."""
+        """An elected leader sends its decision to the members, or asks for their counters."""
         if self.decided(leader):
             for other in others:
                 self.dispatch(leader, other, DecisionNotice(self.decision(leader)))
@@ -259,20 +259,20 @@ class QuorumCommit(CrashRestart):
                 self.conclude(to)
 
     def on_attempt(self, sender: Node, to: Node, message: Attempt) -> None:
-        """A site that follows the sender moves, as far as it may, and accepts."""
+        """A site that follows the sender in this election moves to the target, and accepts."""
         if self.follows(to, sender) and self.last_elected[to] == message.number:
             self.state[to] = message.target
             self.last_attempt[to] = message.number
             self.dispatch(to, sender, Accept(message.number))
 
     def on_accept(self, sender: Node, to: Node, message: Accept) -> None:
-        """A quorum that has moved decides."""
+        """The leader counts an acceptance, and decides once it has a quorum."""
         if self.role[to] is Role.ATTEMPTING and message.number == self.last_elected[to]:
             self.accepted[to].add(sender)
             self.weigh(to)
 
     def on_decision(self, to: Node, message: DecisionNotice) -> None:
-        """A site is told the decision. A notice that contradicts what it did is refused."""
+        """A site receives the decision. A notice that contradicts its state is refused."""
         if message.decision is Decision.COMMIT:
             require(self.state[to] not in {State.INITIAL, State.ABORTED})
         else:
@@ -309,13 +309,13 @@ class QuorumCommit(CrashRestart):
                 self.move_members(leader, goal, members)
 
     def goal(self, leader: Node, members: Set[Node]) -> State | None:
-        """Where the leader moves the members, as nobody has decided; None: it blocks."""
+        """The target of the next attempt; None if the members are not a quorum."""
         if not is_quorum(members, self.sites):
             return None
         return self.enhanced_rule(leader, members)
 
     def enhanced_rule(self, leader: Node, members: Set[Node]) -> State | None:
-        """Only the latest attempt counts: it may have committed only if all in it are to commit."""
+        """Pre-commit if all sites of the latest attempt are pre-committed; else pre-abort."""
         latest = max(self.attempted(leader, s) for s in members)
         committable = all(
             self.reported(leader, s) is State.PRE_COMMITTED
@@ -344,19 +344,19 @@ class QuorumCommit(CrashRestart):
         report = self.reports[leader][site]
         return 0 if report is None else report.last_attempt
 
-    # What the steps are made of
+    # Rules and helpers
 
     def undecided(self, site: Node) -> bool:
-        """Whether the site has voted yes and not decided yet."""
+        """The site has voted yes and has no decision yet."""
         return self.state[site] is not State.INITIAL and not self.decided(site)
 
     def follows(self, site: Node, leader: Node) -> bool:
-        """Whether the site, undecided, does what this leader says."""
+        """The site is an undecided follower of this leader."""
         following = self.undecided(site) and self.role[site] is Role.FOLLOWING
         return following and self.leader[site] == leader
 
     def decided(self, site: Node) -> bool:
-        """Whether the site has decided."""
+        """The site has committed or aborted."""
         return self.state[site] in {State.COMMITTED, State.ABORTED}
 
     def decision(self, site: Node) -> Decision:
@@ -371,11 +371,11 @@ class QuorumCommit(CrashRestart):
         self.dispatch(site, leader, self.report(site))
 
     def report(self, site: Node) -> Report:
-        """What a site reports."""
+        """The site's state and last attempt."""
         return Report(self.state[site], self.last_attempt[site])
 
     def attempt(self, leader: Node, goal: State, others: Set[Node]) -> None:
-        """The leader moves, as far as it may, and asks the others to."""
+        """The leader moves to the goal and asks the others to follow."""
         self.role[leader] = Role.ATTEMPTING
         self.target[leader] = goal
         self.accept_own_attempt(leader, goal)
@@ -408,7 +408,7 @@ class QuorumCommit(CrashRestart):
         self.stand_down(site)
 
     def stand_down(self, site: Node) -> None:
-        """A site is about nothing special."""
+        """The site drops its role and the volatile state that belongs to it."""
         self.role[site] = Role.FOLLOWING
         self.leader[site] = None
         self.awaited[site] = empty()
@@ -418,7 +418,7 @@ class QuorumCommit(CrashRestart):
         self.target[site] = None
         self.accepted[site] = empty()
 
-    # What the protocol implements, and what the properties ask for
+    # The refinement mapping, and predicates for the invariants
 
     @refines(TransactionCommit)
     def transaction_commit(self) -> TransactionCommit:
@@ -428,7 +428,7 @@ class QuorumCommit(CrashRestart):
         )
 
     def rm_state(self, site: Node) -> RmState:
-        """What transaction commit calls the state of a site."""
+        """The participant's state in terms of transaction commit."""
         match self.state[site]:
             case State.INITIAL:
                 return RmState.WORKING
@@ -444,15 +444,15 @@ class QuorumCommit(CrashRestart):
         return self.sites
 
     def voted_yes(self, participant: Node) -> bool:
-        """It has voted yes."""
+        """The participant has voted yes."""
         return self.vote[participant] is Vote.YES
 
     def committed(self, participant: Node) -> bool:
-        """It has decided to commit."""
+        """The participant has decided to commit."""
         return self.state[participant] is State.COMMITTED
 
     def aborted(self, participant: Node) -> bool:
-        """It has decided to abort."""
+        """The participant has decided to abort."""
         return self.state[participant] is State.ABORTED
 
     def coordinator_committed(self) -> bool:

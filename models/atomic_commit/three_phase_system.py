@@ -31,7 +31,7 @@ from .transaction import RmState, TransactionCommit
 
 
 class State(Enum):
-    """Where a site stands (the letters of Skeen 1981)."""
+    """The durable state of a site; the values are Skeen's letters."""
 
     INITIAL = "q"  # has not voted; the coordinator: has not begun
     UNCERTAIN = "w"  # voted yes; the coordinator: collects votes
@@ -55,7 +55,7 @@ class Decision(Enum):
 
 
 class Role(Enum):
-    """What an undecided participant is about."""
+    """The current task of an undecided site."""
 
     FOLLOWING = "following"  # it waits for the coordinator or for a backup
     POLLING = "polling"  # the backup: it collects states
@@ -155,24 +155,24 @@ Message = (
 class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
     """Three-phase commit with the quorumless termination protocol, one transaction.
 
-    The coordinator collects votes, tells all that all voted yes, collects acknowledgements, and
-    commits. When it is gone, the first participant that is up collects states and decides by rule
-    (TR1 to TR4). Bernstein, Hadzilacos and Goodman, 'Concurrency Control and Recovery in Database
-    Systems' (1987), section 7.5, cited as BHG; Skeen, 'Nonblocking Commit Protocols' (1981); for
-    recovery Skeen and Stonebraker (1983). The coordinator holds no data and has no vote.
+    Bernstein, Hadzilacos and Goodman, 'Concurrency Control and Recovery in Database Systems'
+    (1987), section 7.5, cited as BHG; Skeen, 'Nonblocking Commit Protocols' (1981); for recovery
+    Skeen and Stonebraker (1983). The coordinator collects votes, sends PRE-COMMIT, collects
+    acknowledgements, and commits. If it fails, the first live participant collects states and
+    applies the termination rule (TR1 to TR4). The coordinator holds no data and has no vote.
 
-    A time-out strikes only where all that are waited for have failed, or are cut off: that is the
-    protocol's assumption, and `partitions` breaks it. A failed site counts as failed until the
-    decision, also once it is up again. What a failed site had sent may still arrive, and late.
+    A site times out only if all sites that it waits for have failed or are cut off. The protocol
+    assumes that they have failed; `partitions` breaks that assumption. A site counts as failed
+    until the decision, even after a restart. Its earlier messages may still arrive.
 
-    Left out: electing a backup takes no messages (each turns to the next in line by itself);
-    finding out after a total failure who failed last; sending again what the network lost.
-    Every change of state is forced to the log, so `state` and `coordinator` are the logs.
+    Left out: an election protocol (each participant turns to the next in line); finding the last
+    site to fail after a total failure; retransmission of lost messages. Every change of state is
+    forced, so `state` and `coordinator` are the logs.
     """
 
     participants: OrderedNodes
     prompt: bool = parameter(False)
-    """Time-outs strike a participant only when it has received all that was sent to it."""
+    """A participant times out only after it has received all messages sent to it."""
     outlive_crashes: bool = parameter(False)
     """Messages to a site that is down are not lost: they may arrive after its restart."""
     total_recovery: bool = parameter(False)
@@ -184,8 +184,8 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
     coordinator_up: bool = True
     missing: Set[Node] = volatile(empty())
 
-    # The participants: their states, and, while they are undecided, what they are about: whom
-    # they follow (None: the coordinator), whose answer they wait for, what they were told.
+    # The participants: state and, while undecided, role, leader (None: the coordinator), the sites
+    # whose answer is missing, and the states reported.
     state: Map[Node, State] = durable(each(State.INITIAL))
     role: Map[Node, Role] = volatile(each(Role.FOLLOWING))
     leader: Map[Node, Node | None] = volatile(each(None))
@@ -211,7 +211,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
 
     @deliver
     def receive_vote(self, message: VoteReply) -> None:
-        """The last yes makes it send PRE-COMMIT to all; a no aborts (step 3)."""
+        """The coordinator sends PRE-COMMIT after the last yes, or aborts on a no (step 3)."""
         self.receive(message)
         require(self.coordinator_up)
         if self.coordinator is State.UNCERTAIN:
@@ -276,7 +276,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
 
     @timeout
     def give_up(self, participant: Node) -> None:
-        """No VOTE-REQ comes, or it was down when it came: who has not voted aborts (step 2)."""
+        """A participant that has missed VOTE-REQ aborts (step 2)."""
         require(self.up[participant] and self.state[participant] is State.INITIAL)
         require(self.silent(participant, None) or participant in self.failed_sites)
         self.state[participant] = State.ABORTED
@@ -300,8 +300,8 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
     def receive_decision(self, message: DecisionNotice) -> None:
         """An undecided participant, or a recovering coordinator, is told the decision (step 6).
 
-        A backup passes it on: those that follow it wait for nobody else. A notice that
-        contradicts what the receiver did is refused.
+        A backup forwards it, because its followers wait for no other site. A notice that
+        contradicts the receiver's state is refused.
         """
         self.receive(message)
         if message.to is None:
@@ -324,7 +324,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
 
     @timeout
     def time_out_leader(self, participant: Node) -> None:
-        """Whom it follows is silent: a participant turns to the next, or takes over itself."""
+        """A participant whose leader is silent turns to the next in line, or takes over."""
         require(self.waits_as(participant, Role.FOLLOWING))
         require(self.silent(participant, self.leader[participant]))
         require(self.has_received_all(participant))
@@ -395,7 +395,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
 
     @deliver
     def receive_decision_request(self, message: DecisionRequest) -> None:
-        """Whoever has decided answers; whoever has not voted aborts, and answers."""
+        """A site answers with its decision, if any; one that has not voted aborts first."""
         self.receive(message)
         if message.to is None:
             require(self.coordinator_up)
@@ -430,7 +430,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
 
     @restart
     def restart_coordinator(self) -> None:
-        """It tells its decision again; in w it aborts, as nobody is prepared; in p it asks."""
+        """The coordinator restarts: it resends its decision, aborts in w, or asks in p."""
         require(not self.crash_stop)
         require(not self.coordinator_up)
         self.coordinator_up = True
@@ -448,7 +448,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
 
     @crash
     def crash_node(self, node: Node) -> None:
-        """A participant crashes after the beginning; what was on its way to it is lost."""
+        """A participant crashes during the transaction; messages to it are lost."""
         require(self.coordinator is not State.INITIAL)
         super().crash_node(node)
         self.failed_sites.add(node)
@@ -456,7 +456,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
             self.network = Set(m for m in self.network if not addressed(m, node))
 
     def recover(self, node: Node) -> None:
-        """A yes vote binds, in w and in p alike: it asks for the decision."""
+        """A participant that voted yes cannot decide alone, even in p: it asks the others."""
         if self.undecided(node):
             self.role[node] = Role.RECOVERING
             self.ask(node)
@@ -488,28 +488,28 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         super().lose(message)
         self.network_has_failed = True
 
-    # What the steps are made of
+    # Rules and helpers
 
     def undecided(self, participant: Node) -> bool:
-        """Whether the participant has voted yes and not decided yet."""
+        """The site has voted yes and has no decision yet."""
         return self.state[participant] in {State.UNCERTAIN, State.PREPARED}
 
     def decided(self, participant: Node) -> bool:
-        """Whether the participant has decided."""
+        """The site has committed or aborted."""
         return self.state[participant] in {State.COMMITTED, State.ABORTED}
 
     def waits_as(self, participant: Node, role: Role) -> bool:
-        """Whether the participant is up, undecided, and in this role."""
+        """The participant is up, undecided, and in this role."""
         return (
             self.up[participant] and self.undecided(participant) and self.role[participant] is role
         )
 
     def reachable(self, participant: Node) -> bool:
-        """Whether a message can be delivered to the participant."""
+        """The participant is up and connected, so it can receive messages."""
         return self.up[participant] and self.connected(participant)
 
     def silent(self, participant: Node, other: Node | None) -> bool:
-        """Whether the participant finds the other failed (or the two are cut off)."""
+        """The other site has failed, or the participant is cut off from it."""
         if other is None:
             return self.coordinator_has_failed or not self.connected(participant)
         return (
@@ -519,15 +519,15 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         )
 
     def silent_to_coordinator(self, participant: Node) -> bool:
-        """Whether the coordinator finds the participant failed (or cut off)."""
+        """The participant has failed or is cut off."""
         return participant in self.failed_sites or not self.connected(participant)
 
     def has_received_all(self, participant: Node) -> bool:
-        """Whether a time-out may strike now, as far as messages go."""
+        """With `prompt`, no message for the participant is in flight; otherwise always true."""
         return not self.prompt or not any(addressed(m, participant) for m in self.network)
 
     def next_in_line(self, leader: Node | None, successor: Node) -> bool:
-        """Whether `successor` comes right after `leader`; after the coordinator, the first."""
+        """`successor` directly follows `leader`; the first participant follows the coordinator."""
         if leader is None:
             return all(successor <= p for p in self.participants)
         return leader < successor and not any(
@@ -535,7 +535,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         )
 
     def heeds(self, participant: Node, sender: Node | None) -> bool:
-        """Whether the participant listens to this leader: its own, or one after that in line."""
+        """A participant obeys its current leader and any site later in line."""
         if self.role[participant] is Role.FOLLOWING:
             followed = self.leader[participant]
             return followed is None or (sender is not None and followed <= sender)
@@ -548,7 +548,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         self.leader[participant] = leader
 
     def stand_down(self, participant: Node) -> None:
-        """The participant is about nothing special."""
+        """The site drops its role and the volatile state that belongs to it."""
         self.role[participant] = Role.FOLLOWING
         self.leader[participant] = None
         self.awaited[participant] = empty()
@@ -599,7 +599,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         )
 
     def prepare_others(self, backup: Node, uncertain: Set[Node]) -> None:
-        """The uncertain ones are to be prepared before anybody commits (TR4)."""
+        """The backup moves the uncertain participants to p before it commits (TR4)."""
         self.stand_down(backup)
         self.state[backup] = State.PREPARED
         self.role[backup] = Role.PREPARING
@@ -617,7 +617,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
                 self.send_between(backup, other, DecisionNotice(other, decision))
 
     def answer(self, participant: Node, asker: Node | None) -> None:
-        """A participant that has decided says how."""
+        """A participant that has decided sends its decision."""
         commit = self.state[participant] is State.COMMITTED
         notice = DecisionNotice(asker, Decision.COMMIT if commit else Decision.ABORT)
         if asker is None:
@@ -663,7 +663,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         if self.connected(participant) and self.addressable(other):
             self.send(message)
 
-    # What the protocol implements, and what the properties of atomic commitment ask for
+    # The refinement mapping, and predicates for the invariants
 
     @refines(TransactionCommit)
     def transaction_commit(self) -> TransactionCommit:
@@ -674,7 +674,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         )
 
     def rm_state(self, participant: Node) -> RmState:
-        """What transaction commit calls the state of a participant."""
+        """The participant's state in terms of transaction commit."""
         match self.state[participant]:
             case State.INITIAL:
                 return RmState.WORKING
@@ -690,15 +690,15 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         return self.participants
 
     def voted_yes(self, participant: Node) -> bool:
-        """It has voted yes."""
+        """The participant has voted yes."""
         return self.vote[participant] is Vote.YES
 
     def committed(self, participant: Node) -> bool:
-        """It has decided to commit."""
+        """The participant has decided to commit."""
         return self.state[participant] is State.COMMITTED
 
     def aborted(self, participant: Node) -> bool:
-        """It has decided to abort."""
+        """The participant has decided to abort."""
         return self.state[participant] is State.ABORTED
 
     def coordinator_committed(self) -> bool:
@@ -710,7 +710,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         return self.coordinator is State.ABORTED
 
     def failed(self, participant: Node) -> bool:
-        """It has crashed at some time."""
+        """The participant has crashed at some time."""
         return participant in self.failed_sites
 
     def coordinator_failed(self) -> bool:
@@ -722,7 +722,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         return self.crashes > 0 or self.network_has_failed
 
     def tolerated(self) -> bool:
-        """Not all sites have failed: what three-phase commit promises to survive.
+        """Three-phase commit tolerates all site failures except a total one.
 
         With `crash_stop` failures are not repaired, and AC5 promises nothing. With
         `total_recovery` all sites may fail.
@@ -737,14 +737,14 @@ def settled(decision: Decision) -> State:
 
 
 def contradicts(state: State, decision: Decision) -> bool:
-    """Whether a site in this state cannot believe this decision."""
+    """The decision is impossible for a site in this state."""
     if decision is Decision.COMMIT:
         return state in {State.INITIAL, State.ABORTED}
     return state is State.COMMITTED
 
 
 def addressed(message: Message, site: Node | None) -> bool:
-    """Whether the message is for this site."""
+    """The message is addressed to this site."""
     match message:
         case VoteRequest(to):
             return site == to

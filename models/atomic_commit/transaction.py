@@ -1,4 +1,4 @@
-"""Transaction commit: what any commit protocol implements."""
+"""Transaction commit: the problem that every commit protocol solves."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ...language import Map, Node, Nodes, Set, Spec, action, each, require
 
 
 class RmState(Enum):
-    """Where a resource manager stands."""
+    """The state of a resource manager."""
 
     WORKING = "working"
     PREPARED = "prepared"
@@ -20,8 +20,8 @@ class TransactionCommit(Spec):
     """Resource managers agree whether to commit: all of them if all are prepared, or none.
 
     Gray and Lamport, 'Consensus on Transaction Commit' (ACM TODS 31(1), 2006), section 2; the
-    module TCommit of tlaplus/Examples. How they come to know of each other is left out: a decision
-    reads the states of all. That is what makes it the meaning, and not a protocol.
+    module TCommit of tlaplus/Examples. There are no messages: a decision reads the states of all
+    resource managers at once. Commit protocols refine this spec.
     """
 
     rms: Nodes
@@ -33,7 +33,7 @@ class TransactionCommit(Spec):
         return all(self.rm_state[rm] in {RmState.PREPARED, RmState.COMMITTED} for rm in self.rms)
 
     def not_committed(self) -> bool:
-        """Nobody has committed."""
+        """No resource manager has committed."""
         return all(self.rm_state[rm] is not RmState.COMMITTED for rm in self.rms)
 
     @action
@@ -51,7 +51,7 @@ class TransactionCommit(Spec):
 
     @action
     def decide_abort(self, rm: Node) -> None:
-        """A resource manager that has not committed aborts, as long as nobody has."""
+        """An undecided resource manager aborts, provided that none has committed."""
         require(self.rm_state[rm] in {RmState.WORKING, RmState.PREPARED})
         require(self.not_committed())
         self.rm_state[rm] = RmState.ABORTED
@@ -61,15 +61,15 @@ class TransactionCommit(Spec):
         return self.rms
 
     def voted_yes(self, participant: Node) -> bool:
-        """Being prepared is a yes vote. (Who aborts afterwards is not known to have been.)"""
+        """Being prepared is a yes vote. An abort leaves no record of the vote."""
         return self.rm_state[participant] in {RmState.PREPARED, RmState.COMMITTED}
 
     def committed(self, participant: Node) -> bool:
-        """It has committed."""
+        """The participant has committed."""
         return self.rm_state[participant] is RmState.COMMITTED
 
     def aborted(self, participant: Node) -> bool:
-        """It has aborted."""
+        """The participant has aborted."""
         return self.rm_state[participant] is RmState.ABORTED
 
     def coordinator_committed(self) -> bool:

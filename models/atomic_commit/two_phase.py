@@ -1,4 +1,4 @@
-"""Two-phase commit as messages that are sent and never go away."""
+"""Abstract two-phase commit, over a set of messages that only grows."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from .transaction import RmState, TransactionCommit
 
 
 class TmState(Enum):
-    """Where the transaction manager stands."""
+    """The state of the transaction manager."""
 
     INIT = "init"
     COMMITTED = "committed"
@@ -51,12 +51,12 @@ Message = Prepared | Commit | Abort
 
 
 class TwoPhaseCommit(Spec):
-    """A transaction manager commits once it has heard from all that they are prepared, or aborts.
+    """A transaction manager commits once all resource managers are prepared, or aborts.
 
     Gray and Lamport, 'Consensus on Transaction Commit' (ACM TODS 31(1), 2006), section 3; the
-    module TwoPhase of tlaplus/Examples. Left out: losing messages (a message that is not received
-    is as good as lost), crashes (a process that does nothing), the request to prepare. So the spec
-    says what may happen, and nothing of what must.
+    module TwoPhase of tlaplus/Examples. The spec covers safety only, so failures need no steps: a
+    lost message is never received, and a crashed process does nothing. The request to prepare is
+    left out.
     """
 
     rms: Nodes
@@ -64,11 +64,11 @@ class TwoPhaseCommit(Spec):
     rm_state: Map[Node, RmState] = each(RmState.WORKING)
     tm_state: TmState = TmState.INIT
     tm_prepared: Set[Node] = empty()  # those the transaction manager has heard Prepared from
-    messages: Set[Message] = empty()  # all that were ever sent
+    messages: Set[Message] = empty()  # every message sent so far
 
     @deliver
     def receive_prepared(self, rm: Node) -> None:
-        """The transaction manager receives Prepared; again is as good as once."""
+        """The transaction manager receives Prepared; a duplicate changes nothing."""
         require(self.tm_state is TmState.INIT)
         require(Prepared(rm) in self.messages)
         self.tm_prepared.add(rm)
@@ -97,7 +97,7 @@ class TwoPhaseCommit(Spec):
 
     @action
     def choose_to_abort(self, rm: Node) -> None:
-        """A working resource manager aborts on its own. Nobody needs to be told."""
+        """A working resource manager aborts on its own, without sending a message."""
         require(self.may_abort(rm))
         self.rm_state[rm] = RmState.ABORTED
 
@@ -131,15 +131,15 @@ class TwoPhaseCommit(Spec):
         return self.rms
 
     def voted_yes(self, participant: Node) -> bool:
-        """It has sent Prepared."""
+        """The participant has sent Prepared."""
         return Prepared(participant) in self.messages
 
     def committed(self, participant: Node) -> bool:
-        """It has committed."""
+        """The participant has committed."""
         return self.rm_state[participant] is RmState.COMMITTED
 
     def aborted(self, participant: Node) -> bool:
-        """It has aborted."""
+        """The participant has aborted."""
         return self.rm_state[participant] is RmState.ABORTED
 
     def coordinator_committed(self) -> bool:

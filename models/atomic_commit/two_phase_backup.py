@@ -17,7 +17,7 @@ from .two_phase_system import Decision, DecisionNotice, State, TwoPhaseCommitSys
 
 
 class BackupState(Enum):
-    """What the backup knows."""
+    """The state of the backup coordinator."""
 
     IDLE = "idle"
     ASKING = "asking"
@@ -41,7 +41,7 @@ class UncertainReport:
 
 @record
 class DecisionReport:
-    """Participant to backup: what it decided."""
+    """Participant to backup: its decision."""
 
     decision: Decision
 
@@ -52,13 +52,13 @@ BackupMessage = BackupInquiry | UncertainReport | DecisionReport
 class TwoPhaseCommitBackup(TwoPhaseCommitSystem):
     """The system of `two-phase-commit-system` and a backup that takes over from the coordinator.
 
-    After `BTM` of tlaplus/Examples, `2PCwithBTM` (Demirbas), in messages: there the backup reads
-    all states in one step, with nothing in flight, and no coordinator times out. Here it passes on
-    what some participant knows, makes those abort that have not voted, and else waits. It keeps no
-    log, as it decides nothing of its own; it does not crash.
+    A message-passing version of `BTM` in `2PCwithBTM` of tlaplus/Examples (Demirbas). There the
+    backup reads all states in one step and the coordinator never times out. Here it forwards a
+    decision that a participant knows, aborts participants that have not voted, and otherwise waits.
+    It never decides by itself, so it needs no log. It does not crash.
     """
 
-    # The backup: what it knows, who told it to be uncertain, the messages to and from it.
+    # The backup: its state, the participants that reported uncertainty, and its messages.
     backup: BackupState = BackupState.IDLE
     uncertain: Set[Node] = empty()
     backup_network: Set[BackupMessage] = empty()
@@ -73,7 +73,7 @@ class TwoPhaseCommitBackup(TwoPhaseCommitSystem):
 
     @deliver
     def receive_backup_inquiry(self, message: BackupInquiry) -> None:
-        """A participant tells what it decided, aborts if it has not voted, or is uncertain."""
+        """A participant reports its decision, aborts if it has not voted, or is uncertain."""
         self.receive_backup(message)
         participant = message.to
         require(self.reachable(participant))
@@ -86,14 +86,14 @@ class TwoPhaseCommitBackup(TwoPhaseCommitSystem):
 
     @deliver
     def receive_uncertain_report(self, message: UncertainReport) -> None:
-        """All may be uncertain, and the coordinator may have decided either way: wait."""
+        """The backup notes the report and waits: the coordinator may have decided either way."""
         self.receive_backup(message)
         if self.backup is BackupState.ASKING:
             self.uncertain.add(message.sender)
 
     @deliver
     def receive_decision_report(self, message: DecisionReport) -> None:
-        """Somebody knows: the backup tells all. Reports that differ are nobody's step."""
+        """The backup forwards a reported decision. A conflicting report is refused."""
         self.receive_backup(message)
         if self.backup is BackupState.ASKING:
             self.pass_on(message.decision)
@@ -103,7 +103,7 @@ class TwoPhaseCommitBackup(TwoPhaseCommitSystem):
 
     @timeout
     def time_out_reports(self) -> None:
-        """The backup asks again; who is silent may have committed."""
+        """The backup asks again, because a silent participant may have committed."""
         require(self.backup is BackupState.ASKING)
         self.inquire()
 
@@ -113,7 +113,7 @@ class TwoPhaseCommitBackup(TwoPhaseCommitSystem):
             self.backup_network.add(BackupInquiry(participant))
 
     def pass_on(self, decision: Decision) -> None:
-        """The backup tells all participants."""
+        """The backup sends the decision to all participants."""
         committed = decision is Decision.COMMIT
         self.backup = BackupState.COMMITTED if committed else BackupState.ABORTED
         for participant in self.participants:

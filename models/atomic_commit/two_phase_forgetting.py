@@ -108,7 +108,7 @@ class TwoPhaseCommitForgetting(TwoPhaseCommitSystem):
 
     @timeout
     def time_out_working(self, participant: Node) -> None:
-        """A participant waits for VOTE-REQ in vain, and aborts; an erased one has no timer."""
+        """A participant times out waiting for VOTE-REQ; an erased transaction has no timer."""
         require(participant not in self.erased)
         super().time_out_working(participant)
 
@@ -119,7 +119,7 @@ class TwoPhaseCommitForgetting(TwoPhaseCommitSystem):
         elif self.log[node] is Log.ABORT:
             self.take(node, Decision.ABORT)
 
-    # Parts of the steps
+    # Rules and helpers
 
     def ended(self) -> bool:
         """True if the coordinator is up and has finished with the transaction."""

@@ -1,4 +1,4 @@
-"""Non-blocking two-phase commit: a decision is forwarded to all before anybody takes it."""
+"""Non-blocking two-phase commit: every site forwards the decision before it decides."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from .two_phase_system import Decision, DecisionNotice, Vote, VoteReply, VoteReq
 
 
 class Phase(Enum):
-    """Where a participant stands."""
+    """The progress of a participant."""
 
     WORKING = "working"
     UNCERTAIN = "uncertain"
@@ -40,7 +40,7 @@ class Phase(Enum):
 
 
 class CoordinatorPhase(Enum):
-    """Where the coordinator stands."""
+    """The progress of the coordinator."""
 
     IDLE = "idle"
     COLLECTING = "collecting"
@@ -64,12 +64,12 @@ class TwoPhaseCommitForwarding(Spec):
     """Two-phase commit on a synchronous reliable network, with a decision that reaches all or none.
 
     Babaoglu and Toueg, "Non-Blocking Atomic Commitment" (in Mullender, Distributed Systems, 1993),
-    protocol ACP-UTRB; `ACP_NB` of tlaplus/Examples. Whoever learns the decision passes it on to all
-    others before it decides, so a time-out of an uncertain participant says that nobody decided.
+    protocol ACP-UTRB; `ACP_NB` of tlaplus/Examples. A site forwards the decision to all others
+    before it decides, so an uncertain participant that times out knows that no site has committed.
 
-    Processes that crash stay down, so logs are left out, and with them acknowledgements. Synchrony
-    is a guard: an uncertain participant times out only when no decision can reach it any more. A
-    process that crashes while it sends may have sent to some only: `lose_unsent`.
+    Crashed processes stay down, so there are no logs or acknowledgements. Synchrony is a guard: an
+    uncertain participant times out only when no decision can reach it any more. A crash may cut a
+    broadcast short (`lose_unsent`).
     """
 
     participants: Nodes
@@ -78,7 +78,7 @@ class TwoPhaseCommitForwarding(Spec):
     network: Set[Message] = empty()
     crashes: Annotated[int, between(0, "max_crashes")] = 0
 
-    # The coordinator: where it stands, the votes it has, what it decided.
+    # The coordinator: phase, votes received, decision.
     coordinator: CoordinatorPhase = CoordinatorPhase.IDLE
     coordinator_up: bool = True
     yes_votes: Set[Node] = empty()
@@ -104,7 +104,7 @@ class TwoPhaseCommitForwarding(Spec):
 
     @deliver
     def receive_vote(self, message: VoteReply) -> None:
-        """The coordinator records a vote; one that comes late is void."""
+        """The coordinator records a vote, or ignores it if it is late."""
         self.receive(message)
         require(self.coordinator_up)
         if self.coordinator is CoordinatorPhase.COLLECTING:
@@ -124,7 +124,7 @@ class TwoPhaseCommitForwarding(Spec):
 
     @timeout
     def time_out_votes(self) -> None:
-        """The coordinator waits for votes in vain, and announces an abort."""
+        """The coordinator times out waiting for votes, and announces an abort."""
         require(self.coordinator_up)
         require(self.coordinator is CoordinatorPhase.COLLECTING)
         require(self.yes_votes != self.participants and len(self.no_votes) == 0)
@@ -132,7 +132,7 @@ class TwoPhaseCommitForwarding(Spec):
 
     @action
     def proceed_coordinator(self) -> None:
-        """All are told: the coordinator decides itself."""
+        """The coordinator decides, after its broadcast."""
         require(self.coordinator_up)
         require(self.coordinator is CoordinatorPhase.FORWARDING)
         self.coordinator = CoordinatorPhase.DECIDED
@@ -185,21 +185,21 @@ class TwoPhaseCommitForwarding(Spec):
 
     @action
     def proceed(self, participant: Node) -> None:
-        """A participant that has told all others decides."""
+        """A participant decides, after it has forwarded the decision."""
         require(self.up[participant])
         require(self.phase[participant] is Phase.FORWARDING)
         self.phase[participant] = Phase.DECIDED
 
     @timeout
     def time_out_working(self, participant: Node) -> None:
-        """A participant waits for the vote request in vain, and aborts."""
+        """A participant times out waiting for the vote request, and aborts."""
         require(self.up[participant])
         require(self.phase[participant] is Phase.WORKING)
         self.abort_alone(participant)
 
     @timeout
     def time_out_uncertain(self, participant: Node) -> None:
-        """No decision can come any more, so nobody that is up has decided: abort."""
+        """An uncertain participant aborts once no decision can arrive any more."""
         require(self.up[participant])
         require(self.phase[participant] is Phase.UNCERTAIN)
         require(not self.decision_may_come())
@@ -225,7 +225,7 @@ class TwoPhaseCommitForwarding(Spec):
 
     @drop
     def lose_unsent(self, message: Message) -> None:
-        """A process that crashed while it was telling all had not sent this one yet."""
+        """A message is dropped because its sender crashed in the middle of the broadcast."""
         require(message in self.network)
         match message:
             case DecisionNotice():
@@ -238,7 +238,7 @@ class TwoPhaseCommitForwarding(Spec):
                 require(False)
         self.network.discard(message)
 
-    # What the steps are made of
+    # Rules and helpers
 
     def receive(self, message: Message) -> None:
         """Take a message out of the network."""
@@ -246,7 +246,7 @@ class TwoPhaseCommitForwarding(Spec):
         self.network.discard(message)
 
     def announce(self, decision: Decision) -> None:
-        """The coordinator tells all but those that voted No, which have aborted."""
+        """The coordinator broadcasts the decision, except to No voters, which have aborted."""
         self.coordinator = CoordinatorPhase.FORWARDING
         self.coordinator_decision = decision
         for participant in self.participants - self.no_votes:
@@ -255,7 +255,7 @@ class TwoPhaseCommitForwarding(Spec):
         self.no_votes = empty()
 
     def learn(self, participant: Node, decision: Decision) -> None:
-        """A participant is told the decision: it tells the others, then decides."""
+        """A participant receives the decision, and relays it if it was uncertain."""
         match self.phase[participant]:
             case Phase.WORKING:
                 require(decision is Decision.ABORT)
@@ -289,7 +289,7 @@ class TwoPhaseCommitForwarding(Spec):
         self.take(participant, Decision.ABORT)
 
     def decision_may_come(self) -> bool:
-        """Whether a process that is up can still learn or announce a decision."""
+        """A live process can still learn or announce a decision."""
         telling = {CoordinatorPhase.COLLECTING, CoordinatorPhase.FORWARDING}
         return (
             (self.coordinator_up and self.coordinator in telling)
@@ -307,23 +307,23 @@ class TwoPhaseCommitForwarding(Spec):
             )
         )
 
-    # What quorate.invariants.atomic_commitment asks, and what this implements
+    # Predicates for the invariants, and the refinement mapping
 
     def voters(self) -> Set[Node]:
         """All participants."""
         return self.participants
 
     def voted_yes(self, participant: Node) -> bool:
-        """It has voted Yes."""
+        """The participant has voted Yes."""
         return self.vote[participant] is Vote.YES
 
     def committed(self, participant: Node) -> bool:
-        """It has decided to commit, and not only learned that it will."""
+        """The participant has decided to commit, and not only learned that it will."""
         decided = self.phase[participant] is Phase.DECIDED
         return decided and self.decision[participant] is Decision.COMMIT
 
     def aborted(self, participant: Node) -> bool:
-        """It has decided to abort."""
+        """The participant has decided to abort."""
         decided = self.phase[participant] is Phase.DECIDED
         return decided and self.decision[participant] is Decision.ABORT
 
@@ -342,7 +342,7 @@ class TwoPhaseCommitForwarding(Spec):
         return True
 
     def failed(self, participant: Node) -> bool:
-        """It is down."""
+        """The participant is down."""
         return not self.up[participant]
 
     def coordinator_failed(self) -> bool:
@@ -350,7 +350,7 @@ class TwoPhaseCommitForwarding(Spec):
         return not self.coordinator_up
 
     def tolerated(self) -> bool:
-        """Nothing is repaired here."""
+        """Crashes are never repaired, so AC5 does not apply."""
         return False
 
     @refines(TransactionCommit)
@@ -362,7 +362,7 @@ class TwoPhaseCommitForwarding(Spec):
         )
 
     def rm_state(self, participant: Node) -> RmState:
-        """What transaction commit calls the state of a participant."""
+        """The participant's state in terms of transaction commit."""
         if self.committed(participant):
             return RmState.COMMITTED
         if self.aborted(participant):

@@ -30,7 +30,7 @@ from .transaction import RmState, TransactionCommit
 
 
 class Presumption(Enum):
-    """What a coordinator answers that has no information on a transaction (Mohan et al. 1986)."""
+    """The outcome that a coordinator assumes for an unknown transaction (Mohan et al. 1986)."""
 
     NOTHING = "nothing"
     ABORT = "abort"
@@ -70,7 +70,7 @@ class CoordinatorLog(Enum):
 
 
 class State(Enum):
-    """What a participant knows while it is up."""
+    """The volatile state of a participant."""
 
     WORKING = "working"
     UNCERTAIN = "uncertain"
@@ -79,7 +79,7 @@ class State(Enum):
 
 
 class CoordinatorState(Enum):
-    """What the coordinator knows while it is up; FORGOTTEN is to know nothing any more."""
+    """The volatile state of the coordinator; FORGOTTEN once it has dropped the transaction."""
 
     IDLE = "idle"
     COLLECTING = "collecting"
@@ -161,18 +161,18 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
     presumption: Presumption = parameter(Presumption.NOTHING)
     timely: bool = parameter(False)  # no time-outs: nothing is late, and nothing fails
 
-    # What survives a crash.
+    # Stable storage.
     coordinator_log: CoordinatorLog = durable(CoordinatorLog.NONE)
     log: Map[Node, Log] = durable(each(Log.NONE))
 
-    # The coordinator: what it knows, the votes it has, who need not be told any more.
+    # The coordinator: its state, the votes received, the participants that know the decision.
     coordinator: CoordinatorState = volatile(CoordinatorState.IDLE)
     coordinator_up: bool = True
     yes_votes: Set[Node] = volatile(empty())
     no_votes: Set[Node] = volatile(empty())
     acknowledged: Set[Node] = volatile(empty())
 
-    # The participants: what they know.
+    # The participants.
     state: Map[Node, State] = volatile(each(State.WORKING))
 
     # History: votes cast (an abort before the vote is a No), and all decisions ever taken.
@@ -198,7 +198,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     @deliver
     def receive_vote(self, message: VoteReply) -> None:
-        """The coordinator records a vote (BHG 7.4, step 3); a vote that comes late is void."""
+        """The coordinator records a vote (BHG 7.4, step 3), or ignores it if it is late."""
         self.receive(message)
         require(self.coordinator_up)
         if self.coordinator is CoordinatorState.COLLECTING:
@@ -219,7 +219,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     @timeout
     def time_out_votes(self) -> None:
-        """The coordinator waits for votes in vain, and aborts (BHG 7.4, time-out actions)."""
+        """The coordinator times out waiting for votes, and aborts (BHG 7.4, time-out actions)."""
         require(not self.timely)
         require(self.coordinator_up)
         require(self.coordinator is CoordinatorState.COLLECTING)
@@ -238,7 +238,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     @timeout
     def time_out_acknowledgements(self) -> None:
-        """The coordinator tells its decision again to those that have not acknowledged it."""
+        """The coordinator resends its decision to participants that have not acknowledged it."""
         require(not self.timely)
         require(self.coordinator_up)
         require(self.coordinator_has_decided())
@@ -270,7 +270,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     @deliver
     def repeat_vote(self, message: VoteRequest) -> None:
-        """A participant that has voted, or aborted, answers the same again, and votes no more."""
+        """A participant that has voted or aborted answers a VOTE-REQ with its earlier vote."""
         self.receive(message)
         participant = message.to
         require(self.reachable(participant))
@@ -284,8 +284,8 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
     def receive_decision(self, message: DecisionNotice) -> None:
         """A participant records the decision and acknowledges it (BHG 7.4, step 4).
 
-        A notice that contradicts what it has decided is void: the late answer to a copy of its own
-        inquiry, by a coordinator that has forgotten.
+        It ignores a notice that contradicts its decision. A coordinator that has forgotten the
+        transaction can send one, in answer to a late duplicate of an inquiry.
         """
         self.receive(message)
         participant = message.to
@@ -303,7 +303,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     @timeout
     def time_out_working(self, participant: Node) -> None:
-        """A participant waits for VOTE-REQ in vain, and aborts (BHG 7.4, time-out actions)."""
+        """A participant times out waiting for VOTE-REQ, and aborts (BHG 7.4, time-out actions)."""
         require(not self.timely)
         require(self.up[participant])
         require(self.state[participant] is State.WORKING)
@@ -322,7 +322,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     @deliver
     def receive_inquiry(self, message: Inquiry) -> None:
-        """The coordinator answers what it decided; by presumption, if it knows nothing."""
+        """The coordinator answers with its decision, or by presumption if it has forgotten."""
         self.receive(message)
         require(self.coordinator_up)
         if self.coordinator is CoordinatorState.FORGOTTEN:
@@ -332,7 +332,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     @deliver
     def receive_peer_inquiry(self, message: PeerInquiry) -> None:
-        """A peer tells what it decided, aborts if it has not voted, or cannot help (BHG 7.4)."""
+        """A peer answers with its decision, aborts if it has not voted, or is uncertain (7.4)."""
         self.receive(message)
         peer = message.to
         require(self.reachable(peer))
@@ -345,7 +345,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     @deliver
     def receive_uncertain(self, message: Uncertain) -> None:
-        """A peer cannot help: it may be uncertain while others have committed."""
+        """A participant hears that a peer is uncertain too, and waits: others may have decided."""
         self.receive(message)
         participant = message.to
         require(self.reachable(participant))
@@ -364,7 +364,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     @restart
     def restart_coordinator(self) -> None:
-        """A start record without a decision is aborted; a decision is told again (BHG 7.4)."""
+        """The coordinator restarts: it resends a logged decision, or else aborts (BHG 7.4)."""
         require(not self.crash_stop)
         require(not self.coordinator_up)
         self.coordinator_up = True
@@ -392,24 +392,24 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
             case Log.ABORT:
                 self.state[node] = State.ABORTED
 
-    # What the steps are made of
+    # Rules and helpers
 
     def logs_start(self) -> bool:
-        """Whether the coordinator forces a record before it asks for votes."""
+        """True if the coordinator forces a record before it asks for votes."""
         return self.presumption is not Presumption.ABORT
 
     def logs_decision(self, decision: Decision) -> bool:
-        """Whether the coordinator forces a record of this decision."""
+        """True if the coordinator forces a record of this decision."""
         return self.presumption is not Presumption.ABORT or decision is Decision.COMMIT
 
     def acknowledges(self, decision: Decision) -> bool:
-        """Whether participants acknowledge this decision, as the coordinator presumes the other."""
+        """Participants acknowledge every decision except the presumed one."""
         if self.presumption is Presumption.ABORT:
             return decision is Decision.COMMIT
         return self.presumption is Presumption.NOTHING or decision is Decision.ABORT
 
     def awaits(self, decision: Decision) -> bool:
-        """Whether the coordinator remembers this decision until all have acknowledged it."""
+        """True if the coordinator keeps this decision until all have acknowledged it."""
         return self.acknowledges(decision)
 
     def presumed(self) -> Decision:
@@ -417,11 +417,11 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         return Decision.COMMIT if self.presumption is Presumption.COMMIT else Decision.ABORT
 
     def can_commit(self) -> bool:
-        """Whether the coordinator has all the Yes votes it needs."""
+        """The coordinator has a Yes vote from every participant."""
         return self.yes_votes == self.participants
 
     def conclude(self, decision: Decision) -> None:
-        """The coordinator decides: forces the record, then tells all but those that voted No."""
+        """The coordinator forces its decision, then sends it to all that did not vote No."""
         if self.logs_decision(decision):
             commit = decision is Decision.COMMIT
             self.coordinator_log = CoordinatorLog.COMMIT if commit else CoordinatorLog.ABORT
@@ -436,7 +436,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
             self.forget()
 
     def tell(self) -> None:
-        """The coordinator tells its decision to those that have not acknowledged it."""
+        """The coordinator sends its decision to participants that have not acknowledged it."""
         for participant in self.participants - self.acknowledged:
             self.send(DecisionNotice(participant, self.coordinator_outcome()))
 
@@ -446,17 +446,17 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         self.acknowledged = empty()
 
     def coordinator_has_decided(self) -> bool:
-        """Whether the coordinator knows the decision."""
+        """The coordinator has decided, and has not yet forgotten the transaction."""
         committed = self.coordinator is CoordinatorState.COMMITTED
         return committed or self.coordinator is CoordinatorState.ABORTED
 
     def coordinator_outcome(self) -> Decision:
-        """The coordinator's decision, where it has one."""
+        """The coordinator's decision, once it has one."""
         committed = self.coordinator is CoordinatorState.COMMITTED
         return Decision.COMMIT if committed else Decision.ABORT
 
     def reachable(self, participant: Node) -> bool:
-        """Whether a message can be delivered to the participant."""
+        """The participant is up and connected, so it can receive messages."""
         return self.up[participant] and self.connected(participant)
 
     def remembers_yes(self, participant: Node) -> bool:
@@ -464,12 +464,12 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         return self.vote[participant] is Vote.YES
 
     def has_decided(self, participant: Node) -> bool:
-        """Whether the participant knows the decision."""
+        """The participant knows the decision."""
         committed = self.state[participant] is State.COMMITTED
         return committed or self.state[participant] is State.ABORTED
 
     def outcome(self, participant: Node) -> Decision:
-        """The participant's decision, where it has one."""
+        """The participant's decision, once it has one."""
         committed = self.state[participant] is State.COMMITTED
         return Decision.COMMIT if committed else Decision.ABORT
 
@@ -507,22 +507,22 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
             if peer != participant:
                 self.send(PeerInquiry(participant, peer))
 
-    # What quorate.invariants.atomic_commitment asks, and what this implements
+    # Predicates for the invariants, and the refinement mapping
 
     def voters(self) -> Set[Node]:
         """All participants."""
         return self.participants
 
     def voted_yes(self, participant: Node) -> bool:
-        """It has voted Yes."""
+        """The participant has voted Yes."""
         return self.vote[participant] is Vote.YES
 
     def committed(self, participant: Node) -> bool:
-        """It has decided to commit at some time."""
+        """The participant has decided to commit at some time."""
         return Decision.COMMIT in self.decisions[participant]
 
     def aborted(self, participant: Node) -> bool:
-        """It has decided to abort at some time."""
+        """The participant has decided to abort at some time."""
         return Decision.ABORT in self.decisions[participant]
 
     def coordinator_committed(self) -> bool:
@@ -538,7 +538,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         return not self.timely or self.lossy or self.partitions or self.crashes > 0
 
     def failed(self, participant: Node) -> bool:
-        """It is down."""
+        """The participant is down."""
         return not self.up[participant]
 
     def coordinator_failed(self) -> bool:
@@ -546,7 +546,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         return not self.coordinator_up
 
     def tolerated(self) -> bool:
-        """All failures are, as long as what crashes comes back."""
+        """All failures are tolerated, provided that crashed sites restart."""
         return not self.crash_stop
 
     @refines(TransactionCommit)
@@ -558,7 +558,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
         )
 
     def rm_state(self, participant: Node) -> RmState:
-        """What transaction commit calls the state of a participant, crashed or not."""
+        """The participant's state in terms of transaction commit."""
         if Decision.COMMIT in self.decisions[participant]:
             return RmState.COMMITTED
         if Decision.ABORT in self.decisions[participant]:

@@ -1,4 +1,4 @@
-"""What protocols run on, as bases that a spec mixes in: networks, crashes, timers, partitions."""
+"""Mixins that model a protocol's environment: networks, crashes, timers and partitions."""
 
 from .crashes import CrashRestart
 from .networks import BoundedNetwork, Copy, CountingNetwork, FifoNetwork, UnorderedNetwork

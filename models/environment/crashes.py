@@ -1,4 +1,4 @@
-"""Crash and restart: what is volatile is lost, what is durable stays."""
+"""Crash and restart: volatile variables are lost, durable ones survive."""
 
 from __future__ import annotations
 
@@ -30,10 +30,8 @@ else:
 class CrashRestart(Spec, Generic[N]):
     """Nodes crash, at most `max_crashes` times in all, and restart unless `crash_stop`.
 
-    Where a spec has several node sets, `CrashRestart[Acceptor]` says whose members crash.
-
-    A crash sets the volatile variables of the node back; what it does at restart, from its durable
-    ones, is the `recover` of the spec.
+    In a spec with several node sets, `CrashRestart[Acceptor]` selects the set that crashes. A crash
+    resets the node's volatile variables; a restart calls `recover`.
     """
 
     max_crashes: int = parameter(1, at_least=0)
@@ -43,11 +41,11 @@ class CrashRestart(Spec, Generic[N]):
     crashes: Annotated[int, between(0, "max_crashes")] = 0
 
     def recover(self, node: N) -> None:
-        """What a node does first after a restart. By default, nothing."""
+        """Rebuild a node's volatile state after a restart. Does nothing by default."""
 
     @crash
     def crash_node(self, node: N) -> None:
-        """A node crashes and loses what is volatile."""
+        """A node crashes and loses its volatile state."""
         require(self.up[node])
         within(self.crashes < self.max_crashes, "more crashes")
         self.crashes += 1
@@ -56,7 +54,7 @@ class CrashRestart(Spec, Generic[N]):
 
     @restart
     def restart_node(self, node: N) -> None:
-        """A node starts again and recovers from what is durable."""
+        """A node restarts and recovers from its durable state."""
         require(not self.crash_stop)
         require(not self.up[node])
         self.up[node] = True

@@ -29,9 +29,9 @@ M = TypeVar("M")
 class UnorderedNetwork(Spec, Generic[M]):
     """Messages in flight, as a set: any may arrive next, and any may wait for ever.
 
-    Sending what is in flight already changes nothing. `lossy`: a message may vanish. `duplicating`:
-    a message that has arrived stays in flight, so that it may arrive again. UDP is both. A step
-    that waits until nothing is in flight wants a `BoundedNetwork`, where copies go, too.
+    Sending a message that is already in flight changes nothing. With `lossy` a message may vanish.
+    With `duplicating` a delivered message stays in flight and may arrive again. UDP is both. If a
+    step waits for an empty network, use `BoundedNetwork`, in which duplicates can disappear.
     """
 
     lossy: bool = parameter(False)
@@ -58,7 +58,7 @@ class UnorderedNetwork(Spec, Generic[M]):
 
 
 class Copy(Enum):
-    """What becomes of a message that has arrived, in a network that may deliver it again."""
+    """The fate of a delivered message in a duplicating network."""
 
     STAYS = "stays"
     GONE = "gone"
@@ -67,11 +67,10 @@ class Copy(Enum):
 class BoundedNetwork(Spec, Generic[M]):
     """Messages in flight, as a set of at most `max_messages`: for messages that have many values.
 
-    While there is no room, a step that sends is not possible: what remains are runs of the
-    `UnorderedNetwork`, and no others. `lossy`: a message may vanish. `duplicating`: a message that
-    has arrived may stay in flight, so that it may arrive again, or go; so copies alone never keep
-    others out. With `keeps_copies` it always stays: that is enough where there is room for all
-    messages that can be sent, and has far fewer states.
+    A step that sends is disabled while the network is full, so every run is also a run of
+    `UnorderedNetwork`. With `lossy` a message may vanish. With `duplicating` a delivered message
+    may stay or go, so duplicates alone never block the network. With `keeps_copies` it always
+    stays; that gives far fewer states, and is enough if there is room for all messages.
     """
 
     lossy: bool = parameter(False)
@@ -110,8 +109,8 @@ class BoundedNetwork(Spec, Generic[M]):
 class CountingNetwork(Spec, Generic[M]):
     """Messages in flight, as a bag: each copy is lost, doubled and received on its own.
 
-    More than `copies` copies of a message are out of bounds, with their own verdict: what a spec
-    sends again and again wants `UnorderedNetwork`.
+    More than `copies` copies of a message are a bounds error. Use `UnorderedNetwork` for a spec
+    that retransmits without limit.
     """
 
     lossy: bool = parameter(False)

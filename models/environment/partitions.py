@@ -8,9 +8,8 @@ from ...language import Node, Set, Spec, empty, heal, parameter, partition, requ
 class Partitions(Spec):
     """A node may be cut off from all others, and come back. Messages to it wait or are lost.
 
-    `partitions`: whether that happens at all. A spec asks `connected(receiver)` before a delivery.
-    Nodes that are cut off are alone, each by itself: to model two sides that both talk, a spec
-    keeps the side of each node.
+    `partitions` enables this. A spec checks `connected(receiver)` before a delivery. Isolated nodes
+    cannot talk to each other either; to model two working sides, store the side of each node.
     """
 
     partitions: bool = parameter(False)
@@ -18,7 +17,7 @@ class Partitions(Spec):
     isolated: Set[Node] = empty()
 
     def connected(self, node: Node) -> bool:
-        """Whether messages reach the node."""
+        """Messages can reach the node."""
         return node not in self.isolated
 
     @partition
@@ -30,7 +29,7 @@ class Partitions(Spec):
 
     @heal
     def reconnect(self, node: Node) -> None:
-        """A node is back."""
+        """An isolated node is reconnected."""
         require(self.partitions)
         require(node in self.isolated)
         self.isolated.discard(node)

@@ -6,7 +6,7 @@ from ...language import Node, Set, Spec, empty, require
 
 
 class Timers(Spec):
-    """One timer a node. A spec whose time-outs are enabled by state alone does not need this."""
+    """One timer per node. Not needed if the state alone enables a spec's time-outs."""
 
     timers: Set[Node] = empty()
 

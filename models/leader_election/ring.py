@@ -29,27 +29,26 @@ class Process(Node):
 
 @record
 class Message:
-    """A process's number, on its way round the ring; `to` is who gets it next."""
+    """A process's number on its way round the ring; `to` is its next receiver."""
 
     number: Number
     to: Process
 
 
 class RingLeaderElection(Spec):
-    """Processes on a ring send their numbers round it; whoever gets its own back is the leader.
+    """Processes send their numbers round a ring; the one that gets its own back is the leader.
 
     Chang and Roberts, 'An Improved Algorithm for Decentralized Extrema-Finding in Circular
     Configurations of Processes' (CACM 22(5), 1979); as a transition system in Padon et al., 'Ivy:
-    Safety Verification by Interactive Generalization' (PLDI 2016), section 2. The processes are
-    named in the order of the ring, and behind the last comes the first. Of numbers, only the order
-    is used. Left out: losing messages (one that is not received is as good as lost or thrown away),
-    and what the leader does next.
+    Safety Verification by Interactive Generalization' (PLDI 2016), section 2. The ring follows the
+    order of `processes` and wraps around. Only the order of numbers matters. A lost or discarded
+    message is one that is never received. The announcement of the leader is left out.
     """
 
     processes: OrderedNodes[Process]
-    numbers: int = parameter(3, at_least=1, at_most=15)  # how many there are to be given
+    numbers: int = parameter(3, at_least=1, at_most=15)  # the size of the pool of numbers
 
-    number: Map[Process, Number] = each(0)  # that of each process, once they are numbered
+    number: Map[Process, Number] = each(0)  # valid once `numbered` is true
     numbered: bool = False  # whether the processes have their numbers
     messages: Set[Message] = empty()  # all that were ever sent
     leaders: Set[Process] = empty()  # those that know their number to be the highest
@@ -67,14 +66,14 @@ class RingLeaderElection(Spec):
 
     @action
     def start_election(self, process: Process, successor: Process) -> None:
-        """A process sends its number to the next: any may, at any time, and more than one."""
+        """A process sends its number to its successor. Any process may start, at any time."""
         require(self.numbered)
         require(self.is_next(process, successor))
         self.messages.add(Message(self.number[process], successor))
 
     @deliver
     def pass_on(self, message: Message, successor: Process) -> None:
-        """A process passes a number above its own on. (One below it, it throws away.)"""
+        """A process forwards a number above its own. Lower numbers go no further."""
         require(message in self.messages)
         require(self.is_next(message.to, successor))
         require(self.outranks_receiver(message))
@@ -92,7 +91,7 @@ class RingLeaderElection(Spec):
         return message.number > self.number[message.to]
 
     def is_between(self, start: Process, middle: Process, end: Process) -> bool:
-        """Whoever goes round the ring from `start` meets `middle` before `end`."""
+        """Going round the ring from `start`, `middle` comes before `end`."""
         return (
             (start < middle and middle < end)
             or (middle < end and end < start)
@@ -100,7 +99,7 @@ class RingLeaderElection(Spec):
         )
 
     def is_next(self, process: Process, successor: Process) -> bool:
-        """Going round from `process`, all others come behind `successor`."""
+        """`successor` directly follows `process` on the ring."""
         return all(
             self.is_between(process, successor, other)
             for other in self.processes

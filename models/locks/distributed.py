@@ -1,4 +1,4 @@
-"""A lock that nodes hand to each other: whoever has the newest epoch holds it."""
+"""A lock that nodes hand to each other; the node with the newest epoch holds it."""
 
 from __future__ import annotations
 
@@ -45,20 +45,19 @@ Message = Transfer | Locked
 
 
 class DistributedLock(Spec):
-    """The holder of a lock hands it to another node, in an epoch above all before.
+    """The holder of a lock hands it to another node in a new epoch.
 
-    Hawblitzel et al., 'IronFleet: Proving Practical Distributed Systems Correct' (SOSP 2015),
-    section 3, its lock service. Messages may be late, and come again; an epoch says which are old.
-    The paper numbers epochs one by one; of epochs, only the order is used here, so a holder may
-    leave some out. Left out: losing messages (one that is not received is as good as lost; with it
-    the lock is lost), clients.
+    The lock service of Hawblitzel et al., 'IronFleet: Proving Practical Distributed Systems
+    Correct' (SOSP 2015), section 3. Messages may be delayed and duplicated; epochs identify the
+    stale ones. The paper increments the epoch by one. Here only the order of epochs matters, so a
+    holder may skip some. A lost transfer is one that is never received. Clients are left out.
     """
 
     nodes: Nodes
     epochs: int = parameter(3, at_least=1, at_most=15)
 
-    held: Map[Node, bool] = each(False)  # who holds the lock
-    epoch: Map[Node, Epoch] = each(0)  # that in which each has held it last; 0 if it has not
+    held: Map[Node, bool] = each(False)  # true while the node holds the lock
+    epoch: Map[Node, Epoch] = each(0)  # the last epoch in which it held the lock, or 0
     messages: Set[Message] = empty()  # all that were ever sent
 
     @start

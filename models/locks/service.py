@@ -1,4 +1,4 @@
-"""A lock service: leases run out unnoticed, so the storage has to look at the tokens."""
+"""A lock service whose leases expire unnoticed, and a storage that checks fencing tokens."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ Token = Annotated[int, between(0, "max_token")]  # the first token is above 0; 0
 
 
 class Client(Node):
-    """A process that wants to write to the storage, and nobody else to write meanwhile."""
+    """A process that needs exclusive write access to the storage."""
 
 
 @record
@@ -42,7 +42,7 @@ class Lease:
 
 @record
 class Release:
-    """A client to the lock service: I need the lock of this token no more."""
+    """A client to the lock service: release the lease with this token."""
 
     token: Token
     client: Client
@@ -50,7 +50,7 @@ class Release:
 
 @record
 class Write:
-    """A client to the storage: write this for me. It shows the token of its lock."""
+    """A client to the storage: a write, with the token of its lease."""
 
     token: Token
     client: Client
@@ -64,21 +64,23 @@ class LockService(Spec):
 
     Kleppmann, 'How to do distributed locking' (2016), section 'Making the lock safe with fencing';
     tokens are the sequencers of Burrows, 'The Chubby lock service for loosely-coupled distributed
-    systems' (OSDI 2006), section 2.4. A client may pause for any time between any two of its steps,
-    and take itself for the holder long after its lease has run out. Left out: clocks (a lease may
-    run out at any time), asking for the lock and for more time, what is written, losing messages
-    (one that is not received is as good as lost). Of tokens, only the order is used.
+    systems' (OSDI 2006), section 2.4. A client may pause between any two steps, and act as the
+    holder long after its lease has expired. Only the order of tokens matters. A lost message is one
+    that is never received.
+
+    Left out: clocks (a lease may expire at any time), lock requests, renewals, and the data
+    written.
     """
 
     clients: Nodes[Client]
     max_token: int = parameter(2, at_least=1, at_most=15)
 
     # The lock service
-    leases: Set[Lease] = volatile(empty())  # that run: neither released nor run out
-    locked: bool = volatile(False)  # whether it takes the lock for held
+    leases: Set[Lease] = volatile(empty())  # neither released nor expired
+    locked: bool = volatile(False)  # the service considers the lock held
     newest: Token = durable(0)  # the last token that it has given
 
-    # The clients: the token of the lock that each believes to hold
+    # The clients: the token of the lock that each believes it holds
     believed: Map[Client, Token] = each(0)
 
     # The storage: the writes it has accepted, and the token of the last of them
@@ -112,7 +114,7 @@ class LockService(Spec):
 
     @request
     def write(self, client: Client) -> None:
-        """A client that believes to hold the lock sends a write, with its token."""
+        """A client that believes it holds the lock sends a write, with its token."""
         require(self.believed[client] > 0)
         self.messages.add(Write(self.believed[client], client))
 
@@ -126,14 +128,14 @@ class LockService(Spec):
 
     @request
     def release(self, client: Client) -> None:
-        """A client that believes to hold the lock gives it back."""
+        """A client that believes it holds the lock gives it back."""
         require(self.believed[client] > 0)
         self.messages.add(Release(self.believed[client], client))
         self.believed[client] = 0
 
     @deliver
     def receive_release(self, message: Release) -> None:
-        """The service frees the lock, if it is the one of this token that is held."""
+        """The service frees the lock if the release is for the current lease."""
         require(message in self.messages)
         lease = Lease(message.token, message.client)
         require(self.may_release(lease))
@@ -144,7 +146,7 @@ class LockService(Spec):
     def restart_service(self) -> None:
         """The service crashes, starts again, and waits until every lease has run out.
 
-        What it has on disk is which tokens it has given.
+        Only the newest token is durable.
         """
         self.leases = empty()
         self.locked = False

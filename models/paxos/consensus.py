@@ -1,4 +1,4 @@
-"""Consensus: what any algorithm that chooses a single value implements."""
+"""Consensus: the problem of choosing a single value."""
 
 from __future__ import annotations
 
@@ -6,15 +6,14 @@ from ...language import Node, Nodes, Set, Spec, action, empty, require
 
 
 class Value(Node):
-    """A value that may be proposed. Nothing depends on which it is."""
+    """A value that may be proposed. Values are interchangeable."""
 
 
 class Consensus(Spec):
-    """At most one value is chosen, and for good.
+    """At most one value is chosen, and the choice is final.
 
-    Lamport, 'Paxos Made Simple' (2001), section 2.1; the module Consensus of tlaplus/Examples. Who
-    proposes and how a choice comes about is left out: a step chooses. That is what makes it the
-    meaning, and not an algorithm.
+    Lamport, 'Paxos Made Simple' (2001), section 2.1; the module Consensus of tlaplus/Examples.
+    There are no processes or messages: one step chooses. Consensus algorithms refine this spec.
     """
 
     values: Nodes[Value]
@@ -32,9 +31,9 @@ class Consensus(Spec):
         return self.values
 
     def proposed(self, value: Value) -> bool:
-        """It may be chosen from the start."""
+        """Every value counts as proposed."""
         return True
 
     def is_chosen(self, value: Value) -> bool:
-        """It is chosen."""
+        """The value is chosen."""
         return value in self.chosen

@@ -33,11 +33,11 @@ Slot = Annotated[int, between(1, "slots")]
 
 
 class Command(Node):
-    """What a client wants executed."""
+    """A client's command to the state machine."""
 
 
 class Replica(Node):
-    """A process that executes what is chosen, in the order of the slots."""
+    """A process that executes the chosen commands in slot order."""
 
 
 @record
@@ -85,11 +85,10 @@ class Accepted:
 class MultiPaxos(Spec):
     """A leader carries out phase 1 for all slots at once, then phase 2 for one after the other.
 
-    Lamport, 'Paxos Made Simple' (2001), section 3. As in `paxos`, a ballot has one leader, whose
-    state is whether it leads and what it has sent; messages never go away, so not to receive one is
-    to lose it; a leader that crashes does nothing more, and another ballot takes over. Left out:
-    how a leader is elected, how many slots it may be ahead of what is chosen, and clients that ask
-    twice.
+    Lamport, 'Paxos Made Simple' (2001), section 3. As in `paxos`, each ballot has one leader and
+    messages stay in the network. A lost message is never received; a crashed leader does nothing,
+    and another ballot takes over. Left out: leader election, a limit on the number of open slots,
+    and clients that retry.
     """
 
     acceptors: Nodes[Acceptor]
@@ -129,7 +128,7 @@ class MultiPaxos(Spec):
     def lead(self, ballot: Ballot, quorum: Set[Acceptor]) -> None:
         """With promises from a majority, a leader asks for votes in the slots that they report.
 
-        In each for the latest vote reported there, and in the gaps below for no-ops.
+        It proposes the latest vote reported in each slot, and no-ops in the gaps between them.
         """
         require(ballot not in self.leading)
         require(self.is_smallest_quorum(quorum))
@@ -165,17 +164,17 @@ class MultiPaxos(Spec):
 
     @action
     def execute(self, replica: Replica, accept: Accept) -> None:
-        """A replica executes what is chosen in the next slot."""
+        """A replica executes the command chosen in its next slot."""
         require(accept in self.accepts)
         require(self.is_next(replica, accept.slot))
         require(self.is_chosen(accept))
         self.executed[replica].append(accept.value)
         self.last_slot[replica] = accept.slot
 
-    # What the steps are made of
+    # Rules and helpers
 
     def is_smallest_quorum(self, quorum: Set[Acceptor]) -> bool:
-        """It is a majority, and one acceptor less is none: leaders wait for no more promises."""
+        """The set is a minimal majority: a leader waits for no more promises than it needs."""
         return is_quorum(quorum, self.acceptors) and 2 * (len(quorum) - 1) <= len(self.acceptors)
 
     def has_promised(self, acceptor: Acceptor, ballot: int) -> bool:
@@ -208,7 +207,7 @@ class MultiPaxos(Spec):
         """The acceptor has voted as asked."""
         return Accepted(acceptor, accept.ballot, accept.slot) in self.accepted
 
-    # What holds
+    # Properties
 
     @invariant
     def agreement(self) -> bool:
@@ -223,7 +222,7 @@ class MultiPaxos(Spec):
 
     @invariant
     def same_prefix(self) -> bool:
-        """Of any two replicas, one has executed what the other has, and perhaps more."""
+        """Of any two replicas, one has executed a prefix of the other's commands."""
         return all(
             self.executed[replica][place] == self.executed[other][place]
             for replica in self.replicas
@@ -238,7 +237,7 @@ class MultiPaxos(Spec):
 
     @step_property
     def stays_executed(self, after: MultiPaxos) -> bool:
-        """What is executed stays so."""
+        """A replica's sequence of executed commands only grows."""
         return all(
             len(self.executed[r]) <= len(after.executed[r])
             and all(
@@ -268,7 +267,7 @@ class MultiPaxos(Spec):
 
     @witness
     def chosen_by_a_later_leader(self) -> bool:
-        """What an earlier leader asked for is chosen in a later ballot, and only there."""
+        """A proposal that is not chosen in its own ballot is chosen in a later one."""
         return any(
             later.ballot > earlier.ballot
             and later.slot == earlier.slot

@@ -1,4 +1,4 @@
-"""Multi-Paxos whose acceptors lose their disks, and with them what they have promised."""
+"""Multi-Paxos whose acceptors can lose their disks, including their promises."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ class MultiPaxosDiskLoss(MultiPaxos):
     max_losses: int = parameter(1, at_least=0, at_most=4)
 
     losses: Annotated[int, between(0, "max_losses")] = 0  # how many disks were lost
-    # Of an acceptor without its disk: the last slot asked for when it was lost. -1: it has it.
+    # The highest slot proposed when the acceptor lost its disk; -1 while it has one.
     lost_at: Map[Acceptor, Annotated[int, between(-1, "slots")]] = each(-1)
 
     @crash
     def lose_disk(self, acceptor: Acceptor) -> None:
-        """An acceptor loses its promise and its votes, and knows that it does not know them."""
+        """An acceptor loses its promise and its votes, and detects the loss."""
         require(self.max_bal[acceptor] >= 0)  # else there is nothing to lose
         within(self.losses < self.max_losses, "more lost disks")
         self.losses += 1
@@ -56,12 +56,12 @@ class MultiPaxosDiskLoss(MultiPaxos):
         super().phase_2b(acceptor, accept)
 
     def takes_part(self, acceptor: Acceptor) -> bool:
-        """It knows what it has promised, or takes it that it does."""
+        """The acceptor is a voting member."""
         return self.lost_at[acceptor] == -1
 
     @witness
     def chosen_without(self) -> bool:
-        """Something is chosen in a ballot that began to lead when an acceptor had lost its disk."""
+        """A command is chosen in a ballot that an acceptor without its disk never promised."""
         return any(
             self.is_chosen(accept)
             and any(

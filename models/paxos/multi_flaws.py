@@ -65,9 +65,9 @@ class FlawedMultiPaxosDiskLoss(MultiPaxosDiskLoss):
 
     @action
     def rejoin(self, acceptor: Acceptor, accept: Accept) -> None:
-        """An acceptor votes again, having seen a slot through that was started after its loss.
+        """An acceptor votes again after it sees a slot chosen that was opened after its loss.
 
-        A leader has told it what is chosen up to there. It goes on as if it had voted for that.
+        It learns the commands up to that slot from a leader, and stores them as its own votes.
         """
         require(self.mark_nonvoting_rejoin)
         require(accept in self.accepts)

@@ -9,9 +9,9 @@ from .voting import Acceptor, Ballot
 
 
 class MultiPaxosSystem(MultiPaxos, CrashRestart[Acceptor]):
-    """Every process that has promised a ballot refuses lower ones, be it an acceptor or not.
+    """Acceptors and leaders refuse ballots below the one that they have promised.
 
-    Lamport, 'Paxos Made Simple' (2001), sections 2.2 and 2.5. The leaders are no acceptors, and
+    Lamport, 'Paxos Made Simple' (2001), sections 2.2 and 2.5. The leaders are not acceptors, and
     each has promised its own ballot. A request and its refusal are one step: promises only grow, so
     a refusal that arrives late could as well be given then.
 
@@ -30,7 +30,7 @@ class MultiPaxosSystem(MultiPaxos, CrashRestart[Acceptor]):
 
     @action
     def refused_by_rival(self, rival: Ballot, ballot: Ballot) -> None:
-        """The leader of a higher ballot, no acceptor, refuses a heartbeat; its sender gives up."""
+        """The leader of a higher ballot refuses a heartbeat; its sender gives up."""
         require(ballot in self.leading)
         require(Prepare(rival) in self.prepares)
         require(rival > ballot)
@@ -56,7 +56,7 @@ class MultiPaxosSystem(MultiPaxos, CrashRestart[Acceptor]):
 
     @deliver
     def phase_2b(self, acceptor: Acceptor, accept: Accept) -> None:
-        """An acceptor that is up votes, for a leader that has given up too."""
+        """An acceptor that is up votes, even if the leader has given up."""
         require(self.up[acceptor])
         super().phase_2b(acceptor, accept)
 

@@ -1,4 +1,4 @@
-"""Single-decree Paxos: the synod algorithm, as messages that are sent and never go away."""
+"""Single-decree Paxos (the synod algorithm), over a set of messages that only grows."""
 
 from __future__ import annotations
 
@@ -62,10 +62,10 @@ Message = Prepare | Promise | Accept | Accepted
 class Paxos(Spec):
     """Leaders of ballots ask acceptors for promises, then for votes; a quorum of votes chooses.
 
-    Lamport, 'Paxos Made Simple' (2001), section 2.2; the module Paxos of tlaplus/Examples. Left
-    out: leaders as processes (a ballot has one, so its messages are its state), losing messages (a
-    message that is not received is as good as lost), crashes (a process that does nothing),
-    learners. Quorums are the majorities.
+    Lamport, 'Paxos Made Simple' (2001), section 2.2; the module Paxos of tlaplus/Examples. Each
+    ballot has one leader, whose only state is the messages that it has sent. Failures need no
+    steps: a lost message is never received, and a crashed process does nothing. Learners are left
+    out. Quorums are the majorities.
     """
 
     acceptors: Nodes[Acceptor]
@@ -75,7 +75,7 @@ class Paxos(Spec):
     max_bal: Map[Acceptor, BallotOrNone] = each(-1)  # the highest ballot it has taken part in
     max_v_bal: Map[Acceptor, BallotOrNone] = each(-1)  # the ballot of its last vote
     max_val: Map[Acceptor, Value | None] = each(None)  # the value of its last vote
-    messages: Set[Message] = empty()  # all that were ever sent
+    messages: Set[Message] = empty()  # every message sent so far
 
     @action
     def phase_1a(self, bal: Ballot) -> None:
@@ -94,7 +94,7 @@ class Paxos(Spec):
     def phase_2a(self, bal: Ballot, val: Value, quorum: Set[Acceptor]) -> None:
         """The leader, promised by a quorum, sends accept requests for one value (phase 2 (a)).
 
-        That of the latest vote that the quorum reports, or any if it reports none.
+        The value is that of the latest vote that the quorum reports, or any if it reports none.
         """
         require(self.smallest_quorum(quorum))
         require(not self.asked_for_votes(bal))
@@ -133,7 +133,7 @@ class Paxos(Spec):
         return any(isinstance(m, Accept) and m.bal == bal for m in self.messages)
 
     def smallest_quorum(self, quorum: Set[Acceptor]) -> bool:
-        """It is a majority, and one acceptor less is none. Larger quorums permit nothing more."""
+        """The set is a minimal majority. Larger quorums allow no further behaviour."""
         return self.is_majority(quorum) and 2 * (len(quorum) - 1) <= len(self.acceptors)
 
     def is_majority(self, group: Set[Acceptor]) -> bool:
@@ -150,7 +150,7 @@ class Paxos(Spec):
 
     @refines(Voting)
     def voting(self) -> Voting:
-        """The votes are the messages that tell of them."""
+        """Each 2b message is a vote."""
         return Voting(
             acceptors=self.acceptors,
             values=self.values,
@@ -160,34 +160,34 @@ class Paxos(Spec):
         )
 
     def votes_of(self, acc: Acceptor) -> Set[Vote]:
-        """The votes that the acceptor has told of."""
+        """The votes in the acceptor's 2b messages."""
         return {
             Vote(m.bal, m.val) for m in self.messages if isinstance(m, Accepted) and m.acc == acc
         }
 
-    # What quorate.invariants asks
+    # Predicates for the invariants
 
     def choosable(self) -> Set[Value]:
         """All values."""
         return self.values
 
     def proposed(self, value: Value) -> bool:
-        """A leader has asked for votes for it."""
+        """A 2a message carries the value."""
         return any(self.asked_for(bal, value) for bal in range(self.ballots))
 
     def is_chosen(self, value: Value) -> bool:
-        """A quorum has voted for it in some ballot."""
+        """A quorum has voted for the value in some ballot."""
         return any(
             self.is_majority({a for a in self.acceptors if self.voted_for(a, bal, value)})
             for bal in range(self.ballots)
         )
 
     def voted_for(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
-        """It has sent a 2b message."""
+        """The acceptor has sent this 2b message."""
         return Accepted(acceptor, ballot, value) in self.messages
 
     def left_behind(self, acceptor: Acceptor, ballot: int) -> bool:
-        """It takes part in higher ballots only."""
+        """The acceptor's current promise is for a higher ballot."""
         return self.max_bal[acceptor] > ballot
 
     def asked_for(self, ballot: int, value: Value) -> bool:
@@ -202,7 +202,7 @@ class Paxos(Spec):
         )
 
     def takes_part(self, acceptor: Acceptor, ballot: int) -> bool:
-        """It takes part in this ballot, or in higher ones only."""
+        """The acceptor has promised this ballot or a higher one."""
         return self.max_bal[acceptor] >= ballot
 
     def reported_none_from(self, acceptor: Acceptor, ballot: int, first: int) -> bool:
@@ -213,9 +213,9 @@ class Paxos(Spec):
         )
 
     def voted_since(self, acceptor: Acceptor, ballot: int) -> bool:
-        """The vote that it would report is in this ballot or a later one."""
+        """The acceptor's stored vote is in this ballot or a later one."""
         return self.max_v_bal[acceptor] >= ballot
 
     def last_vote(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
-        """It is what the acceptor would report."""
+        """The acceptor has stored this as its last vote."""
         return self.max_v_bal[acceptor] == ballot and self.max_val[acceptor] == value

@@ -32,15 +32,15 @@ from .voting import Acceptor, Ballot, BallotOrNone, Vote, Voting
 
 
 class Proposer(Node):
-    """A process that proposes what clients ask it to."""
+    """A process that proposes values on behalf of clients."""
 
 
 class Learner(Node):
-    """A process that finds out what is chosen."""
+    """A process that learns the chosen value."""
 
 
 class Phase(Enum):
-    """What a proposer is doing."""
+    """The progress of a proposer in its current ballot."""
 
     IDLE = "idle"
     PREPARING = "preparing"  # it waits for promises
@@ -57,7 +57,7 @@ class Prepare:
 
 @record
 class Promise:
-    """An acceptor to the proposer of `ballot`: it votes below it no more; its last vote (1b)."""
+    """An acceptor to the proposer of `ballot`: a promise, with its last vote (1b)."""
 
     sender: Acceptor
     ballot: Ballot
@@ -90,11 +90,11 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
     """Proposers, acceptors and learners choose one value.
 
     Lamport, 'Paxos Made Simple' (2001), sections 2.2 to 2.5, cited by section. Ballots are his
-    proposal numbers; a vote is an accepted proposal. Which numbers belong to which proposer is
-    settled by their first use, so that every way to divide them is covered.
+    proposal numbers; a vote is an accepted proposal. A number belongs to the first proposer that
+    uses it, which covers every way to divide the numbers.
 
-    Left out: a distinguished proposer, which progress needs and safety does not (2.4); crashes of
-    learners (what one has heard it may also never have heard); refusals (2.2), which save time.
+    Left out: a distinguished proposer, which only progress needs (2.4); crashes of learners, which
+    are equivalent to lost messages; refusals, an optimisation (2.2).
     """
 
     proposers: Nodes[Proposer]
@@ -102,11 +102,11 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
     learners: Nodes[Learner]
     values: Nodes[Value]
     ballots: int = parameter(2, at_least=1, at_most=8)
-    proposers_crash: bool = parameter(False)  # whether they do too
-    tells_learners: bool = parameter(True)  # without it, learners are what they could learn
-    promises_again: bool = parameter(False)  # to the same number: `>=` in phase 1 (b), for `>`
+    proposers_crash: bool = parameter(False)  # otherwise only acceptors crash
+    tells_learners: bool = parameter(True)  # false: no 2b messages; learners read the votes
+    promises_again: bool = parameter(False)  # phase 1 (b) also answers a repeated number
 
-    # Proposers: the highest number used (2.5); what each is doing, for which value, and the
+    # Proposers: the highest number used (2.5); its phase and proposed value, and the
     # promises it has, with the latest vote that they report.
     tried: Map[Proposer, BallotOrNone] = durable(each(-1))
     phase: Map[Proposer, Phase] = volatile(each(Phase.IDLE))
@@ -122,7 +122,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
     # Learners: the latest vote heard of from each acceptor (2.3).
     heard: Map[Learner, Map[Acceptor, Vote | None]] = each(each(None))
 
-    # History: whose number a ballot is, the values asked for, the votes, what was learned.
+    # History: the owner of each number, requested values, votes cast, learned values.
     owner: Map[Ballot, Proposer | None] = each(None)
     requested: Set[Value] = empty()
     votes: Map[Acceptor, Set[Vote]] = each(empty())
@@ -134,7 +134,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
     def propose(self, proposer: Proposer, ballot: Ballot, value: Value) -> None:
         """Asked by a client, a proposer sends prepare requests with a new number (2.2, 1 (a)).
 
-        It drops what it was doing. The number is above all it has used, and nobody else's (2.5).
+        It abandons its current ballot. The number is its own, and above all that it has used (2.5).
         """
         require(self.proposer_up[proposer])
         require(ballot > self.tried[proposer])
@@ -152,7 +152,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
     def receive_promise(self, proposer: Proposer, message: Promise) -> None:
         """With promises from a majority, a proposer asks for votes (2.2, 2 (a)).
 
-        For the value of the latest vote that they report, or its own if they report none.
+        It proposes the value of the latest vote reported, or its own if none is reported.
         """
         self.receive(message)
         require(self.proposer_up[proposer])
@@ -176,7 +176,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
 
     @crash
     def crash_proposer(self, proposer: Proposer) -> None:
-        """A proposer crashes: it keeps its number, and no more (2.5)."""
+        """A proposer crashes and keeps only its highest number (2.5)."""
         require(self.proposers_crash)
         require(self.proposer_up[proposer])
         require(self.phase[proposer] is not Phase.IDLE)  # else it has nothing to lose
@@ -231,18 +231,18 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
             if self.is_majority(self.agreeing(learner, vote)):
                 self.decided[learner].add(vote.value)
 
-    # What the steps are made of
+    # Rules and helpers
 
     def is_number_of(self, ballot: int, proposer: Proposer) -> bool:
-        """Whether the number is one of the proposer's."""
+        """The proposer owns the number."""
         return self.owner[ballot] == proposer
 
     def is_majority(self, subset: Set[Acceptor]) -> bool:
-        """Whether these acceptors are a quorum."""
+        """These acceptors are a quorum."""
         return is_quorum(subset, self.acceptors)
 
     def may_promise(self, acceptor: Acceptor, ballot: int) -> bool:
-        """Whether the acceptor answers a prepare request of this number."""
+        """The number is above the acceptor's promise, or equal to it with `promises_again`."""
         if self.promises_again and ballot == self.max_bal[acceptor]:
             return True
         return ballot > self.max_bal[acceptor]
@@ -253,7 +253,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         self.send(Promise(acceptor, ballot, self.vote[acceptor]))
 
     def may_vote(self, acceptor: Acceptor, ballot: int) -> bool:
-        """Whether the acceptor votes in this ballot."""
+        """P1a: the acceptor has not promised a higher number."""
         return ballot >= self.max_bal[acceptor]
 
     def cast_vote(self, acceptor: Acceptor, vote: Vote) -> None:
@@ -263,7 +263,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         self.votes[acceptor].add(vote)
 
     def counts(self, proposer: Proposer, message: Promise) -> bool:
-        """Whether the proposer waits for this promise."""
+        """The promise is for the ballot that the proposer is preparing."""
         return self.phase[proposer] is Phase.PREPARING and message.ballot == self.tried[proposer]
 
     def record_promise(self, proposer: Proposer, message: Promise) -> None:
@@ -274,11 +274,11 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
             self.latest[proposer] = vote
 
     def has_majority(self, proposer: Proposer) -> bool:
-        """Whether the proposer has promises enough to ask for votes."""
+        """The proposer has promises from a majority."""
         return self.is_majority(self.promised_by[proposer])
 
     def prefers(self, vote: Vote, latest: Vote | None) -> bool:
-        """Whether a reported vote takes the place of the one that a proposer would go by."""
+        """P2c: a proposer adopts the highest-numbered of the votes reported."""
         return self.is_later(vote, latest)
 
     def ask_for_votes(self, proposer: Proposer) -> None:
@@ -299,12 +299,12 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
             self.send(Accept(acceptor, self.tried[proposer], value))
 
     def drop_promises(self, proposer: Proposer) -> None:
-        """The proposer needs its promises no more."""
+        """The proposer discards the promises that it has collected."""
         self.promised_by[proposer] = empty()
         self.latest[proposer] = None
 
     def is_later(self, vote: Vote, before: Vote | None) -> bool:
-        """Whether a vote is of a higher ballot than another, or there is no other."""
+        """The vote is in a higher ballot than `before`, or `before` is None."""
         return before is None or vote.ballot > before.ballot
 
     def agreeing(self, learner: Learner, vote: Vote) -> Set[Acceptor]:
@@ -326,29 +326,29 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
             for message in self.network
         )
 
-    # What quorate.invariants asks, and what this implements
+    # Predicates for the invariants, and the refinement mapping
 
     def choosable(self) -> Set[Value]:
         """All values."""
         return self.values
 
     def proposed(self, value: Value) -> bool:
-        """A client has asked for it."""
+        """A client has requested the value."""
         return value in self.requested
 
     def is_chosen(self, value: Value) -> bool:
-        """What passes for a quorum has voted for it in some ballot."""
+        """A quorum has voted for the value in some ballot."""
         return any(
             self.is_majority({a for a in self.acceptors if self.voted_for(a, ballot, value)})
             for ballot in range(self.ballots)
         )
 
     def voted_for(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
-        """It has voted so at some time, whatever it remembers."""
+        """The acceptor has cast this vote at some time."""
         return Vote(ballot, value) in self.votes[acceptor]
 
     def left_behind(self, acceptor: Acceptor, ballot: int) -> bool:
-        """It has promised a higher number, as far as it remembers."""
+        """The acceptor's current promise is for a higher ballot."""
         return self.max_bal[acceptor] > ballot
 
     def listeners(self) -> Set[Learner]:
@@ -356,7 +356,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         return self.learners
 
     def learned(self, listener: Learner, value: Value) -> bool:
-        """It has learned the value at some time, or could have, where nobody is told of votes."""
+        """The learner has learned the value; without `tells_learners`, it could learn it."""
         if self.tells_learners:
             return value in self.decided[listener]
         return self.is_chosen(value)
@@ -368,7 +368,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
 
     @refines(Voting)
     def voting(self) -> Voting:
-        """The votes cast, and the numbers below which no more are."""
+        """The history of votes, and each acceptor's current promise."""
         return Voting(
             acceptors=self.acceptors,
             values=self.values,

@@ -39,11 +39,11 @@ class Vote:
 
 
 class Voting(Spec):
-    """Acceptors vote for values that are safe, in ballots they have not left behind.
+    """Acceptors vote only for safe values, and never below a ballot that they have promised.
 
     The module Voting of tlaplus/Examples, the idea behind Lamport, 'Paxos Made Simple' (2001),
-    section 2.2. How an acceptor comes to know the votes of the others is left out: a vote reads
-    them all. Quorums are the majorities.
+    section 2.2. There are no messages: an acceptor reads the votes of all others. Quorums are the
+    majorities.
     """
 
     acceptors: Nodes[Acceptor]
@@ -55,13 +55,13 @@ class Voting(Spec):
 
     @action
     def increase_max_bal(self, acceptor: Acceptor, ballot: Ballot) -> None:
-        """An acceptor leaves the ballots below `ballot` behind."""
+        """An acceptor promises not to vote below `ballot`."""
         require(ballot > self.max_bal[acceptor])
         self.max_bal[acceptor] = ballot
 
     @action
     def vote_for(self, acceptor: Acceptor, ballot: Ballot, value: Value) -> None:
-        """An acceptor votes, once a ballot, as others have in that ballot, for what is safe."""
+        """An acceptor casts its one vote of a ballot, for a safe value that no vote contests."""
         require(self.max_bal[acceptor] <= ballot)
         require(self.did_not_vote_at(acceptor, ballot))
         require(self.no_other_value_at(ballot, value))
@@ -92,9 +92,9 @@ class Voting(Spec):
         return is_quorum(voters, self.acceptors)
 
     def some_quorum_shows_safe_at(self, ballot: int, value: Value) -> bool:
-        """A quorum that votes below `ballot` no more shows that no other value is chosen there.
+        """ShowsSafeAt, for some quorum: no other value can be chosen below `ballot`.
 
-        Its last votes below `ballot` were for this value, or it never voted: ShowsSafeAt.
+        The quorum has promised `ballot`, and its latest vote below that, if any, is for this value.
         """
         return any(
             self.shows_safe_at(self.silent(last, ballot), last, value) for last in range(-1, ballot)
@@ -110,13 +110,13 @@ class Voting(Spec):
         }
 
     def shows_safe_at(self, silent: Set[Acceptor], last: int, value: Value) -> bool:
-        """They are a quorum, and one of them voted for the value in `last`, if that is a ballot."""
+        """`silent` is a quorum, and a member voted for the value in `last`, unless that is -1."""
         return is_quorum(silent, self.acceptors) and (
             last == -1 or any(self.voted_for(a, last, value) for a in silent)
         )
 
     def left_behind(self, acceptor: Acceptor, ballot: int) -> bool:
-        """It votes in higher ballots only."""
+        """The acceptor's current promise is for a higher ballot."""
         return self.max_bal[acceptor] > ballot
 
     def choosable(self) -> Set[Value]:
@@ -124,11 +124,11 @@ class Voting(Spec):
         return self.values
 
     def proposed(self, value: Value) -> bool:
-        """It may be voted for from the start."""
+        """Every value counts as proposed."""
         return True
 
     def is_chosen(self, value: Value) -> bool:
-        """A quorum has voted for it in some ballot."""
+        """A quorum has voted for the value in some ballot."""
         return any(self.chosen_at(ballot, value) for ballot in range(self.ballots))
 
     @refines(Consensus)

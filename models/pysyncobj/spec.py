@@ -1,4 +1,4 @@
-"""Raft as PySyncObj does it, to hold beside `pysyncobj/syncobj.py`."""
+"""Raft as PySyncObj implements it; read it beside `pysyncobj/syncobj.py`."""
 
 from __future__ import annotations
 
@@ -54,14 +54,14 @@ class RequestVote:
 
 @record
 class ResponseVote:
-    """`response_vote`: it has the vote. Who does not grant it says nothing."""
+    """`response_vote`: a vote is granted. A refusal has no message."""
 
     term: Term
 
 
 @record
 class AppendEntries:
-    """`append_entries`: what a leader has behind what it sent last; nothing, as a heartbeat."""
+    """`append_entries`: the entries after those sent last; empty as a heartbeat."""
 
     term: Term
     commit_index: Index
@@ -72,9 +72,9 @@ class AppendEntries:
 
 @record
 class Snapshot:
-    """`append_entries` with a part of the leader's last dump: of its state after so many entries.
+    """`append_entries` with a chunk of the leader's last dump, which covers `covers` entries.
 
-    The last part is empty; what the dump says is known from the leader's log.
+    The last chunk is empty. The spec takes the content of the dump from the leader's log.
     """
 
     term: Term
@@ -85,9 +85,9 @@ class Snapshot:
 
 @record
 class NextNodeIdx:
-    """`next_node_idx`: the answer, which says nothing of its term.
+    """`next_node_idx`: the reply to `append_entries`. It carries no term.
 
-    `success`: the follower's log agrees up to the entry before. `reset`: go on from there.
+    `success`: the follower's log matches below that index. `reset`: the leader must resume there.
     """
 
     next_node_idx: Next
@@ -99,7 +99,7 @@ Message = RequestVote | ResponseVote | AppendEntries | Snapshot | NextNodeIdx
 
 
 class PySyncObj(CrashRestart):
-    """Servers as the class `SyncObj` of PySyncObj 0.3 has them, over TCP, with a journal.
+    """A cluster of `SyncObj` servers of PySyncObj 0.3, over TCP, with journals.
 
     bakwc/PySyncObj, `syncobj.py`: `_onTick` and `__onMessageReceived`. Each step is an event and
     the tick that follows it. A connection delivers in order, until it breaks.
@@ -112,7 +112,7 @@ class PySyncObj(CrashRestart):
 
     servers: Nodes
     max_term: int = parameter(2, at_least=1, at_most=15)  # no timeout begins a later one
-    max_log: int = parameter(2, at_least=1, at_most=15)  # nobody is elected or served beyond it
+    max_log: int = parameter(2, at_least=1, at_most=15)  # bounds elections and commands
     max_messages: int = parameter(4, at_least=1, at_most=64)  # in flight: more are not sent
     connections_break: bool = parameter(False)
     snapshots: bool = parameter(False)
@@ -138,7 +138,7 @@ class PySyncObj(CrashRestart):
     next_index: Map[Node, Map[Node, Next]] = volatile(each(each(1)))
     match_index: Map[Node, Map[Node, Index]] = volatile(each(each(0)))
 
-    # Connections, from each server to each other: what is on its way, the oldest first
+    # Connections, from each server to each other: the messages in flight, oldest first
     channels: Map[Node, Map[Node, Annotated[Seq[Message], at_most("max_messages")]]] = each(
         each(empty())
     )
@@ -182,7 +182,7 @@ class PySyncObj(CrashRestart):
 
     @action
     def compact(self, server: Node) -> None:
-        """A server dumps the state that it has come to, and forgets the entries that led there."""
+        """A server dumps its state and discards the entries that the dump covers."""
         require(self.snapshots)
         require(self.up[server])
         require(self.commit_index[server] >= 2)
@@ -209,7 +209,7 @@ class PySyncObj(CrashRestart):
 
     @drop
     def break_connection(self, sender: Node, to: Node) -> None:
-        """A connection breaks, with all that is on its way either way, and is made again."""
+        """A connection breaks, loses its messages in both directions, and is reopened."""
         require(self.connections_break)
         require(len(self.channels[sender][to]) > 0)
         self.disconnect(sender, to)
@@ -251,7 +251,7 @@ class PySyncObj(CrashRestart):
                 self.send_append_entries(to)
 
     def handle_append_entries(self, sender: Node, to: Node, message: AppendEntries) -> None:
-        """A follower whose log has the entry before takes over all that comes after it."""
+        """A follower that has the previous entry replaces everything after it."""
         if message.term >= self.current_term[to]:
             self.follow(to, message.term)
             previous = message.prev_log_idx
@@ -265,7 +265,7 @@ class PySyncObj(CrashRestart):
                 self.follow_commit_index(to, message.commit_index)
 
     def handle_snapshot(self, sender: Node, to: Node, message: Snapshot) -> None:
-        """A follower takes the dump over with its last part, and the commit index with each."""
+        """A follower installs the dump on the last chunk, but takes the commit index from each."""
         if message.term >= self.current_term[to]:
             self.follow(to, message.term)
             if message.last:
@@ -275,7 +275,7 @@ class PySyncObj(CrashRestart):
             self.follow_commit_index(to, message.commit_index)
 
     def handle_next_node_idx(self, sender: Node, to: Node, message: NextNodeIdx) -> None:
-        """A leader notes how far a follower's log agrees, whenever that was, and commits."""
+        """A leader processes a reply, from any term, and advances its commit index."""
         if self.role[to] is Role.LEADER:
             if message.reset:
                 self.next_index[to][sender] = message.next_node_idx
@@ -283,7 +283,7 @@ class PySyncObj(CrashRestart):
                 self.advance_match_index(to, sender, message.next_node_idx - 1)
             self.advance_commit_index(to)
 
-    # What the steps are made of
+    # Rules and helpers
 
     def follow(self, server: Node, term: int) -> None:
         """A server has heard from a leader of its term, or of a newer one."""
@@ -297,13 +297,13 @@ class PySyncObj(CrashRestart):
         self.post(to, sender, NextNodeIdx(len(self.log[to]) + 1, False, True))
 
     def follow_commit_index(self, server: Node, leader_commit: int) -> None:
-        """A follower commits what the leader has, as far as there is a log."""
+        """A follower adopts a higher commit index, capped at the length of its log."""
         length = len(self.log[server])
         known = min(self.commit_index[server], length)
         self.commit_index[server] = max(known, min(leader_commit, length))
 
     def become(self, server: Node, role: Role) -> None:
-        """A server changes its role, and forgets what it knew in it."""
+        """A server changes its role and resets the state of the old one."""
         self.role[server] = role
         self.votes[server] = 0
         self.next_index[server] = each(1)
@@ -327,7 +327,7 @@ class PySyncObj(CrashRestart):
                         self.send_batch(server, peer)
 
     def send_snapshot(self, server: Node, peer: Node) -> None:
-        """Send the last dump, as what follows the next index is in the log no more."""
+        """Send the last dump, because the entries from the next index on are compacted."""
         term = self.current_term[server]
         known = self.commit_index[server]
         covers = self.dumped[server]
@@ -336,7 +336,7 @@ class PySyncObj(CrashRestart):
         self.next_index[server][peer] = covers + 1
 
     def send_batch(self, server: Node, peer: Node) -> None:
-        """Send what follows the next index, which moves on at once, before any answer."""
+        """Send entries from the next index on, and advance it without waiting for a reply."""
         previous = self.next_index[server][peer] - 1
         last = self.end_of_batch(server, previous + 1)
         self.post(
@@ -364,7 +364,7 @@ class PySyncObj(CrashRestart):
         )
 
     def fills(self, server: Node, first: int, last: int) -> bool:
-        """Whether the commands from one index to another are as many as fit into a message."""
+        """The commands from `first` to `last` exactly fill a message."""
         found = sum(
             1
             for index in range(1, len(self.log[server]) + 1)
@@ -395,7 +395,7 @@ class PySyncObj(CrashRestart):
         return self.term_at(server, index) == self.current_term[server]
 
     def holders(self, server: Node, index: int) -> Set[Node]:
-        """Who is known to a leader to have its entry at an index: itself, and by match index."""
+        """The leader, and the followers whose match index has reached `index`."""
         return {server} | {peer for peer in self.servers if self.match_index[server][peer] >= index}
 
     def term_at(self, server: Node, index: int) -> int:
@@ -409,20 +409,20 @@ class PySyncObj(CrashRestart):
             self.channels[sender][to].append(message)
 
     def in_flight(self) -> int:
-        """How many messages are on their way."""
+        """The number of messages in all connections."""
         return sum(len(self.channels[a][b]) for a in self.servers for b in self.servers)
 
     def disconnect(self, server: Node, peer: Node) -> None:
-        """What is on its way between two servers is lost."""
+        """Drop all messages between two servers."""
         self.channels[server][peer] = empty()
         self.channels[peer][server] = empty()
 
-    # What quorate.invariants.raft asks
+    # Predicates for the invariants
 
     def leads(self, server: Node) -> bool:
-        """Whether the server takes itself for the leader of its term."""
+        """The server considers itself the leader of its term."""
         return self.role[server] is Role.LEADER
 
     def has_next_term(self) -> bool:
-        """Whether an election can still begin a term that nobody has seen."""
+        """`max_term` leaves room for a term that no server has seen."""
         return all(self.current_term[server] < self.max_term for server in self.servers)

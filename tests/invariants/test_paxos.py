@@ -42,7 +42,7 @@ class Inventing(Paxos):
 
 
 class Silent(Paxos):
-    """Acceptors note votes and do not tell of them."""
+    """Acceptors store votes and send no 2b messages."""
 
     @deliver
     def phase_2b(self, acc: Acceptor, accept: Accept) -> None:
@@ -104,7 +104,7 @@ class Forgiving(Paxos):
 
 
 class Revoking(Paxos):
-    """Acceptors take back what they have told, when they vote again."""
+    """Acceptors withdraw their earlier 2b messages when they vote again."""
 
     @deliver
     def phase_2b(self, acc: Acceptor, accept: Accept) -> None:
@@ -116,7 +116,7 @@ class Revoking(Paxos):
 
 
 class Wary(Paxos):
-    """Acceptors vote above their promise only, and so never as they have promised."""
+    """Acceptors vote only above their promise, so never in the promised ballot."""
 
     @deliver
     def phase_2b(self, acc: Acceptor, accept: Accept) -> None:

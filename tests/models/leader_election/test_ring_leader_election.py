@@ -1,4 +1,4 @@
-"""The ring: its counts by a formula, its steps by hand, and a wrong ring for each property."""
+"""The ring: counts against a formula, single steps, and a failure of each property."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The lock that is handed on: its counts by a formula, its steps by hand, each property broken."""
+"""The distributed lock: counts against a formula, single steps, and a failure of each property."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ FLAWED = [entry for entry in MODEL.instances if entry.flaws]
 
 
 def states_by_formula(nodes: int, epochs: int) -> int:
-    """A state is a history: who had the lock first, and for each later epoch, to whom it went.
+    """Count the histories: the first holder, and the receiver in each later epoch.
 
     In each of the other epochs the lock goes to one of the `nodes - 1` others, or the epoch is left
     out: `nodes` ways. Every history but one without a transfer is twice there, since the last

@@ -1,4 +1,4 @@
-"""The lock service: counts by a search by hand, its steps, and a wrong one for each property."""
+"""The lock service: counts against an independent search, steps, a failure of each property."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ FLAWED = [entry for entry in MODEL.instances if entry.expected == "violated"]
 
 
 class State(NamedTuple):
-    """The service as a client of numbers sees it: tokens are given in a row, each to one client."""
+    """A state of an independent model of the service, in plain integers."""
 
     holder: int  # the token that is leased; 0 for none
     given: tuple[tuple[int, int], ...]  # the tokens that were given, each with its client
@@ -57,7 +57,7 @@ def steps(state: State, clients: int, tokens: int) -> Iterator[State]:
 
 
 def test_a_search_by_hand_agrees() -> None:
-    """With three tokens it agrees too, in six seconds."""
+    """Two tokens keep the independent search short."""
     entry = MODEL.instance("clients-2")
     clients, tokens = entry.parameters["clients"], entry.parameters["max_token"]
     assert isinstance(clients, int)
@@ -109,7 +109,7 @@ def test_the_storage_refuses_an_old_token_and_the_service_an_old_release() -> No
 
 
 class Presuming(LockService):
-    """Clients that are given the lock take all to be."""
+    """Every client believes that a lease is its own."""
 
     @deliver
     def receive_lease(self, lease: Lease) -> None:

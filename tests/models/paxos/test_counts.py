@@ -1,4 +1,4 @@
-"""The Paxos family: published counts, and the manifests' counts found again by the reference."""
+"""The Paxos family: published counts, and the manifests' counts against the reference search."""
 
 from __future__ import annotations
 
@@ -129,7 +129,7 @@ def test_paxos_has_as_many_classes_as_other_searches_find(ballots: int, classes:
 
 
 def test_no_number_above_its_promise_means_no_choice() -> None:
-    """P08: an acceptor that wants more than its promise never votes for what it has promised."""
+    """P08: with `>` for `>=`, an acceptor never votes in the ballot that it has promised."""
     model = registry.find("paxos-system")
     entry = next(e for e in model.instances if e.name == "P08-accept-gt")
     small = {**entry.parameters, "ballots": 1}
