@@ -150,7 +150,7 @@ def test_a_wrong_paxos_breaks_the_property(wrong: type[Paxos], broken: set[str])
     parameters = {"acceptors": 3, "values": 2, "ballots": 2}
     instance = instantiate(wrong, parameters, properties=outside)
     for name in sorted(broken):
-        result = explore(instance, properties=[name], symmetry=True, max_states=200_000)
+        result = explore(instance, properties=[name], symmetry=True, max_states=200_000, once=True)
         assert [violation.property for violation in result.violations] == [name]
 
 

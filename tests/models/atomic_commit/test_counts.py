@@ -46,6 +46,6 @@ SHORT = [
 @pytest.mark.parametrize(("model", "entry"), SHORT, ids=lambda item: item.name)
 def test_the_reference_search_finds_the_flaw_as_soon(model: Model, entry: InstanceEntry) -> None:
     instance = check.build(model, entry.parameters, entry.flaws)
-    found = reference_search(instance.evaluator(), instance.ir.properties, max_states=600)
-    assert entry.violates is not None
-    assert found.violated[entry.violates] == entry.length
+    wanted = [item for item in instance.ir.properties if item.name == entry.violates]
+    found = reference_search(instance.evaluator(), wanted, max_states=600)
+    assert found.violated == {entry.violates: entry.length}

@@ -87,9 +87,10 @@ def test_the_reference_search_finds_the_flaw_as_soon(
 ) -> None:
     model = registry.find(name)
     clean = check.build(model, parameters, flaws=())
-    assert broken not in reference_search(clean.evaluator(), clean.ir.properties).violated
+    (claim,) = (item for item in clean.ir.properties if item.name == broken)
+    assert not reference_search(clean.evaluator(), [claim]).violated
     instance = check.build(model, parameters, (flaw,))
-    (trace,) = (v.trace for v in explore(instance, properties=[broken]).violations)
+    (trace,) = (v.trace for v in explore(instance, properties=[broken], once=True).violations)
     assert trace is not None
     wanted = [item for item in instance.ir.properties if item.name == broken]
     assert reference_search(instance.evaluator(), wanted).violated == {broken: len(trace)}
