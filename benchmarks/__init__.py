@@ -1,1 +1,1 @@
-"""Measurements: what the README claims about speed and memory, with the commands to repeat it."""
+"""Benchmarks behind the documented figures for speed and memory."""

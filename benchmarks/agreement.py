@@ -1,4 +1,4 @@
-"""Bounded model checking held against breadth-first search: same verdicts, same shortest lengths.
+"""Compares the verdicts and shortest lengths of bounded model checking and the explorer.
 
     python -m quorate.benchmarks.agreement [--seconds N] [--max-depth N] [--all] [MODEL...]
 
@@ -28,7 +28,7 @@ from ..language import Instance
 
 @dataclass(frozen=True)
 class Agreed:
-    """What both engines say of an instance, as far as the solver got."""
+    """The result that both engines agree on, up to the solver's depth."""
 
     bounded: CheckResult
     explored: CheckResult
@@ -54,7 +54,7 @@ def compare(
     max_depth: int | None = None,
     seconds: float | None = None,
 ) -> Agreed:
-    """Ask both. Raises InternalDisagreement; UsageError where the solver cannot be asked."""
+    """Run both engines. Raises InternalDisagreement, or UsageError if the solver does not apply."""
     bounded = search(instance, properties=properties, max_depth=max_depth, time_limit=seconds)
     names = list(bounded.properties)
     depth = bounded.depth if bounded.verdict is Verdict.INCONCLUSIVE else None
@@ -72,7 +72,7 @@ def compare(
 
 
 def _same(bounded: CheckResult, explored: CheckResult) -> bool:
-    """Whether two results agree as far as both go."""
+    """Return True if two results agree up to the depth that both reached."""
     ours, theirs = lengths(bounded), lengths(explored)
     if bounded.verdict is Verdict.ERROR:
         # The explorer leaves a state where a step fails: it may not see what else is wrong.

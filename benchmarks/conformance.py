@@ -29,7 +29,7 @@ TASKS = (
 
 
 def measured(model_name: str, entry: str, against: str, seconds: float, workers: int) -> bool:
-    """Print a line; whether the implementation conforms as far as it was driven."""
+    """Print one row; return True if no divergence was found."""
     model = find(model_name)
     parameters = model.instance(entry).parameters if entry else model.instances[0].parameters
     instance = build(model, parameters, ())

@@ -27,7 +27,7 @@ STANDARD = "two-phase-commit rms=9"
 
 @dataclass
 class Case:
-    """An instance, what its search has to come to, and the best search so far by workers."""
+    """An instance, its expected counts, and the fastest search per number of workers."""
 
     name: str
     instance: Instance

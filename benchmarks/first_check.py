@@ -42,7 +42,7 @@ COMMANDS = (
 
 
 class Spent(NamedTuple):
-    """Seconds: of the clock; of the processor, which other work on the machine changes little."""
+    """Wall-clock and processor seconds."""
 
     clock: float
     processor: float
@@ -52,7 +52,7 @@ class Spent(NamedTuple):
 
 
 def spent(work: Callable[[], object]) -> Spent:
-    """What the processes take that end meanwhile."""
+    """Measure wall-clock time and the processor time of child processes."""
     before = os.times()
     work()
     after = os.times()
@@ -62,7 +62,7 @@ def spent(work: Callable[[], object]) -> Spent:
 
 
 def run(words: str, folder: Path) -> None:
-    """Run a command in a folder that gets all that it writes, and what Python writes."""
+    """Run a command with all its output, including bytecode, in one folder."""
     command = [str(Path(sys.executable).with_name("quorate")), *words.split()]
     environment = {
         **os.environ,

@@ -25,7 +25,7 @@ TASKS = (
 
 
 def inferred(name: str, goal: str, template: Template | None = None) -> Inference:
-    """What is found for one property of a model that has no other."""
+    """Infer invariants for one property, with the model's other properties removed."""
     model = find(name)
     parameters = model.instances[0].parameters
 

@@ -1,4 +1,4 @@
-"""Searches to be measured: on fast code from the start, with figures that are known."""
+"""Runs searches for timing: on optimised code from the start, with verified counts."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ..language import Instance
 
 @dataclass(frozen=True)
 class Known:
-    """What a search has to come to: figures from elsewhere, so that no wrong one is measured."""
+    """Independently known counts, so that an incorrect search is never timed."""
 
     distinct: int
     generated: int
@@ -23,7 +23,7 @@ class Known:
 
 
 def prepare(instance: Instance, properties: Sequence[str] | None) -> None:
-    """Have fast code in the cache: a search begins with quickly made code otherwise."""
+    """Put optimised code into the cache; a search otherwise starts on unoptimised code."""
     ir = chosen(instance.ir, properties)
     subsets = tuple(dict.fromkeys(item.by for item in ir.properties if item.by))
     native = compile_instance(ir, universe=instance.universe, subsets=subsets)
@@ -36,7 +36,7 @@ def prepare(instance: Instance, properties: Sequence[str] | None) -> None:
 def explored(
     instance: Instance, known: Known, properties: Sequence[str] | None, workers: int
 ) -> CheckResult:
-    """One search. AssertionError where it comes to something else than what is known."""
+    """Run one search. Raises AssertionError if its counts are wrong."""
     result = explore(instance, properties=properties, workers=workers)
     assert result.verdict is Verdict.HOLDS
     found = Known(result.distinct_states or 0, result.generated_states or 0, result.depth)

@@ -1,4 +1,4 @@
-"""What `quorate ci` costs the first time, and when nothing has changed.
+"""Times `quorate ci` with an empty and a warm cache.
 
 `python -m quorate.benchmarks.pipeline [MODEL]...`
 """

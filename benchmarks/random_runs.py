@@ -1,4 +1,4 @@
-"""How soon random runs find the known flaws, and how short a run they make of it.
+"""Measures the time for random runs to find known flaws, and the length of the shrunk runs.
 
     python -m quorate.benchmarks.random_runs [--seeds N] [--runs N] [--from-start] [MODEL/TEXT ...]
 

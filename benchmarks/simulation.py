@@ -1,4 +1,4 @@
-"""How many events a second a simulated cluster takes, with its invariants judged after each.
+"""Measures events per second of simulated clusters, with invariants checked after each event.
 
     python -m quorate.benchmarks.simulation [--events N] [--rounds N]
 

@@ -32,7 +32,7 @@ HOW = "TLC is not here: set QUORATE_TLC to tla2tools.jar, or have a command `tlc
 
 
 class Counts(NamedTuple):
-    """What a search counts."""
+    """The state counts and depth of a search."""
 
     distinct: int
     generated: int
@@ -49,7 +49,7 @@ def tlc_command() -> list[str] | None:
 
 
 def counted_by_tlc(module: Module, command: Sequence[str], seconds: float) -> Counts:
-    """Run TLC on a module. Raises UsageError with what it says where it does not come to an end."""
+    """Run TLC on a module. Raises UsageError with TLC's output if it does not finish."""
     with tempfile.TemporaryDirectory(prefix="quorate-tlc-") as name:
         folder = Path(name)
         for one in (*module.abstract, module):
@@ -87,7 +87,7 @@ def instances(model: Model) -> Iterator[Settings]:
 
 
 def counted(model: Model, settings: Settings, most: int) -> Counts | None:
-    """What the explorer counts; None for more states than `most`."""
+    """The explorer's counts; None if there are more than `most` states."""
     instance = build(model, settings.parameters, settings.flaws)
     found = explore(instance, properties=[], max_states=most)
     if found.verdict is not Verdict.HOLDS:

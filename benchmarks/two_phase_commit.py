@@ -75,7 +75,7 @@ def search(rms: int, rounds: int) -> None:
 
 
 def processes(rms: int, rounds: int) -> None:
-    """How much faster two workers are than one, each search in a process of its own."""
+    """Measure the speed-up of two workers, with each search in a fresh process."""
     seconds: dict[int, list[float]] = {1: [], 2: []}
     for _ in range(rounds):
         for workers, times in seconds.items():
@@ -93,7 +93,7 @@ def seconds_apart(rms: int, workers: int) -> tuple[float]:
 
 
 def _apart(function: str, *numbers: int) -> list[str]:
-    """What a function of this module returns in a process of its own."""
+    """Call a function of this module in a fresh process."""
     script = (
         f"from quorate.benchmarks.two_phase_commit import {function}\n"
         "import sys\n"
@@ -104,7 +104,7 @@ def _apart(function: str, *numbers: int) -> list[str]:
 
 
 def machine(rms: int, rounds: int) -> None:
-    """How much two processes get done at once, compared with one: what the cores can give."""
+    """Measure the speed-up of two independent processes: the upper bound for two workers."""
     script = (
         "from quorate.benchmarks.two_phase_commit import seconds_of_one\n"
         "import sys\n"

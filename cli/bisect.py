@@ -151,7 +151,7 @@ def bisect(
     if first_bad is not None:
         say(f"first good: {first_good or f'none up to {high}'}")
     if not search.monotonic:
-        say("bad and good versions alternate: there are more borders than these")
+        say("bad and good versions alternate: other ranges may be affected too")
     status = Status.HOLDS if first_bad is not None else _none_bad(search)
     output.write(_document(path, package, search, status, first_bad, first_good))
     return status
@@ -210,7 +210,7 @@ def _before(search: Search, first_bad: str | None) -> str:
     earlier = search.tried.get(before)
     if earlier is None or earlier.bad is not None:
         return ""
-    return f" (of {search.versions[before]} it cannot be told)"
+    return f" (no result for {search.versions[before]})"
 
 
 def _none_bad(search: Search) -> Status:

@@ -153,7 +153,9 @@ def _require_start(model: Model, result: CheckResult) -> None:
     solved = result.distinct_states is None and result.events is None
     none = solved and not result.depth and result.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
     if none or result.reason == NO_START:
-        raise UsageError(f"{model.name} has no initial state: @start requires what never holds")
+        raise UsageError(
+            f"{model.name} has no initial state: the conditions of @start are never true"
+        )
 
 
 def interrupted(

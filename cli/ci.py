@@ -159,7 +159,7 @@ def ci(
         slow=configuration.slow,
     )
     if not (judged or cases):
-        raise UsageError("there is no instance to judge: [[instances]] of a manifest, or --slow")
+        raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
     cases = cases[part.number - 1 :: part.of]
     judged += judge_cases(cases, configuration, cache=cache, quiet=writers.on_stdout)
     judged += judge_implementations(

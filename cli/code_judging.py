@@ -185,11 +185,11 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
         left = f"{result.covered:,} of {wanted}"
         reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
         if not result.groups:  # else it is the code that keeps steps from being judged
-            reasons.append("a smaller `instance` under [[implementations]] may do")
+            reasons.append("a smaller `instance` under [[implementations]] may help")
         return _judged(case, document={**document, "reason": f"{left}: {'; '.join(reasons)}"})
     diverged = document["verdict"] == "diverged"
     if not diverged and case.code.expected == "diverges":
-        told = f"{case.code.name} conforms, and its manifest says that it diverges"
+        told = f"{case.code.name} conforms, but its manifest says that it diverges"
         return _judged(case, document=document, surprises=(f"{told} ({case.code.because})",))
     if not diverged:
         return _judged(case, document=document)
@@ -267,7 +267,7 @@ def _surprises(
     said, known = _said(case.entry, case.code), case.code.mistakes.get(case.entry.name)
     follows = correct.outcome is Outcome.REPRODUCED
     if known is not None and not follows and readings[0].mark is Mark.GOOD:
-        yield f"{case.code.name} no longer has this mistake, and its manifest says so: {known}"
+        yield f"{case.code.name} no longer has this mistake, but its manifest lists it: {known}"
     if (known is None or not follows) and readings[0].mark is Mark.BAD:
         yield readings[0].text
     if said is not None and flawed.outcome.value != said:

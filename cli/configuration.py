@@ -45,7 +45,7 @@ class Configuration:
     def validate(self) -> None:
         """Raise ManifestError for an invalid value."""
         if not self.manifests:
-            raise ManifestError("`manifests` names none")
+            raise ManifestError("`manifests` is empty")
         if self.workers is not None and not 1 <= self.workers <= 64:
             raise ManifestError(f"workers = {self.workers} (allowed: 1 to 64)")
         if self.max_states == 0:
@@ -61,7 +61,7 @@ def read_configuration(file: Path | None) -> tuple[Configuration, Path]:
     file = _nearest() if file is None else file
     found = configured(file)
     if found is None:
-        raise ManifestError(f"{file}: there is no [tool.quorate]; it may begin with\n{_EXAMPLE}")
+        raise ManifestError(f"{file}: there is no [tool.quorate]; for example:\n{_EXAMPLE}")
     return found, file.parent
 
 
@@ -84,7 +84,7 @@ def _nearest() -> Path:
         if (folder / PROJECT).is_file():
             file = folder / PROJECT
             return file.relative_to(here) if folder == here else file
-    raise UsageError(f"no {PROJECT} here or above, and no --config FILE; it may have\n{_EXAMPLE}")
+    raise UsageError(f"no {PROJECT} here or above, and no --config FILE; for example:\n{_EXAMPLE}")
 
 
 def manifests_of(
@@ -98,7 +98,7 @@ def manifests_of(
     for name in configuration.manifests:
         there = _files(folder, name)
         if not there:
-            raise ManifestError(f"[tool.quorate] manifests: {name!r} leads to no manifest")
+            raise ManifestError(f"[tool.quorate] manifests: {name!r} matches no manifest")
         found |= dict.fromkeys(there)
     names: dict[str, Path] = {}
     for path in found:

@@ -399,7 +399,7 @@ def _unseen(report: ConformanceReport) -> Iterator[str]:
     result = report.result
     yield from unshown_lines(result.never_shown)
     if result.overlooked:
-        yield f"effects that nobody looked at: {', '.join(result.overlooked)}"
+        yield f"effects that were not compared: {', '.join(result.overlooked)}"
     idle = [name for name, (driven, _) in result.actions.items() if not driven]
     if idle:
         yield f"never taken: {', '.join(idle)}"
@@ -409,7 +409,7 @@ def _unseen(report: ConformanceReport) -> Iterator[str]:
         yield f"never refused: {', '.join(missing)}"
     if result.halfway:
         steps = ", ".join(f"{name} ({_times(times)})" for name, times in result.halfway.items())
-        yield f"not judged, as refused after a part of the step changed the state: {steps}"
+        yield f"not judged (refused after partly changing the state): {steps}"
 
 
 def _figures(result: Conformance) -> Iterator[str]:

@@ -133,7 +133,7 @@ def _simulate(job: _Job) -> CheckResult:
     limits, seed = job.limits, job.limits.seed or 0
     if limits.against is None:
         if limits.workers > 1:
-            raise UsageError("--workers: a spec by itself is simulated by one; see --against")
+            raise UsageError("--workers: parallel simulation needs --against")
         from ..checkers.simulation import walk
 
         return walk(

@@ -85,9 +85,9 @@ def require_form(to: str, *, chosen: bool, typed: bool) -> None:
         raise UsageError(f"--to {to}: allowed are {TLA} for a model, and {allowed} for a trace")
     if chosen and to != TLA:
         given = "--instance, --set, --flaw and --property"
-        raise UsageError(f"{given} choose what of a model is written; --to {to} writes a trace")
+        raise UsageError(f"{given} apply only to a model; --to {to} writes a trace")
     if typed and to == TLA:
-        raise UsageError("--model is for traces: --to tla writes the model that stands before it")
+        raise UsageError("--model is for traces: --to tla takes the model as its argument")
 
 
 def export_model(model: Model, settings: Settings, out: Path) -> Status:
@@ -108,7 +108,7 @@ def export_model(model: Model, settings: Settings, out: Path) -> Status:
     except OSError as error:
         raise UsageError(f"--out {out}: {error.strerror}") from None
     for name in module.left_out:
-        say(f"left out: {name}, which says what could happen: TLA+ speaks of what does")
+        say(f"left out: {name}, a possibility property, which TLA+ cannot express")
     for number in sorted({number for one in (*module.abstract, module) for number in one.beyond}):
         say(f"{number} is in the module, which TLC will refuse: its numbers end at {LARGEST}")
     with unread():

@@ -49,7 +49,7 @@ def import_trace(path: Path, model: Model, settings: Settings, out: Path | None)
     output = Output(None if out is None else str(out), "--out")
     target = out or DEFAULT_TRACE_DIR / (re.sub(r"(\.itf)?\.json$", "", path.name) + SUFFIX)
     if target.exists() and path.exists() and target.samefile(path):
-        raise UsageError(f"{path} would be written over: name another file with --out")
+        raise UsageError(f"{path} would be overwritten: name another file with --out")
     foreign = read_foreign(path)
     instance = build(model, settings.parameters, settings.flaws)
     parameters = stored(instance.parameters)

@@ -98,7 +98,7 @@ def infer(
         with warned():  # then they are printed
             require_writable(out.parent, f"--out {out}")
         if out.exists() and not _ours(out):
-            raise UsageError(f"--out {out}: is there already, and not from here: name another file")
+            raise UsageError(f"--out {out}: exists and was not generated: name another file")
     require_trace_dir(trace_dir)
     found = _asked(model, settings, template, time_limit, quiet=output.on_stdout)
     report = finished(

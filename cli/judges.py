@@ -1,7 +1,7 @@
-"""Many instances, judged at once: each in a process of its own, within budgets.
+"""Judges many instances in parallel, within budgets.
 
-A process for each, because compiled code, the modules of users and peaks of memory are a process's:
-two specs may import different files by one name, and one that dies takes no other along.
+Each gets its own process, which isolates compiled code, user modules, peak memory and crashes. Two
+specs may, for example, import different files under the same name.
 """
 
 from __future__ import annotations
@@ -30,19 +30,19 @@ from .registry import spec_place
 from .verdicts import engine_version
 
 _SHARE = 0.6
-"""Of the machine's memory, for the data of all searches together."""
+"""Fraction of the machine's memory for all searches together."""
 _PATIENCE = 30.0
-"""Seconds beside the search: to translate and compile a spec, to confirm what was found."""
+"""Extra seconds for translating, compiling and confirming counterexamples."""
 
 
 AnyCase = Case | CodeCase
 _TRIED = 8
-"""Counterexamples that a process tries: with few, several processes share a large model's."""
+"""Replays per process; kept small so that a large model's are spread over workers."""
 
 
 @dataclass(frozen=True)
 class Budget:
-    """What judging may take; None is no limit. What it does not suffice for is inconclusive.
+    """Limits for judging; None means no limit. Cases that exceed one are inconclusive.
 
     `total` is in seconds, for everything; `seconds`, `max_states` and `max_depth` are for the
     search of each instance.
@@ -62,11 +62,10 @@ def judge_all(
     trace_dir: Path = DEFAULT_TRACE_DIR,
     cache: bool = True,
 ) -> Iterator[Judged]:
-    """Judge instances, or implementations, `workers` at a time, and yield each when it is done.
+    """Judge the cases, `workers` at a time, and yield each result as it is ready.
 
-    With `cache`, those that mean what they meant come first, with the verdicts of earlier runs.
-    Everything that is wrong with an instance is in what is said of it: nothing is raised but an
-    interrupt, which ends all that runs.
+    With `cache`, cached verdicts come first. Errors are part of the results; only an interrupt is
+    raised, and it stops all workers.
     """
     waiting = list(cases)
     run = _Run(budget or Budget(), workers, _folders(waiting, trace_dir))
@@ -87,16 +86,16 @@ def judge_all(
 
 
 def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
-    """Where the counterexamples of each manifest go.
+    """Choose a trace folder for each manifest.
 
-    Their files are called after the file and the class of the spec: of two that are called alike,
-    as `old/lock.py:Lock` and `new/lock.py:Lock`, the second has a folder of its own.
+    File names derive from the spec's file and class. If two clash, as `old/lock.py:Lock` and
+    `new/lock.py:Lock` do, the second gets a subfolder.
     """
     found: dict[Path, Path] = {}
     called: set[tuple[str, str]] = set()
     for manifest in {case.manifest.path: case.manifest for case in cases}.values():
         found[manifest.path] = trace_dir
-        with contextlib.suppress(UsageError):  # said when it is judged
+        with contextlib.suppress(UsageError):  # reported when the case is judged
             place, name = split(spec_place(manifest))
             key = Path(place).stem if is_file(place) else place, name
             if key in called:
@@ -107,7 +106,7 @@ def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
 
 @functools.cache
 def _prepare() -> None:
-    """Load once what every search needs: its process is forked, and has it."""
+    """Load the explorer once, so that forked workers inherit it."""
     from ..checkers.explorer import check  # noqa: F401
     from ..checkers.explorer.cache import say_if_closed
     from ..checkers.explorer.machine import load_kernels
@@ -119,7 +118,7 @@ def _prepare() -> None:
 
 
 def _by_manifest(cases: Iterable[AnyCase]) -> list[tuple[AnyCase, ...]]:
-    """To load a model takes longer than to recall verdicts: a process for each will do."""
+    """Group cases by manifest: loading a model costs more than the cache lookups."""
     found: dict[Path, list[AnyCase]] = {}
     for case in cases:
         found.setdefault(case.manifest.path, []).append(case)
@@ -127,9 +126,7 @@ def _by_manifest(cases: Iterable[AnyCase]) -> list[tuple[AnyCase, ...]]:
 
 
 def _together(cases: Iterable[AnyCase]) -> Iterator[tuple[AnyCase, ...]]:
-    """A process for each, but for counterexamples that are tried on one implementation: to load it
-    takes longer than that.
-    """
+    """Give each case its own process, but batch replays: loading the code costs more than one."""
     tried: dict[tuple[Path, str], list[AnyCase]] = {}
     for case in cases:
         if isinstance(case, CodeCase) and case.trace is not None:

@@ -141,7 +141,7 @@ def _range(document: dict[str, Any]) -> str:
         case "bool":
             return "true or false"
         case "nodes":
-            what = "how many nodes"
+            what = "a number of nodes"
         case _:
             what = "a whole number"
     low, high = document["at_least"], document["at_most"]

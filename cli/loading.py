@@ -1,4 +1,4 @@
-"""Finding the Python object behind a name: in this suite, in a package, in a file of the user's.
+"""Resolves a name to a Python object in Quorate, a package or a user's file.
 
 A file that does not parse or import is a fault of the spec, not ours: it is reported with file and
 line and without a traceback.
@@ -36,7 +36,7 @@ def split(target: str) -> tuple[str, str]:
 
 
 def is_file(place: str) -> bool:
-    """Whether a place is meant as a file rather than a module."""
+    """Return True if the text names a file rather than a module."""
     return place.endswith(".py") or os.sep in place
 
 
@@ -59,7 +59,7 @@ def member(module: ModuleType, name: str, what: str, kind: type | None = None) -
 
 
 def members(module: ModuleType, kind: type | None = None) -> list[str]:
-    """The names of the classes of a kind in a module, or of what can be called of its own."""
+    """List a module's subclasses of `kind`, or without `kind` the callables that it defines."""
     return [
         key
         for key, value in vars(module).items()
@@ -135,7 +135,7 @@ def _parse(path: Path) -> None:
     except OSError as error:
         raise UsageError(f"{path}: {error.strerror}") from None
     except (RecursionError, MemoryError):
-        raise UsageError(f"{path}: its expressions stand in each other too deep") from None
+        raise UsageError(f"{path}: its expressions are nested too deeply") from None
     except ValueError as error:  # a null byte
         raise UsageError(f"{path}: not a Python file ({error})") from None
 
@@ -180,7 +180,7 @@ def _import(name: str, what: str) -> ModuleType:
 
 
 def _import_error(error: BaseException, what: str) -> Exception:
-    """The user's own code failed while it was imported: say where, in their file."""
+    """Convert a failed import of user code to an error with file and line."""
     if isinstance(error, UsageError | SpecErrors):
         return error
     if isinstance(error, SyntaxError) and error.filename:

@@ -1,7 +1,7 @@
-"""`manifest.toml`: the instances of a model, with what is expected of each.
+"""`manifest.toml`: the instances of a model and their expected results.
 
-One file beside a spec, for the models of the suite and for a user's own alike. Reading it imports
-nothing: targets (the spec, properties, adapters) stay text until somebody needs them.
+Built-in and user models share this format. Reading it imports nothing: specs, properties and
+adapters remain names until they are needed.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ DEADLOCK = "deadlock"
 """The name under which the absence of deadlocks is asked for among the properties."""
 
 SMALL = 1_000
-"""Distinct states of an instance that an implementation is driven through in seconds."""
+"""The number of distinct states that an implementation can be driven through in seconds."""
 
 
 class ManifestError(FileError):
@@ -50,21 +50,14 @@ class PropertyEntry:
 
 @dataclass(frozen=True)
 class ImplementationEntry:
-    """An implementation that traces of the model can be replayed on; `adapter` is `module:name`.
+    """An implementation of the model; `adapter` is `module:name`.
 
-    `package` is what it is called in the package index, if it is there: `NAME@VERSION` is then one
-    of its versions.
+    `package` is its name in the package index, which enables `NAME@VERSION`.
 
-    `quorate ci` judges each implementation: it drives it through the state graph of `instance`
-    (empty: a small one, see `driven_on`), of which `parameters` may be others, and replays the
-    counterexamples of all flaws on it. What
-    is known to be wrong with it stands here: with `expected = "diverges"`, it is known to differ
-    from the spec, `because` of what; `mistakes` names instances whose counterexample it follows
-    though no flaw is switched on in it, each with the reason. One that is not `fast` is judged only
-    when slow instances are.
-
-    1. `expected` is one of `CODE_EXPECTED`; `because` goes with `diverges`.
-    2. Each of the `mistakes` has a reason.
+    `quorate ci` drives it through `instance` (default: see `driven_on`) with `parameters`
+    overridden, and replays every flaw's counterexample on it. Known bugs are declared with reasons:
+    `expected = "diverges"` needs `because`, and `mistakes` maps the instances whose counterexamples
+    it reproduces without a flaw switched on. If not `fast`, it runs only with slow instances.
     """
 
     name: str
@@ -83,7 +76,7 @@ class ImplementationEntry:
             allowed = ", ".join(CODE_EXPECTED)
             raise ManifestError(f"expected = {self.expected!r} (allowed: {allowed})")
         if (self.expected == "diverges") != bool(self.because.strip()):
-            raise ManifestError("`because` says why an implementation diverges, and goes with that")
+            raise ManifestError("`because` and expected = 'diverges' must be given together")
         for name, reason in self.mistakes.items():
             if not isinstance(reason, str) or not reason.strip():
                 raise ManifestError(f"mistakes: {name!r} needs a reason, not {reason!r}")
@@ -103,11 +96,9 @@ class LogEntry:
 
 @dataclass(frozen=True)
 class OutOfReachEntry:
-    """A known flaw that belongs to the model, and that no instance of it shows.
+    """A known flaw that no instance of the model shows.
 
-    `name` is that of a catalogue, `about` what the flaw is, `source` where it is from; `reason`
-    says why it is not found here, and `tried` what was done to find it: bounds, states, time.
-    None of them is empty.
+    `reason` explains why, and `tried` records the bounds, states and time spent. No field is empty.
     """
 
     name: str
@@ -120,17 +111,16 @@ class OutOfReachEntry:
         """Raise ManifestError unless the invariant holds."""
         for field in dataclasses.fields(self):
             if not getattr(self, field.name).strip():
-                raise ManifestError(f"{field.name!r} says nothing")
+                raise ManifestError(f"{field.name!r} is empty")
 
 
 @dataclass(frozen=True)
 class SurvivorEntry:
-    """A mistake that `quorate mutate` makes and nobody notices, and `because` of what.
+    """A mutant that no check detects, with the reason in `because`.
 
-    `within` is the function, as `Class.method`, `text` the piece of its source that is wrong or the
-    line where that begins, and `mistake` what is wrong with it: all as the command says them. An
-    entry without `mistake` is about all that are made in the piece. `implementation` names the code
-    that is meant; empty: the spec.
+    `within` (`Class.method`), `text` (the source fragment or its line) and `mistake` are as
+    `quorate mutate` prints them. An empty `mistake` covers all mutants of the fragment; an empty
+    `implementation` means the spec.
     """
 
     within: str
@@ -142,7 +132,7 @@ class SurvivorEntry:
     def validate(self) -> None:
         """Raise ManifestError unless there is a reason."""
         if not self.because.strip():
-            raise ManifestError("'because' says nothing")
+            raise ManifestError("'because' is empty")
 
 
 @dataclass(frozen=True)
@@ -187,7 +177,7 @@ class InstanceEntry:
         if (self.expected == "holds") != (self.violates is None):
             raise ManifestError("`violates` goes with an expected verdict other than 'holds'")
         if self.length is not None and self.violates is None:
-            raise ManifestError("`length` is that of a counterexample, and none is expected")
+            raise ManifestError("`length` needs `violates`: no counterexample is expected")
         if self.replay is not None and self.implementation is None:
             raise ManifestError("`replay` needs an `implementation`")
         if self.replay is not None and self.replay not in {o.value for o in Outcome}:
@@ -202,7 +192,7 @@ class InstanceEntry:
 
 @dataclass(frozen=True)
 class RunEntry:
-    """A run that somebody wrote down, where a search would take too long to find it.
+    """A scripted run, for a violation that a search would take too long to find.
 
     `steps` are as a trace shows them, from the initial state to one that breaks `violates`.
     """
@@ -234,16 +224,13 @@ class DefectEntry:
 
 @dataclass(frozen=True)
 class Manifest:
-    """A manifest that has been checked as far as text can be.
+    """A validated manifest. The code it names has not been imported.
 
-    Names of properties, instances and implementations are unique in their family, and an instance
-    names only implementations that are listed. Without `properties`, those count that are claimed
-    of the specs which this one extends. `flaws` is the table `[flaws]`: a flaw that the spec
-    declares -> its source, as the section of a paper that it goes against and reports of it.
-    `asked_for` names properties that are checked only when somebody asks for them, by their name or
-    in an instance: what holds with some parameters only. `inductive` names invariants that every
-    step keeps, if all of them hold before it: what `--engine induction` proves. The first instance
-    is what a check without options checks, and has no flaws.
+    Names are unique within each table, and instances name only listed implementations. Without
+    properties of its own, a model inherits those of its base specs. `flaws` maps each flaw to its
+    source. `asked_for` lists properties that are checked only by name or by an instance, since they
+    depend on parameters. `inductive` lists invariants that are inductive together. The first
+    instance is the default and has no flaws.
     """
 
     path: Path
@@ -297,12 +284,12 @@ class Manifest:
 
 
 def _size(entry: InstanceEntry) -> int:
-    """The states of an instance, about: three nodes that are interchangeable have six orders."""
+    """Estimate the unreduced state count: three symmetric nodes have six permutations."""
     return (entry.distinct or 0) * (6 if entry.symmetry else 1)
 
 
 def describes_a_model(path: Path) -> bool:
-    """Whether a file of this name is about a model: other tools have a `manifest.toml` too.
+    """Return True if the file has `[model]`; other tools also use the name `manifest.toml`.
 
     Raises ManifestError for a file that is not TOML.
     """
@@ -319,7 +306,7 @@ def _text(path: Path) -> str:
 
 
 def read_table(path: Path) -> dict[str, Any]:
-    """What a TOML file says. Raises ManifestError."""
+    """Parse a TOML file. Raises ManifestError."""
     return _table(path, _text(path))
 
 
@@ -337,7 +324,7 @@ def load(path: Path) -> Manifest:
 
 @functools.lru_cache(maxsize=128)
 def _manifest(path: Path, text: str) -> Manifest:
-    """The manifest of a text; kept, because every trace that is replayed asks for all of them."""
+    """Parse a manifest. Cached, because each replayed trace looks manifests up."""
     table = _table(path, text)
     families = (
         "properties",
@@ -370,7 +357,7 @@ def _manifest(path: Path, text: str) -> Manifest:
     _targets(manifest)
     if manifest.instances and manifest.instances[0].flaws:
         where = f"{path}: [[instances]] {manifest.instances[0].name!r}"
-        raise ManifestError(f"{where}: the first is what is checked by itself: it has no flaws")
+        raise ManifestError(f"{where}: the first instance is the default and cannot have flaws")
     return manifest
 
 
@@ -430,7 +417,7 @@ def _targets(manifest: Manifest) -> None:
 
 
 def _judged_on(manifest: Manifest, code: ImplementationEntry) -> None:
-    """The instances that an implementation names are there, and are what they are named for."""
+    """Validate the instances that an implementation refers to."""
     try:
         for name in code.mistakes:
             if manifest.instance(name).expected == "holds":

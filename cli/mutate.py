@@ -44,7 +44,7 @@ def _on_interrupt(model: str, against: str | None, json: str | None, **_: Any) -
     interrupted(model, against, json)
 
 
-@guarded(interrupted=_on_interrupt, doing="making mistakes and looking who notices")
+@guarded(interrupted=_on_interrupt, doing="testing mutants")
 def command(
     model: ModelArgument,
     instance: Annotated[
@@ -64,7 +64,7 @@ def command(
 ) -> Status:
     """Introduce mistakes one at a time and report those that no check detects."""
     if against is None and (most or tests or workers):
-        raise UsageError("--most, --tests and --workers are of mistakes in code: add --against")
+        raise UsageError("--most, --tests and --workers apply to code only: add --against")
     of_code = None if against is None else OfCode(against, most, tuple(tests or ()), workers)
     return mutate(find(model), instances=instance or (), of_code=of_code, json=json)
 
@@ -235,7 +235,7 @@ def _lines(what: str, entries: Sequence[InstanceEntry], result: Score) -> Iterat
     for one in result.left:
         yield from _survivor(one, one.hint)
     if result.stale:
-        yield "\nreasons in the manifest for what is noticed, or not there any more"
+        yield "\nstale reasons: these mutants are now detected or no longer exist"
     for entry in result.stale:
         yield f"  {entry.within}: {entry.mistake or 'any mistake'}: {entry.text}"
 

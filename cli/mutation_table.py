@@ -46,7 +46,7 @@ def rows(text: str) -> dict[str, str]:
 def row(result: Mapping[str, Any]) -> tuple[str, str]:
     """Return the key and the row for a result. Raises UsageError if it was interrupted."""
     if result.get("interrupted"):
-        raise UsageError(f"the run for {result['model']} was interrupted: it is no row")
+        raise UsageError(f"the run for {result['model']} was interrupted and is incomplete")
     model, against = find(result["model"]), result["against"]
     judged = [Judged(**{**one, "place": MutationSite(**one["place"])}) for one in result["mutants"]]
     found = score(judged, reasons(model, against), whole=True)

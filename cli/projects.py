@@ -1,6 +1,4 @@
-"""The models of a project by their names: those of its manifests, as `quorate ci` reads them, and
-of a `manifest.toml` in the folder that we are in, or above.
-"""
+"""Finds a project's models: its configured manifests, and the nearest ones at or above a folder."""
 
 from __future__ import annotations
 
@@ -18,13 +16,13 @@ from .manifest import Manifest, ManifestError, describes_a_model, load
 
 @dataclass
 class Project:
-    """Manifests by the name of their model, and what is wrong with others."""
+    """Manifests by model name, and the errors of unusable ones."""
 
     manifests: dict[str, Manifest] = field(default_factory=dict)
     problems: list[str] = field(default_factory=list)
 
     def add(self, path: Path, found: Manifest | UsageError) -> None:
-        """Take a manifest in. Of two with one name, the second is a problem."""
+        """Add a manifest; a duplicate name is recorded as a problem."""
         if isinstance(found, UsageError):
             self.problems.append(str(found))
             return

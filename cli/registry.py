@@ -1,7 +1,7 @@
-"""The models there are, and what belongs to each: instances, properties, flaws, implementations.
+"""Finds models and their instances, properties, flaws and implementations.
 
-The suite's own models are the folders `models/*` with a manifest. A user's spec is as good: it is
-named by file or module, and a `manifest.toml` beside it gives it instances and implementations.
+Built-in models are the manifests in `models/*`. A user's spec is named by file or module, and a
+manifest beside it adds instances and implementations.
 """
 
 from __future__ import annotations
@@ -129,9 +129,9 @@ class Model:
 
     @property
     def usual(self) -> tuple[str, ...] | None:
-        """The properties that are checked where nobody, nor an instance, names any; None: all.
+        """The properties checked by default; None means all.
 
-        With other parameters or flaws than an instance's, witnesses are left out of them too.
+        `settle` also drops the witnesses if parameters or flaws differ from an instance's.
         """
         if self.manifest is None:
             return None
@@ -144,11 +144,11 @@ class Model:
 
     @functools.cached_property
     def unclaimed(self) -> tuple[str, ...]:
-        """What is claimed of the specs that this one extends, and left out by its manifest."""
+        """Properties of base specs that this model's manifest leaves out."""
         return tuple(name for name in _inherited(self.spec) if name not in self.properties)
 
     def is_witness(self, name: str) -> bool:
-        """Whether a property says that something can be reached."""
+        """Return True for a reachability property."""
         found = self.properties.get(name)
         return found is not None and found.kind in _WITNESSES
 
@@ -169,7 +169,7 @@ class Model:
 
     @property
     def adapters(self) -> dict[str, str]:
-        """The implementations of the manifest: where the adapter of each is."""
+        """The `module:name` of each implementation's adapter."""
         return {e.name: e.adapter for e in self.manifest.implementations} if self.manifest else {}
 
     def adapter(self, name: str) -> Adapter:
@@ -200,7 +200,7 @@ class Model:
         return typing.cast(Adapter, made)
 
     def log_map(self, name: str) -> tuple[LogMap, Mapping[str, Setting]]:
-        """What the lines of a log mean, and the parameters that go with it.
+        """Load a log map and the parameters that go with it.
 
         `name` is one of the manifest's, or `module:name`.
         """
@@ -211,13 +211,13 @@ class Model:
         return found, logs[name].parameters if name in logs else {}
 
     def _named(self, family: str, name: str, entries: Mapping[str, str], what: str) -> Any:
-        """What a name of the manifest stands for, or `module:name`."""
+        """Load the object for a manifest name or `module:name`."""
         return loading.member(*self._place(family, name, entries, what), what)
 
     def _place(
         self, family: str, name: str, entries: Mapping[str, str], what: str
     ) -> tuple[ModuleType, str]:
-        """The module in which that is, and its name there."""
+        """Return that object's module and attribute name."""
         if self.manifest is not None and name in entries:
             place, attribute = loading.split(entries[name])
             place = _beside(self.manifest, place, "quorate.implementations.")
@@ -237,7 +237,7 @@ class Model:
 
 @functools.lru_cache(maxsize=2)
 def _of_version(model: str, implementation: str, package: str, version: str) -> Adapter:
-    """One process for all traces that are replayed on a version. It ends once others are asked."""
+    """Share one process among all replays on a version; it ends when evicted from the cache."""
     return Remote(model, implementation, installed(package, version))
 
 
@@ -262,9 +262,9 @@ def manifest_of(name: str) -> Manifest | None:
 
 
 def registered() -> tuple[dict[str, Manifest], list[str]]:
-    """The models that have a name here, the project's first, and what is wrong with others of it.
+    """Return the named models, the project's first, and the errors in the project's manifests.
 
-    One that is called as a model of the suite goes by its file.
+    A project model whose name clashes with a built-in one is listed under its file.
     """
     known, project = manifests(), project_of(Path())
     own = {n: m for n, m in project.manifests.items() if not is_built_in(m.path)}
@@ -296,13 +296,15 @@ def find(text: str, folder: Path = Path()) -> Model:
 
 
 def _only_spec(file: str) -> str:
-    """The name of the spec that a file defines. One that it only imports, to extend it, is none."""
+    """The name of the one spec that a file defines; imported specs do not count."""
     module = loading.load_module(file)
     names = loading.members(module, Spec)
     own = [name for name in names if getattr(module, name).__module__ == module.__name__]
     if len(own) != 1:
         there = ", ".join(f"{file}:{name}" for name in own) or "there is none in it"
-        raise UsageError(f"{file}: which spec of it? write `{file}:Class`\n  specs: {there}")
+        raise UsageError(
+            f"{file}: expected exactly one spec; write `{file}:Class`\n  specs: {there}"
+        )
     return own[0]
 
 
@@ -350,7 +352,7 @@ def owners(model: Model, has: Callable[[Model], bool]) -> list[str]:
 
 
 def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
-    """The model that a spec and its manifest make, if all that is named there exists."""
+    """Combine a spec and its manifest, checking that every name in the manifest exists."""
     _known_flaws(manifest, spec)
     # A manifest that lists none leaves it to those of the specs that this one extends.
     outside = _outside(manifest) if manifest.properties or manifest.invariants else _inherited(spec)
@@ -364,7 +366,7 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
         kind = model.properties[named].kind
         if kind != "always":
             raise ManifestError(
-                f"{manifest.path}: [model] inductive: {named} is of the kind {kind}, no invariant"
+                f"{manifest.path}: [model] inductive: {named} is {kind}, not an invariant"
             )
     return model
 
@@ -409,10 +411,7 @@ def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
 
 
 def _inherited(spec: type[Spec]) -> dict[str, Callable[..., Any]]:
-    """The properties outside the class that manifests claim of the specs which this one extends.
-
-    Without the witnesses, which are said of instances, and without those that are asked for.
-    """
+    """Collect the external properties of base specs, except witnesses and `asked_for` ones."""
     found: dict[str, Callable[..., Any]] = {}
     for base in reversed(spec.__mro__[1:]):
         module = sys.modules.get(base.__module__)

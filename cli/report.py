@@ -97,7 +97,7 @@ def _named(models: Sequence[str]) -> list[Manifest]:
         manifest = find(name).manifest
         if manifest is None:
             raise UsageError(
-                f"{name}: a report is about instances, and there is no {MANIFEST} beside the spec"
+                f"{name}: a report needs instances, but there is no {MANIFEST} beside the spec"
             )
         place = Path(relative(str(manifest.path)))  # as commands are given from here
         found[place] = replace(manifest, path=place)
@@ -123,7 +123,7 @@ def contents_of(
     """The protocols, with everything that a page shows of them. Raises UsageError."""
     cases = cases_of(manifests, slow=configuration.slow)
     if not cases:
-        raise UsageError("there is no instance to judge: [[instances]] of a manifest, or --slow")
+        raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
     cases += [Case(one, one.instances[0], PROVE) for one in manifests if one.inductive]
     began = time.perf_counter()
     judged = judge_cases(cases, configuration, cache=cache)

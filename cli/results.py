@@ -172,14 +172,12 @@ def not_checked_by(
     if result.verdict is Verdict.INCONCLUSIVE and not (result.obligations or drawn):
         notes.append(f"states not reached yet: {result.reason}")
     elif not result.any_value and any(violation.trace for violation in result.violations):
-        notes.append(
-            f"states beyond depth {result.depth}: the search ends where it finds something"
-        )
+        notes.append(f"states beyond depth {result.depth}: the search stops at the first violation")
     idle = [action for action, times in result.coverage.items() if not times]
     if idle:
         notes.append(f"actions never taken: {', '.join(idle)}")
     if model.flaws and not settings.flaws:
         notes.append(f"the flaws: {', '.join(model.flaws)}")
     if model.unclaimed:
-        notes.append(f"claimed only of specs that this one extends: {', '.join(model.unclaimed)}")
+        notes.append(f"properties of base specs only: {', '.join(model.unclaimed)}")
     return tuple(notes)

@@ -1,4 +1,4 @@
-"""Simulations of many seeds, in order: here, or in processes of their own."""
+"""Simulates a sequence of seeds, in this process or in parallel."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from .settings import Settings
 
 @dataclass(frozen=True)
 class Tried:
-    """What came of one seed: as much as has to be known of a run that may be repeated."""
+    """The summary of one seed's run, which can be repeated for details."""
 
     seed: int
     events: int
@@ -38,7 +38,7 @@ class Cluster:
     adapter: Adapter
     judge: Judge
     settle: bool = False
-    """Runs end with a time without faults. Off where a flaw or a property is looked for."""
+    """End each run with a fault-free period. Off if a flaw or property was named."""
 
     @classmethod
     def of(cls, model: Model, settings: Settings, instance: Instance, against: str) -> Cluster:
@@ -48,7 +48,7 @@ class Cluster:
         return cls(instance, model.adapter(against), judge, settle)
 
     def run(self, seed: int, events: int, time_limit: float | None = None) -> Run:
-        """The same for the same seed, but that it may end earlier."""
+        """Simulate one seed. Deterministic, except that the time limit may end it early."""
         return simulate(
             self.instance,
             self.adapter,
@@ -60,7 +60,7 @@ class Cluster:
         )
 
     def tried(self, seed: int, events: int, time_limit: float | None) -> Tried:
-        """Run it, and keep what others have to know."""
+        """Simulate one seed and summarise the run."""
         run = self.run(seed, events, time_limit)
         known = dict(self.judge.not_judged)
         asked_for = len(run.steps) if run.calm is None else run.calm
@@ -96,4 +96,4 @@ def in_processes(
         with closing(pool.run(lambda seed: cluster.tried(seed, events, time_limit), seeds)) as run:
             yield from (one.result() for one in run)
     except ProcessDied:
-        raise UsageError(f"{against}: a process that simulated it has ended by itself") from None
+        raise UsageError(f"{against}: a simulation worker exited unexpectedly") from None

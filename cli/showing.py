@@ -86,7 +86,7 @@ def without_more(manifest: Manifest, judged: Sequence[Judged], problem: str) -> 
         name=manifest.name,
         title=manifest.title,
         source=manifest.source,
-        about=(f"Nothing but verdicts could be gathered: {problem}",),
+        about=(f"Only verdicts are available: {problem}",),
         cases=tuple(Case(one) for one in instances(judged)),
         code=tuple(implementations(judged)),
     )

@@ -110,14 +110,14 @@ class Simulating:
         except KeyboardInterrupt:
             reason = INTERRUPTED
         if done.violated:
-            progress(f"seed {done.last} violates {done.violated}: leaving out what does not matter")
+            progress(f"seed {done.last} violates {done.violated}: shrinking the run")
             run = cluster.run(done.last, length)
             if run.violated != done.violated:  # the time limit had stopped its faults earlier
                 run = cluster.run(done.last, one.events)
             if run.violated is None:
                 raise UsageError(
                     f"seed {done.last} violates {done.violated}, but not when it is run again: "
-                    f"{self.against} depends on time, chance, or state that its starts share"
+                    f"{self.against} depends on time, randomness or state shared between sessions"
                 )
             stuck = run.violated == SETTLES
             violations = (
@@ -268,7 +268,7 @@ class Simulating:
             not_checked=(
                 *(f"{name}: {reason}" for name, reason in judge.not_judged.items()),
                 *_not_simulated(cluster),
-                "what no seed led to",
+                "states that no seed reached",
             ),
             covered=f"{events} were judged",
             events=done.events,
@@ -319,7 +319,7 @@ def _told(failure: Failure, story: str, followed: Followed | None = None) -> str
     for number, step in enumerate(failure.steps):
         lines.append(f"  {number + 1:>3}  {step}")
         if followed is not None and followed.parted == number:
-            lines.append("       here the implementation parts from the spec:")
+            lines.append("       here the implementation diverges from the spec:")
             lines += [f"       {reason}" for reason in followed.reasons]
     if followed is not None and followed.parted is None:
         lines.append("the spec takes the same steps, and does not violate it")

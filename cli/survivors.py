@@ -1,4 +1,4 @@
-"""The mistakes that nobody notices, beside the reasons that a manifest has for them."""
+"""Matches surviving mutants with their recorded reasons."""
 
 from __future__ import annotations
 
@@ -15,10 +15,9 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Score:
-    """What came of the mistakes in a spec or an implementation: every one is in one of the first
-    three.
+    """Mutants partitioned into detected, explained and unexplained.
 
-    `stale` are reasons for mistakes that are not made any more, or that somebody notices.
+    `stale` has the reasons whose mutants no longer exist or are now detected.
     """
 
     noticed: tuple[Judged, ...]
@@ -28,12 +27,12 @@ class Score:
 
     @property
     def mistakes(self) -> int:
-        """How many were made."""
+        """The total number of mutants."""
         return len(self.noticed) + len(self.explained) + len(self.left)
 
 
 def score(judged: Iterable[Judged], reasons: Sequence[SurvivorEntry], *, whole: bool) -> Score:
-    """Sort what was judged; only a `whole` run tells what is stale."""
+    """Partition the mutants. Stale reasons are reported only for a `whole` run."""
     noticed, explained, left = [], [], []
     for one in judged:
         reason = next((entry for entry in reasons if _about(entry, one)), None)
@@ -55,6 +54,6 @@ def _about(entry: SurvivorEntry, one: Judged) -> bool:
 
 
 def reasons(model: Model, against: str | None) -> tuple[SurvivorEntry, ...]:
-    """What the manifest says of mistakes in the spec, or in an implementation."""
+    """The recorded reasons for survivors in the spec or in an implementation."""
     entries = model.manifest.explained_mutants() if model.manifest else ()
     return tuple(one for one in entries if one.implementation == (against or ""))

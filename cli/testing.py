@@ -141,7 +141,7 @@ def replayed(paths: Sequence[Path], *, against: str | None, fixed: bool = False)
     With `fixed`, the implementation must have none of the mistakes that they show.
     """
     if fixed and against is None:
-        raise UsageError("`fixed` is said of an implementation: name it with `against`")
+        raise UsageError("`fixed` needs an implementation: name it with `against`")
     if fixed and against is not None:
         against = f"{against.removesuffix(CORRECT)}{CORRECT}"
     traces = list(replay.files_of(paths))

@@ -135,7 +135,7 @@ def validate_log(
         begin = time.perf_counter()
         events = read_log(lines, "stdin" if log == "-" else log, instance, log_map)
         if not events:
-            raise UsageError(f"{log}: no line says anything of {model.name}")
+            raise UsageError(f"{log}: no line is an event of {model.name}")
         found = validate(instance, events, log_map, order=options.order, limits=options.limits)
     report = ValidationReport(log, model, instance, found, time.perf_counter() - begin)
     if not output.on_stdout:
@@ -212,7 +212,7 @@ def _states(report: ValidationReport) -> list[dict[str, str]]:
 def _not_checked(found: Validation) -> list[str]:
     said = [f"the order by {one.value} (--order {one.value})" for one in found.unused]
     if found.untold:
-        said.append(f"variables that the log never tells: {', '.join(found.untold)}")
+        said.append(f"variables that the log never shows: {', '.join(found.untold)}")
     return said
 
 
@@ -223,7 +223,7 @@ def _print(report: ValidationReport) -> None:
     tell(" ".join([report.model.name, *settings, *flaws]))
     word = {Verdict.VALID: "valid", Verdict.INVALID: "not valid"}.get(found.verdict)
     if found.unlogged:
-        tell(f"steps without a line are searched for: {', '.join(found.unlogged)}")
+        tell(f"unlogged steps are inferred: {', '.join(found.unlogged)}")
     tell(word or f"inconclusive: {found.limit}", fg=_COLOURS[found.verdict], bold=True)
     rate = found.passed / max(report.seconds, 1e-9)
     tell(

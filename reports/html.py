@@ -38,9 +38,9 @@ _FAULTS = {
     "restart": "processes restart",
     "drop": "messages are lost",
     "duplicate": "messages are delivered twice",
-    "partition": "the network falls apart",
-    "heal": "the network comes together again",
-    "timeout": "timers run out at any time",
+    "partition": "the network is partitioned",
+    "heal": "partitions heal",
+    "timeout": "timers expire at any time",
 }
 
 

@@ -44,7 +44,7 @@ class Implementation:
             case Standing.SURPRISING:
                 return "is not as expected"
         if any(one.expected == "wrong" for one in self.judged):
-            return "is wrong where its manifest says so"
+            return "has only the bugs its manifest lists"
         hidden = (name for one in self.judged for name in one.document.get("never_shown", ()))
         # Only the variables: the list of their hidden parts is too long for a summary.
         names = ", ".join(dict.fromkeys(re.split(r"[\[. ]", one)[0] for one in hidden))

@@ -27,7 +27,7 @@ from .repository import from_root, shown
 _SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json"
 _ROOT = "%SRCROOT%"
 _HELP = (
-    "The steps of a finding lead from the initial state to the one where this is not so, through "
+    "The steps of a finding lead from the initial state to the violation, through "
     "the lines of the spec that take them. The command in its text shows them again, with states."
 )
 Json = dict[str, Any]

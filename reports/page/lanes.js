@@ -8,7 +8,7 @@ function laneWidth(trace) {
   return Math.max(40, Math.min(7.5 * longest + 14, 300 / trace.processes.length));
 }
 
-/** The name of a process as far as there is room; its number stays, which tells it from others. */
+/** Shorten a process name to fit, keeping its number. */
 function shortened(name, width) {
   const room = Math.floor((width - 6) / 7.4);
   if (name.length <= room) return name;

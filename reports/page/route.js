@@ -2,7 +2,7 @@
 
 const PAGES = [...document.querySelectorAll("main > section")];
 
-/** What an address means: the page, the article on it if it names one, and the step. */
+/** Parse an address into the page, the article on it if it names one, and the step. */
 function parseAddress(hash) {
   let wanted = decodeURIComponent(hash.replace(/^#/, ""));
   const found = wanted.match(/\/step-(\d+)$/);

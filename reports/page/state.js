@@ -1,6 +1,6 @@
 // The state after a step: per process where there is a value for each, and the truth of properties.
 
-/** What the panel shows: what happened, where the code parts, the state, the properties. */
+/** Build the panel: the step, any divergence of the code, the state and the properties. */
 function drawState(trace, number, article) {
   const step = trace.steps[number];
   const title = number === 0 ? "Initial state" : step.text;
@@ -25,7 +25,7 @@ function drawState(trace, number, article) {
   return [...parts, truthList(trace, number)];
 }
 
-/** Text that may go on in another line behind a bracket: names of actions and messages are long. */
+/** Allow line breaks after brackets: names of actions and messages are long. */
 function breakable(text) {
   return text.split(/(?<=\()/).flatMap((part) => [part, make("wbr")]);
 }

@@ -30,7 +30,7 @@ function brief(step) {
   return text.replace(/\b(?:sender|source|src|from_|to|target|receiver|dest)=\w+(?:, )?/g, "").replace(/, \)$/, ")");
 }
 
-/** What an article about a counterexample says. */
+/** Parse the article of a counterexample. */
 function readTrace(article) {
   const table = article.querySelector("table.steps");
   const shared = article.closest("section").dataset; // most counterexamples have the same properties

@@ -10,7 +10,7 @@ EXAMPLE = (ROOT / "README.md", ROOT / "docs/how-to/attach-your-code.md")
 
 
 def block(mark: str, words: str = ".*?", document: Path | None = None) -> tuple[str, str]:
-    """What stands behind a mark in a document, and the fenced text below it."""
+    """The label of a marker in a document, and the fenced block below it."""
     pattern = rf"<!-- {mark}: ({words}) -->\n```\w*\n(.*?)```"
     pages = [document] if document else EXAMPLE
     found = re.search(pattern, "".join(one.read_text(encoding="utf-8") for one in pages), re.DOTALL)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+import json
 import zipfile
 from pathlib import Path
 
@@ -67,6 +69,7 @@ SKIPS = (
 )
 COUNTS = "class Tally:\n    value = 0\n    def count(self): self.value += 1\n"
 BREAKS = "class Tally:\n    pass\n"
+VERSIONS = functools.cache(packages.versions)  # the index never changes, and pip is slow
 RELEASES = {"0.9": BREAKS, "1.0": COUNTS, "1.1": SKIPS, "1.2": SKIPS, "1.10": COUNTS}
 
 
@@ -86,7 +89,7 @@ def release(folder: Path, version: str, code: str) -> None:
 
 @pytest.fixture(scope="module")
 def cache(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where versions are installed, once for all tests; in `wheels`, the releases there are."""
+    """The shared installation cache; `wheels` holds the available releases."""
     folder = tmp_path_factory.mktemp("cache")
     (folder / "wheels").mkdir()
     for version, code in RELEASES.items():
@@ -100,6 +103,7 @@ def trace(cache: Path, monkeypatch: pytest.MonkeyPatch, quorate: Quorate) -> Pat
     monkeypatch.setenv("PIP_CONFIG_FILE", "/dev/null")
     monkeypatch.setenv("PIP_NO_INDEX", "1")
     monkeypatch.setenv("PIP_FIND_LINKS", str(cache / "wheels"))
+    monkeypatch.setattr("quorate.cli.bisect.versions", VERSIONS)
     files = {"tally_spec.py": SPEC, "tally_adapter.py": ADAPTER, "manifest.toml": MANIFEST}
     for name, text in files.items():
         write(Path(), name, text)
@@ -121,10 +125,10 @@ def test_a_trace_is_replayed_on_several_versions_in_one_process(
 
 
 def test_the_first_bad_and_the_first_good_version_are_named(trace: Path, quorate: Quorate) -> None:
-    ran = quorate("bisect", trace, "--package", "tally")
+    ran = quorate("bisect", trace, "--package", "tally", "--json", "out.json")
     assert (ran.status, ran.err) == (0, "")
     assert "first bad:  1.1\nfirst good: 1.10\n" in ran.out
-    told = quorate("bisect", trace, "--package", "tally", "--json", "-").json
+    told = json.loads(Path("out.json").read_text())
     assert (told["first_bad"], told["first_good"], told["monotonic"]) == ("1.1", "1.10", True)
     assert told["versions"]["1.0"] == "state_mismatch"
 

@@ -49,7 +49,7 @@ def test_every_flaw_is_looked_for_where_it_shows(name: str) -> None:
 
 
 def states(out: str) -> str:
-    """How many a search met, as it says."""
+    """The state count that a search printed."""
     return out.splitlines()[2].partition(", depth")[0]
 
 

@@ -158,7 +158,7 @@ def test_the_command_shown_names_the_parameters_of_the_first_instance(
 
 
 def settled(model: Model, words: list[str]) -> Settings:
-    """What the options of a command line come to."""
+    """The settings that a command line resolves to."""
     options = dict[str, list[str]]()
     symmetry = None
     while words:

@@ -17,7 +17,7 @@ PROJECT = '[tool.quorate]\nmanifests = ["specs"]\nworkers = 1\n'
 
 @pytest.fixture(autouse=True)
 def project(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A project with a model, in the folder that the command runs in; nobody's pipeline."""
+    """A project with one model in the current folder, outside any CI environment."""
     for name in ("GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY"):
         monkeypatch.delenv(name, raising=False)
     write(Path(), "pyproject.toml", PROJECT)
@@ -86,8 +86,8 @@ def test_statuses(quorate: Quorate, change: tuple[str, str], status: int, said: 
         ("[tool.other]\n", "there is no [tool.quorate]"),
         ("[tool.quorate]\nmanifest = []\n", "did you mean 'manifests'?"),
         ("[tool.quorate]\n", "'manifests' is missing"),
-        ("[tool.quorate]\nmanifests = []\n", "`manifests` names none"),
-        ('[tool.quorate]\nmanifests = ["nowhere/*"]\n', "'nowhere/*' leads to no manifest"),
+        ("[tool.quorate]\nmanifests = []\n", "`manifests` is empty"),
+        ('[tool.quorate]\nmanifests = ["nowhere/*"]\n', "'nowhere/*' matches no manifest"),
         (PROJECT.replace("1", "0"), "workers = 0 (allowed: 1 to 64)"),
         (PROJECT + 'slow = "yes"\n', "'slow' must be true or false"),
         (PROJECT + 'trace_dir = "pyproject.toml/x"\n', "trace_dir = 'pyproject.toml/x'"),

@@ -103,7 +103,7 @@ def test_an_import_keeps_the_name_and_spares_the_file(quorate: Quorate) -> None:
     Path("found.itf.json").rename("run.2.json")
     assert "quorate-traces/run.2.itf.json" in quorate("import", "run.2.json", "--model", *LEASE).out
     ran = quorate("import", "quorate-traces/run.2.itf.json", "--model", *LEASE)
-    assert (ran.status, "would be written over" in ran.err) == (2, True)
+    assert (ran.status, "would be overwritten" in ran.err) == (2, True)
 
 
 @pytest.mark.parametrize(

@@ -138,7 +138,7 @@ def test_while_it_searches(tmp_path: Path) -> None:
 
 
 def test_after_the_answer(tmp_path: Path) -> None:
-    """Whoever reads the object may end the command: the answer stands."""
+    """An interrupt after the JSON object was written does not change the result."""
     write(tmp_path, "counter.py", COUNTER)
     there = (tmp_path / "out.json").exists
     words = ["check", "counter.py:Counter", "--json", "out.json"]

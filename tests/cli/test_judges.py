@@ -32,7 +32,7 @@ def judged(
     workers: int = 1,
     cache: bool = False,
 ) -> dict[str, Judged]:
-    """What was judged, by instance."""
+    """The results by instance."""
     traces = folder / "traces"
     found = list(judge_all(given, budget=budget, workers=workers, trace_dir=traces, cache=cache))
     assert len(found) == len(given)

@@ -50,7 +50,7 @@ def test_a_registered_model_is_what_the_whole_list_says_of_it(quorate: Quorate) 
         (("two-phase-comit",), "did you mean 'two-phase-commit'"),
         (("",), "unknown model ''"),
         (("{here}/lock.py:Lok",), "did you mean 'Lock'?"),
-        (("{here}/lock.py",), "which spec of it? write `{here}/lock.py:Class`"),
+        (("{here}/lock.py",), "expected exactly one spec; write `{here}/lock.py:Class`"),
         (("{here}/nothing.py:Lock",), "does not exist"),
         (("{here}/bad.py:Bad",), "bad.py:2"),
         (("{here}/lock.py:Lock", "more"), "unexpected extra argument"),

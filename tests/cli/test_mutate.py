@@ -62,7 +62,7 @@ def test_a_reason_says_something(tmp_path: Path) -> None:
     file = tmp_path / "manifest.toml"
     entry = 'within = "A.b"\ntext = "c"\nmistake = "d"\nbecause = " "\n'
     file.write_text(f'[model]\nname = "m"\nspec = "m:M"\ntitle = "M"\n[[survivors]]\n{entry}')
-    with pytest.raises(ManifestError, match="'because' says nothing"):
+    with pytest.raises(ManifestError, match="'because' is empty"):
         load(file)
 
 

@@ -133,7 +133,7 @@ def test_a_trace_that_ends_where_all_properties_have_values_is_not_reproduced(
 def test_nothing_holds_where_there_is_no_initial_state(quorate: Quorate, counter: Path) -> None:
     ran = quorate("check", f"{counter}:Nowhere")
     assert (ran.status, ran.out) == (2, "")
-    assert "Nowhere has no initial state: @start requires what never holds" in ran.err
+    assert "Nowhere has no initial state: the conditions of @start are never true" in ran.err
 
 
 def test_a_step_that_leaves_a_bound_is_shown_without_the_spec(quorate: Quorate) -> None:

@@ -30,7 +30,7 @@ def put_project(folder: Path) -> None:
 
 @pytest.fixture
 def project(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> Quorate:
-    """The command, in that project, and in nobody's pipeline."""
+    """The command, run in that project and outside any CI environment."""
     for name in ("GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY"):
         monkeypatch.delenv(name, raising=False)
     put_project(Path())

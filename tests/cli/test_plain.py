@@ -49,7 +49,7 @@ STYLE = re.compile(r"\x1b\[[0-9;]*[mK]")  # colours, and the end of a line that 
 
 
 def on_terminal(folder: Path, *words: str) -> str:
-    """What a terminal gets of a command, without the styles that are ours."""
+    """A command's output on a terminal, without Quorate's own styles."""
     ours, theirs = pty.openpty()
     settings = {**os.environ, "TERM": "xterm-256color", "COLUMNS": "200"}
     with subprocess.Popen(

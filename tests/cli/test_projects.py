@@ -93,7 +93,7 @@ def test_what_is_wrong_with_a_manifest_is_said_where_it_matters(
     assert "specs/third/manifest.toml: specs/manifest.toml has the same name, 'lock'" in listed.err
     assert listed.out.startswith("lock")
     write(Path(), "pyproject.toml", PROJECT.replace("specs", "nowhere"))
-    assert "'nowhere' leads to no manifest" in quorate("check", "lock").err
+    assert "'nowhere' matches no manifest" in quorate("check", "lock").err
     assert quorate("list", "voting").status == 0
 
 

@@ -203,7 +203,7 @@ PLACED = {
     "that bounds a collection": "from collections import deque\nheld = deque([], {})\n"
     "def highest():\n    return held.maxlen",
 }
-"""Where a function finds what a module took from the environment."""
+"""Places in which a module can store a value from the environment for a function."""
 MATTERS: dict[str, tuple[Edits, Edits]] = {
     # What the manifest chooses.
     "another function": ({}, one("manifest.toml", "one:small", "one:tiny")),
@@ -483,7 +483,7 @@ def edit(folder: Path, edits: Edits) -> None:
 
 
 def looked_up(folder: Path) -> tuple[bool, str]:
-    """Whether the meaning of an instance is remembered, and what it is now; then keep it."""
+    """Look up an instance's cached meaning, then compute and cache the current one."""
     manifest = load(folder / "manifest.toml")
     model = from_manifest(manifest)
     entry = manifest.instance("plain")
@@ -499,6 +499,7 @@ def looked_up(folder: Path) -> tuple[bool, str]:
 
 def apart(folder: Path, work: Callable[[], object]) -> Any:
     """The answer of a process that has imported nothing of the folder yet."""
+    verdicts.engine_version()  # computed once, and inherited
     here = os.fork()
     if here == 0:
         try:
@@ -515,7 +516,7 @@ def apart(folder: Path, work: Callable[[], object]) -> Any:
 def before_and_after(
     folder: Path, monkeypatch: pytest.MonkeyPatch, first: Edits, then: Edits
 ) -> tuple[Any, Any]:
-    """What is looked up in a project at first, and after a change."""
+    """The cache lookups in a project before and after a change."""
     for name in ("START", "MOST", "MOSTLY", "OTHER"):
         monkeypatch.setenv(name, "0")  # so that it is put back
         monkeypatch.delenv(name)

@@ -26,7 +26,7 @@ from quorate.traces.replay import follow
 
 
 def answers(*calls: tuple[str, tuple[Any, ...]]) -> list[tuple[Any, Exception | None]]:
-    """What the adapter of `raft` answers."""
+    """The replies of the served `raft` adapter."""
     asked, told = io.BytesIO(b"".join(map(pickle.dumps, calls))), io.BytesIO()
     serve("raft", "raft", asked, told)
     told.seek(0)

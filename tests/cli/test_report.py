@@ -30,7 +30,7 @@ def test_what_cannot_be_loaded_is_on_the_page_too(
     config = write(tmp_path, "ci.toml", 'manifests = ["manifest.toml"]')
     ran = quorate("report", "--config", str(config), "--out", "page.html", "--workers", "1")
     assert ran.status == 2
-    assert "Nothing but verdicts could be gathered" in Path("page.html").read_text()
+    assert "Only verdicts are available" in Path("page.html").read_text()
 
 
 def test_on_stdout_there_is_the_page_and_nothing_else(quorate: Quorate, lock: str) -> None:

@@ -1,4 +1,4 @@
-"""Where counterexamples are saved: names that stay short, and folders that cannot be written."""
+"""Saving counterexamples: short file names, and unwritable folders."""
 
 from __future__ import annotations
 
@@ -143,7 +143,7 @@ def test_an_answer_stands_without_its_file(quorate: Quorate, lock: str) -> None:
 
 @pytest.mark.skipif(not Path("/proc/self").exists(), reason="this machine has no /proc")
 def test_a_folder_that_takes_no_files_costs_no_answer(quorate: Quorate, lock: str) -> None:
-    """In /proc nobody makes files, root neither."""
+    """Even root cannot create files in /proc."""
     words = ("check", lock, "--flaw", "steal")
     ran = quorate(*words, "--json", "/proc/out.json", "--trace-dir", "kept")
     assert (ran.status, len(list(Path("kept").iterdir()))) == (1, 1)

@@ -14,11 +14,14 @@ SIMULATE = ("check", "raft", "--engine", "simulate")
 AGAINST = (*SIMULATE, "--against", "raft")
 
 
-def test_nothing_found_in_a_correct_implementation_proves_nothing(quorate: Quorate) -> None:
+def test_correct_code_is_inconclusive_with_any_number_of_workers(quorate: Quorate) -> None:
     ran = quorate(*AGAINST, "--max-depth", "20", "--json", "-")
     assert (ran.status, ran.json["verdict"], ran.json["events"]) == (3, "inconclusive", 2000)
     assert ran.json["properties"]["ElectionSafety"] == "inconclusive"
     assert any("electable" in note for note in ran.json["not_checked"])
+    parallel = quorate(*AGAINST, "--max-depth", "20", "--workers", "2", "--json", "-").json
+    for name in ("verdict", "events", "coverage"):
+        assert parallel[name] == ran.json[name]
 
 
 @pytest.mark.parametrize(
@@ -42,19 +45,11 @@ def test_a_flaw_becomes_a_trace_of_the_spec_that_replays(
     assert "reproduced" in again.out
 
 
-def test_what_happens_does_not_depend_on_the_number_of_processes(quorate: Quorate) -> None:
-    found = []
-    for workers in ("1", "2"):
-        ran = quorate(*AGAINST, "--max-depth", "20", "--workers", workers, "--json", "-")
-        found.append({name: ran.json[name] for name in ("verdict", "events", "coverage")})
-    assert found[0] == found[1]
-
-
 def test_where_the_implementation_parts_from_the_spec_is_said(quorate: Quorate) -> None:
     Path("strange.py").write_text(STRANGE, encoding="utf-8")
     ran = quorate(*SIMULATE, "--against", "strange.py:adapter")
     assert ran.status == 1
-    assert "the implementation parts from the spec" in ran.out
+    assert "the implementation diverges from the spec" in ran.out
     assert "voted_for" in ran.out
 
 
@@ -106,7 +101,7 @@ def test_a_value_outside_its_bound_is_an_error(quorate: Quorate) -> None:
         ((*SIMULATE, "--against", "rafft"), "raft"),
         (("check", "raft", "--against", "raft"), "has no --against"),
         (("check", "raft", "--seed", "1"), "has no --seed"),
-        ((*SIMULATE, "--workers", "2"), "see --against"),
+        ((*SIMULATE, "--workers", "2"), "needs --against"),
         ((*SIMULATE, "--seed", "-1"), "from 0"),
     ],
 )

@@ -21,7 +21,7 @@ PROGRAM = Path(sys.executable).parent / "quorate"
 
 
 def fail(error: BaseException) -> Status:
-    """What a failing command ends with."""
+    """The outcome of a command that fails."""
 
     def command() -> Status:
         raise error

@@ -82,7 +82,7 @@ def test_limits_make_it_inconclusive(quorate: Quorate, lease: list[str]) -> None
     ("words", "complaint"),
     [
         (["none.ndjson"], "none.ndjson: No such file or directory"),
-        (["empty.ndjson"], "empty.ndjson: no line says anything of lease.py:Lease"),
+        (["empty.ndjson"], "empty.ndjson: no line is an event of lease.py:Lease"),
         (["wrong.ndjson"], "wrong.ndjson:2:1: not a JSON object: Expecting value"),
         (["lock.ndjson", "--order", "clock"], "--order clock: line 1 has no clock"),
         (["lock.ndjson", "--order", "files"], "unknown order 'files'"),

@@ -1,4 +1,4 @@
-"""What of earlier verdicts stands after a change, and that damaged ones never do."""
+"""Cached verdicts survive irrelevant changes; damaged ones are never used."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is typed wrongly, printed by others, or meets a full disk: one message, the right status."""
+"""Bad input, stray output and full disks each give one message and the right status."""
 
 from __future__ import annotations
 

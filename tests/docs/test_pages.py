@@ -55,7 +55,7 @@ def commands(block: str) -> Iterator[tuple[str, int, str]]:
 
 
 def same(expected: str, printed: str) -> bool:
-    """Whether a text is what was said, with any lines where it says `...`."""
+    """Compare output with the expected text, in which `...` matches any lines."""
     pattern = re.escape(MEASURED.sub("*", expected)).replace(r"\.\.\." + "\\\n", "(?:.*\n)*?")
     return re.fullmatch(pattern, MEASURED.sub("*", printed)) is not None
 

@@ -71,7 +71,7 @@ def contents(*protocols: Protocol) -> Contents:
 
 
 class Page(HTMLParser):
-    """What a page has: ids, links, and elements with their attributes."""
+    """A parsed page: ids, links, and elements with their attributes."""
 
     def __init__(self, text: str) -> None:
         super().__init__()

@@ -59,7 +59,7 @@ def test_what_was_claimed_judged_and_left_out_is_told(page: str) -> None:
         "a client takes the lock while another holds it",
         "liveness: that something happens in the end",
         "held ",
-        "≠ parts at step 2",
+        "≠ diverges at step 2",
         "States of three by depth: 4 at 2 depths",
     ):
         assert told in text, told
@@ -72,11 +72,11 @@ def test_the_steps_are_a_table_that_needs_no_script(page: str) -> None:
     assert article.count("<tr") == 4
     assert "<b>holds[client1]</b> <del>False</del><ins>True</ins>" in article
     assert "✗ exclusive violated" in article
-    assert article.count("≠ parts") == 1
+    assert article.count("≠ diverges") == 1
 
 
 def text_of(page: str) -> str:
-    """What one reads."""
+    """The visible text."""
     return re.sub(r"\s+", " ", re.sub(r"<[^>]+>", " ", page[page.index("<body") :]))
 
 

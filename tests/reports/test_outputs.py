@@ -1,4 +1,4 @@
-"""What pipelines are given of judged instances: JUnit XML, SARIF, Markdown, annotations."""
+"""Output for pipelines: JUnit XML, SARIF, Markdown and annotations."""
 
 from __future__ import annotations
 
@@ -167,8 +167,9 @@ RUN = {
     "columnKind": str,
 }
 LOG = {"$schema": str, "version": str, "runs": [RUN]}
-"""What the schema of SARIF 2.1.0 requires and allows, and GitHub besides, as far as we use it (`?`:
-may be missing). GitHub refuses a file in which a location has no file."""
+"""The part of the SARIF 2.1.0 schema that we use (`?`: optional), with GitHub's additional rule
+that every location has a file.
+"""
 
 
 def fits(value: Any, shape: Any, where: str = "") -> None:
@@ -234,7 +235,7 @@ def test_sarif_has_a_location_for_what_has_no_line(judged: dict[str, Judged]) ->
 def test_paths_are_from_the_root_of_the_repository(
     judged: dict[str, Judged], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Wherever in it the command runs. What is installed is not in it."""
+    """The working folder does not matter; installed packages count as outside."""
     (tmp_path / ".git").mkdir()
     (tmp_path / "part" / "specs").mkdir(parents=True)
     monkeypatch.chdir(tmp_path / "part")
