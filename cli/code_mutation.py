@@ -6,7 +6,7 @@ A core may have several specs, each with its own adapter and options. The checks
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 
 from ..checkers.mutation.course import Part, Recorded, Stretch
@@ -19,6 +19,8 @@ from .manifest import InstanceEntry
 from .registry import Model, from_manifest, manifests
 from .replay import load
 from .settings import settle
+
+_modules = cache(implementation_modules)
 
 
 def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarget:
@@ -41,13 +43,13 @@ def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarge
 def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:
     """Yield an implementation and those of other models that share most of its modules."""
     yield model, name
-    own = set(implementation_modules(model.adapter_module(name)))
+    own = set(_modules(model.adapter_module(name)))
     for manifest in manifests().values():
         if manifest.name == model.name:
             continue
         for entry in manifest.implementations:
             other = from_manifest(manifest)
-            theirs = set(implementation_modules(other.adapter_module(entry.name)))
+            theirs = set(_modules(other.adapter_module(entry.name)))
             if 2 * len(own & theirs) >= min(len(own), len(theirs)):
                 yield other, entry.name
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import gc
+
 from .interrupts import hold
 
 
 def main() -> None:
     """Run the command and end the process with its status."""
     hold()
+    gc.set_threshold(20_000)  # imports and translation make many objects, but few cycles
     from .commands import run
 
     run()

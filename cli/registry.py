@@ -331,9 +331,8 @@ def spec_place(manifest: Manifest) -> str:
 
 def extended(model: Model) -> list[Manifest]:
     """The manifests of the suite's models whose specs this one extends, the nearest first."""
-    known = {spec_place(one): one for one in manifests().values()}
-    places = (f"{owner.__module__}:{owner.__name__}" for owner in model.spec.__mro__[1:])
-    return [known[place] for place in places if place in known]
+    bases = [one for one in model.spec.__mro__[1:] if one.__module__.startswith("quorate.models.")]
+    return [found for one in bases if (found := _manifest_of(one, sys.modules[one.__module__]))]
 
 
 def owners(model: Model, has: Callable[[Model], bool]) -> list[str]:
@@ -366,7 +365,7 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
         kind = model.properties[named].kind
         if kind != "always":
             raise ManifestError(
-                f"{manifest.path}: [model] inductive: {named} is {kind}, not an invariant"
+                f"{manifest.path}: [model] inductive: {named} ({kind}) is not an invariant"
             )
     return model
 

@@ -142,7 +142,7 @@ def test_a_manifest_says_what_is_inductive(quorate: Quorate, tmp_path: Path) -> 
     write(tmp_path, "manifest.toml", said.replace('["exclusive"]', '["exclusiv"]'))
     assert "[model] inductive: unknown property" in " ".join(quorate(*words).err.split())
     write(tmp_path, "manifest.toml", said.replace('["exclusive"]', '["held"]'))
-    assert "held is of the kind sometimes, no invariant" in quorate(*words).err
+    assert "held (sometimes) is not an invariant" in quorate(*words).err
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])

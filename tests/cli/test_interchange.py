@@ -115,7 +115,7 @@ def test_an_import_keeps_the_name_and_spares_the_file(quorate: Quorate) -> None:
         (("export", "lease.py:Lease", "--to", "mermaid"), "for a model, allowed is --to tla"),
         (("export", "lease.py:Lease", "--to", "tla", "--out", "-"), "name a folder"),
         (("import", "found.itf.json", "--model", *LEASE, "--out", "no/x"), "does not exist"),
-        (("export", "found.itf.json", "--to", "mermaid", "--set", "a=1"), "choose what of a model"),
+        (("export", "found.itf.json", "--to", "mermaid", "--set", "a=1"), "apply only to a model"),
         (
             ("export", "lease.py:Lease", "--set", "clients=1", "--to", "tla", "--out", "lease.py"),
             "not a folder",

@@ -18,7 +18,9 @@ def test_a_spec_of_ones_own(quorate: Quorate, lock: str, tmp_path: Path) -> None
     assert (ran.status, ran.err) == (0, "")
     rows = [line.split(maxsplit=1) for line in ran.out.splitlines()]
     assert rows[0] == [lock]
-    assert ["clients=2", "how many nodes, at most 5"] in [r[1].split(maxsplit=1) for r in rows[1:]]
+    assert ["clients=2", "a number of nodes, at most 5"] in [
+        r[1].split(maxsplit=1) for r in rows[1:]
+    ]
     assert ["limit=3", "a whole number, at least 1, at most 9"] in rows
     assert ["mode=fair", "fair or greedy"] in rows
     assert ["reentrant=false", "true or false"] in rows

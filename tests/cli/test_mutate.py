@@ -123,5 +123,5 @@ def test_a_new_result_takes_the_place_of_the_old_row() -> None:
     new = mutation_table.renewed(text, [result])
     assert mutation_table.rows(new)["consensus"] == "| `consensus` | 0 | 0 | 0 | 0 | 0 | 0 |"
     assert len(mutation_table.rows(new)) == len(mutation_table.rows(text))
-    with pytest.raises(UsageError, match="interrupted: it is no row"):
+    with pytest.raises(UsageError, match="interrupted and is incomplete"):
         mutation_table.renewed(text, [{**result, "interrupted": True}])

@@ -214,7 +214,7 @@ def test_what_a_manifest_leaves_out_of_an_extended_model_is_said(quorate: Quorat
     Path("ours.py").write_text(EXTENDS, encoding="utf-8")
     Path("manifest.toml").write_text(MANIFEST + OWN, encoding="utf-8")
     ours = quorate("check", "ours", "--json", "-").json
-    (note,) = [one for one in ours["not_checked"] if one.startswith("claimed only of")]
+    (note,) = [one for one in ours["not_checked"] if one.startswith("properties of base specs")]
     model = quorate("check", "two-phase-commit", "--set", "rms=3", "--json", "-").json
     left = set(note.partition(": ")[2].split(", "))
     assert left == set(model["properties"]) - set(ours["properties"])

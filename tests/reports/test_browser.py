@@ -100,7 +100,7 @@ def test_a_diagram_shows_messages_and_crashes(page: Any, address: str) -> None:
 def test_links_lead_to_what_they_name(page: Any, address: str) -> None:
     page.goto(address)
     headings = page.locator("h2:visible")
-    assert headings.all_inner_texts() == ["What was checked"]
+    assert headings.all_inner_texts() == ["Overview"]
     page.get_by_role("navigation").get_by_role("link", name="lock").click()
     assert headings.all_inner_texts() == ["A lock"]
     page.get_by_role("link", name="step 2").first.click()
@@ -118,7 +118,7 @@ def test_keys_are_explained_and_colours_can_be_chosen(page: Any, address: str) -
     light = page.evaluate(paper)
     page.get_by_label("Colours").select_option("dark")
     assert page.evaluate(paper) != light
-    page.get_by_role("heading", name="What was checked").click()
+    page.get_by_role("heading", name="Overview").click()
     page.keyboard.press("?")
     assert page.get_by_role("dialog").is_visible()
     page.keyboard.press("Escape")

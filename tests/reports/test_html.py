@@ -100,7 +100,7 @@ def test_what_is_wrong_with_code_is_red_and_what_is_not_is_green(tmp_path: Path)
     run = differs[differs.index('id="lock/code/real"') :]
     run = run[: run.index("</article>")]
     assert "release(client1)" in run
-    assert "At step 2, the code parts from the spec." in run
+    assert "At step 2, the code diverges from the spec." in run
 
 
 HOSTILE = "</script><script>alert(1)</script><img src=x onerror=alert(2)>"
