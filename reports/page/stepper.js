@@ -65,7 +65,7 @@ class Stepper {
   row(step) {
     const falls = this.falls(step);
     const lanes = step.lanes.map((mark, index) => {
-      const name = `${this.trace.lanes[index]}: ${{ same: "same state", parts: "parts here", none: "not taken" }[mark]}`;
+      const name = `${this.trace.lanes[index]}: ${{ same: "same state", parts: "diverges here", none: "not taken" }[mark]}`;
       return make("span", { class: `lane ${mark}`, title: name }, make("span", { "aria-hidden": "true" }, SYMBOLS[mark]), make("span", { class: "unseen" }, name));
     });
     const verdict = falls.length
