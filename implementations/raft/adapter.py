@@ -1,4 +1,4 @@
-"""Replays `raft` on `implementations.raft`: Figure 2, and of the options CheckQuorum only."""
+"""The adapter for the model `raft`: Figure 2 and CheckQuorum. `adapters/` has the other layers."""
 
 from __future__ import annotations
 
@@ -15,20 +15,16 @@ from ..storage import Log
 
 
 class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
-    """Servers, and the network between them. A leader sends entries in steps of their own only."""
+    """A cluster whose leader sends AppendEntries only when a step of the spec asks for it."""
 
-    members: tuple[str, ...] = ()  # the first configuration, where it is not all servers
+    members: tuple[str, ...] = ()
+    """The initial configuration; empty means all servers."""
+
     vocabulary = sessions.Vocabulary(
         spec=spec.Raft,
         sites=("servers",),
-        send=core.Send,
-        received=core.Received,
         journal=core.Journal,
-        refusal=core.ProtocolError,
-        accusation=core.RemoteError,
-        timers=sessions.TimerWords(
-            core.SetTimer, core.CancelTimer, core.TimedOut, lasts={core.Timer.HEARTBEAT: 20}
-        ),
+        timers=sessions.TimerWords(lasts={core.Timer.HEARTBEAT: 20}),
         actions={
             "time_out": lambda self, given: self.run_out(given["server"].name, core.Timer.ELECTION),
             "step_down": lambda self, given: self.hear_nobody(given["server"].name),
@@ -39,7 +35,7 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     )
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
-        """The first start is like every other, from a log: an empty one."""
+        """Start each server by recovering from an empty log."""
         super().__init__(parameters, flaws)
         terms = range(self.parameters["max_term"] + 1)
         self.common["elected"] = dict.fromkeys(terms, frozenset())
@@ -47,30 +43,39 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             self.restart(name)
 
     def recover(self, name: str, log: Log) -> tuple[core.Raft, tuple[core.Effect, ...]]:
-        """A server from its log; whatever happens to it, its clock goes on."""
-        members, now = self.members or self.names, self.clocks.shows(name)
-        return core.Raft.recover(name, members, core.Journal(log).load(), self.options(), now=now)
+        """Recover a server from its log. Its clock keeps running through a crash."""
+        members = self.members or self.names
+        records = core.Journal(log).load()
+        return core.Raft.recover(
+            name, members, records, self.options(), now=self.clocks.shows(name)
+        )
 
     def options(self) -> core.Options:
         """The variant that all servers run."""
-        flaws = frozenset(map(core.Flaw, self.flaws))
-        batch, checks = self.parameters["batch"], self.parameters["check_quorum"]
-        return core.Options(eager=False, max_batch=batch, check_quorum=checks, flaws=flaws)
+        return core.Options(
+            eager=False,
+            max_batch=self.parameters["batch"],
+            check_quorum=self.parameters["check_quorum"],
+            flaws=frozenset(map(core.Flaw, self.flaws)),
+        )
 
     def hear_nobody(self, leader: str) -> None:
-        """A leader hears nobody for a whole time-out, which begins when an earlier one ends."""
+        """Let the quorum timer expire until a whole period has passed without replies."""
         self.run_out(leader, core.Timer.QUORUM)
         if self.sites[leader].core.role is core.Role.LEADER:
             self.run_out(leader, core.Timer.QUORUM)
 
     def observe(self, site: sessions.Site) -> None:
-        """Who led in which term."""
+        """Record the leaders of each term."""
+        if site.core.role is not core.Role.LEADER:
+            return
         elected, term = self.common.get("elected", {}), site.core.current_term
-        if site.core.role is core.Role.LEADER and site.name not in elected.get(term, ()):
-            self.common["elected"] = elected | {term: {*elected.get(term, ()), site.name}}
+        leaders = elected.get(term, ())
+        if site.name not in leaders:
+            self.common["elected"] = elected | {term: {*leaders, site.name}}
 
     def unsettled(self) -> str:
-        """A leader returns, and its members follow it up to its commitIndex."""
+        """The cluster has settled once there is a leader and all members have its commitIndex."""
         cores = [site.core for site in self.sites.values() if site.up]
         up = [one.name for one in cores]
         enough = up and all(one.configuration.has_quorum(up) for one in cores)
@@ -87,30 +92,31 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         return ""
 
     def image(self, sender: str, to: str, message: core.Message) -> Any:
-        """A message with entries as the spec writes them."""
+        """Translate a message, including its entries."""
         if isinstance(message, core.AppendEntries):
             message = replace(message, entries=self.entries(message.entries))
         return super().image(sender, to, message)
 
     def entries(self, entries: Iterable[Any]) -> tuple[Any, ...]:
-        """Entries as the spec writes them: a command is the name of a value."""
+        """Translate entries. A command's data is the name of a value of the spec."""
         nodes: Any = self.translation.nodes
         return tuple(spec.Entry(one.term, nodes[one.payload.data.decode()]) for one in entries)
 
     def share(self, site: sessions.Site) -> Mapping[str, Any]:
-        """What a server shows; of its own nextIndex, which nobody reads, nothing."""
-        lost: Any = site.running or core.Raft(site.name, ())
+        """A server's variables. Its nextIndex for itself is unused, and so ignored."""
+        # A crashed server shows the volatile state of a new one.
+        volatile: Any = site.running or core.Raft(site.name, ())
         return {
             "up": site.up,
             "current_term": site.core.current_term,
             "voted_for": site.core.voted_for,
             "log": sessions.Written(site.core.history, self.entries),
-            "role": lost.role,
-            "commit_index": lost.commit_index,
-            "votes": lost.votes,
-            "repeated_votes": len(lost.votes) - len(set(lost.votes)),
-            "next_index": dict.fromkeys(self.names, 1) | lost.next_index | {site.name: IGNORE},
-            "match_index": dict.fromkeys(self.names, 0) | lost.match_index,
+            "role": volatile.role,
+            "commit_index": volatile.commit_index,
+            "votes": volatile.votes,
+            "repeated_votes": len(volatile.votes) - len(set(volatile.votes)),
+            "next_index": dict.fromkeys(self.names, 1) | volatile.next_index | {site.name: IGNORE},
+            "match_index": dict.fromkeys(self.names, 0) | volatile.match_index,
         }
 
 

@@ -1,4 +1,4 @@
-"""What the log of servers with `implementations.raft` (its `Recorder`) says of `raft`."""
+"""Maps the event logs that `Recorder` writes to steps of the model `raft`."""
 
 from __future__ import annotations
 
@@ -8,31 +8,31 @@ from ...models.raft import spec
 from ...traces.log_map import Line, LogMap
 
 VALUES = 8
-"""Values of the spec: commands are counted, and every eighth has the same."""
+"""The number of values in the spec. Commands are numbers, taken modulo this."""
 
 
 def read(line: Line) -> Line | None:
-    """A line in the words of the spec."""
+    """Translate a line to the spec's names."""
     node, state = _server(line["node"]), line.get("state")
-    told: Line = {"event": line["event"], "node": node}
+    step: Line = {"event": line["event"], "node": node}
     if "clock" in line:
-        told["clock"] = {_server(name): count for name, count in line["clock"].items()}
+        step["clock"] = {_server(name): count for name, count in line["clock"].items()}
     sent = line.get("sent", [])
     match line["event"]:
         case "Received":
-            told["event"] = _RECEIVED[line["message"]["type"]]
-            told["message"] = _message(_server(line["sender"]), line["message"])["value"]
+            step["event"] = _RECEIVED[line["message"]["type"]]
+            step["message"] = _message(_server(line["sender"]), line["message"])["value"]
         case "Send":
             sent = [line["message"]]
-            told["parameters"] = {"peer": _server(line["message"]["to"])}
-            told["event"] = "send_entries" if sent[0]["entries"] else "send_heartbeat"
+            step["parameters"] = {"peer": _server(line["message"]["to"])}
+            step["event"] = "send_entries" if sent[0]["entries"] else "send_heartbeat"
         case "ClientRequest":
-            told["parameters"] = {"value": _value(line["data"])}
+            step["parameters"] = {"value": _value(line["data"])}
     if state is not None:
-        told["state"] = _state(state)
+        step["state"] = _state(state)
     if sent:
-        told["global"] = {"network": {"adds": [_message(node, one) for one in sent]}}
-    return told
+        step["global"] = {"network": {"adds": [_message(node, one) for one in sent]}}
+    return step
 
 
 def _server(name: str) -> str:
@@ -49,7 +49,7 @@ def _entry(entry: dict[str, Any]) -> Line:
 
 
 def _message(sender: str, message: Line) -> Line:
-    """A message of the spec has its ends, and fewer fields."""
+    """Translate a message: add sender and receiver, and drop the fields that the spec lacks."""
     name = message["type"]
     fields = {one: message[one] for one in _FIELDS[name] if one in message}
     if "entries" in fields:

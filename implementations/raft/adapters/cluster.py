@@ -1,4 +1,4 @@
-"""Simulates Raft with changes of members: no trace tells the first members, or what values mean."""
+"""Simulates membership changes, with no trace to fix the first members or the values' meanings."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ..adapter import RaftSession
 
 
 class ChangingCluster(RaftSession):
-    """Mixed into the sessions with changes of members. The first servers are the newcomers."""
+    """Mixin for sessions with membership changes. The first servers are the newcomers."""
 
     switched_off: frozenset[str] = frozenset()
 
@@ -27,26 +27,31 @@ class ChangingCluster(RaftSession):
                 self.restart(name)
 
     def step(self, given: sessions.Given) -> None:
-        """Give the values their meaning first: an entry is not taken back if they have another."""
+        """Bind the step's values first, because an appended entry cannot be taken back."""
         if self.options().membership is core.Membership.NONE or not {"value", "new"} & {*given}:
             super().step(given)
             return
         known, shown = self.meanings, self.common["configurations"]
         self.meanings = sessions.Meanings(dict(known.of), dict(known.value))
-        old = self.sites[given["server"].name].core.configuration.members
         try:
-            if "new" in given:
-                new = frozenset(one.name for one in given["members"])
-                self.meanings.note(given["joint"], (old, new))
-                self.meanings.note(given["new"], (new,))
-            else:
-                meant = (old ^ {given["peer"].name},) if "peer" in given else ()
-                self.meanings.note(given["value"], meant)
+            self._bind_values(given)
             self.common["configurations"] = shown | self.meanings.of
             super().step(given)
         except (StepRefused, core.ProtocolError):
             self.meanings, self.common["configurations"] = known, shown
             raise
+
+    def _bind_values(self, given: sessions.Given) -> None:
+        """Raises StepRefused if a value already stands for something else."""
+        old = self.sites[given["server"].name].core.configuration.members
+        if "new" in given:  # reconfigure
+            new = frozenset(one.name for one in given["members"])
+            self.meanings.note(given["joint"], (old, new))
+            self.meanings.note(given["new"], (new,))
+        elif "peer" in given:  # add_server, remove_server
+            self.meanings.note(given["value"], (old ^ {given["peer"].name},))
+        else:  # client_request
+            self.meanings.note(given["value"], ())
 
     def restart(self, name: str) -> None:
         """A server that was switched off stays so."""

@@ -1,4 +1,4 @@
-"""Replays `raft-full` on `implementations.raft`: all options together."""
+"""The adapter for `raft-full`: all options together."""
 
 from __future__ import annotations
 
@@ -36,13 +36,13 @@ class FullSession(MembershipSession, SnapshotSession, ReadsSession, PreVoteSessi
     )
 
     def send(self, sender: str, to: str, message: Any) -> None:
-        """The spec lets no answer to a snapshot confirm a read, so none is asked for."""
+        """Clear the round of InstallSnapshot: in the spec, its reply confirms no read."""
         if isinstance(message, core.InstallSnapshot):
             message = replace(message, round=0)
         super().send(sender, to, message)
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables. Where there is time, `promised` says whether there is a leader."""
+        """The spec's variables. With leases, `promised` replaces `hears_leader`."""
         shown = super().state()
         if self.parameters["reads"] is not Reads.LEASE:
             return shown

@@ -1,4 +1,4 @@
-"""Replays `raft-membership` on `implementations.raft`: what `raft` is, and changes of members."""
+"""The adapter for `raft-membership`."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ KINDS = dict(zip(spec.Membership, core.Membership, strict=True))
 
 
 def content(payload: core.Command | core.Configuration) -> tuple[frozenset[str], ...]:
-    """The sets of which a majority each is needed, outgoing servers first; of a command, none."""
+    """A configuration's sets of voters, the outgoing one first. Empty for a command."""
     if isinstance(payload, core.Command):
         return ()
     return tuple(frozenset(one) for one in (payload.outgoing, payload.voters) if one)
 
 
 class MembershipSession(RaftSession):
-    """Servers whose configuration changes; the steps say which value stands for which."""
+    """A cluster with membership changes. Steps bind the spec's values to configurations."""
 
     vocabulary = replace(
         RaftSession.vocabulary,
@@ -47,18 +47,23 @@ class MembershipSession(RaftSession):
 
     @property
     def changes(self) -> bool:
-        """Whether there are changes of members at all."""
+        """True if membership changes are enabled."""
         return self.parameters["membership"] is not spec.Membership.NONE
 
     def options(self) -> core.Options:
         """The variant that all servers run; no empty entries, as the spec has none."""
-        kind, late = KINDS[self.parameters["membership"]], self.parameters["max_applied"] > 0
-        waits = {"configuration_at_apply": late, "lazy_apply": late}
-        waits["elects_by_log"] = self.parameters["elects_by_log"]
-        return replace(super().options(), membership=kind, no_op=False, **waits)
+        at_apply = self.parameters["max_applied"] > 0
+        return replace(
+            super().options(),
+            membership=KINDS[self.parameters["membership"]],
+            no_op=False,
+            configuration_at_apply=at_apply,
+            lazy_apply=at_apply,
+            elects_by_log=self.parameters["elects_by_log"],
+        )
 
     def apply(self, label: Label, before: Named, after: Named) -> None:
-        """Take a step. The first one tells who is in the first configuration."""
+        """Take a step. The initial configuration is read from the state before the first one."""
         if self.changes and not self.members:
             self.members = tuple(one.name for one in before["first"][0])
             for name in self.names:
@@ -66,15 +71,21 @@ class MembershipSession(RaftSession):
         super().apply(label, before, after)
 
     def step(self, given: sessions.Given) -> None:
-        """Take a step; its values stand for the entry that it appends, and what is to follow."""
-        ends = {name: len(site.core.log) for name, site in self.sites.items()}
+        """Take a step, and bind its values to the entry that it appends."""
+        if not self.changes or not {"value", "new"} & given.keys():
+            super().step(given)
+            return
+        leader = self.sites[self.concerned(given)]
+        length = len(leader.core.log)
         super().step(given)
-        values = [v for v in given.values() if self.changes and v in self.parameters["values"]]
-        leader = self.concerned(given) if values else self.names[0]
-        for entry in self.sites[leader].core.log[ends[leader] :][: len(values)]:
-            appended = content(entry.payload)
-            for value, meaning in zip(values, (appended, appended[-1:]), strict=False):
-                self.meanings.note(value, meaning)
+        if len(leader.core.log) <= length:
+            return  # A duplicate command is not appended.
+        appended = content(leader.core.log[length].payload)
+        if "new" in given:
+            self.meanings.note(given["joint"], appended)
+            self.meanings.note(given["new"], appended[-1:])
+        else:
+            self.meanings.note(given["value"], appended)
 
     def add(self, server: Any, peer: Any, value: Any) -> None:
         """A leader adds a server; if that was a member before, it comes back with an empty log."""
@@ -84,7 +95,7 @@ class MembershipSession(RaftSession):
             self.wipe(peer.name)
 
     def tear(self, given: sessions.Given) -> None:
-        """Entries arrive; the server crashes before its last record. Refused if they are lost."""
+        """Deliver entries and crash before the last record. Refused if recovery drops them."""
         letter = deepcopy(self.network).receive(given)
         site, trial = self.sites[letter.to], deepcopy(self.sites[letter.to])
         effects = trial.core.handle(core.Received(letter.sender, letter.message))
@@ -100,13 +111,13 @@ class MembershipSession(RaftSession):
         site.core = recovered
 
     def entries(self, entries: Iterable[Any]) -> tuple[Any, ...]:
-        """Entries as the spec writes them: a configuration, too, is a value."""
+        """Translate entries. The spec represents a configuration by a value too."""
         if not self.changes:
             return super().entries(entries)
         return tuple(Entry(e.term, self.meanings.value[content(e.payload)]) for e in entries)
 
     def share(self, site: sessions.Site) -> Mapping[str, Any]:
-        """Where configurations wait: what is applied, and the commitIndex that survives a crash."""
+        """Add lastApplied and the persistent commitIndex, if configurations wait to be applied."""
         shown = {**super().share(site), "applied": 0}
         if self.parameters["max_applied"] == 0:
             return shown
@@ -115,7 +126,7 @@ class MembershipSession(RaftSession):
         return shown | {"commit_index": self.recover(site.name, site.log)[0].commit_index}
 
     def environment(self) -> Mapping[str, Any]:
-        """The variables that belong to no server: those of `raft`, and the meaning of values."""
+        """Add the initial configuration and the meanings of the values."""
         return {
             **super().environment(),
             "configurations": dict.fromkeys(self.parameters["values"], ()) | self.meanings.of,

@@ -1,4 +1,4 @@
-"""Replays `raft-prevote` on `implementations.raft`: what `raft` is, and PreVote."""
+"""The adapter for `raft-prevote`."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ..adapter import RaftSession
 
 
 def request(sender: Node, to: Node, message: core.RequestVote) -> Any:
-    """A request for a vote, or for a pre-vote: two messages of the spec."""
+    """Translate RequestVote. The spec has a separate message for a pre-vote."""
     asked = raft.RequestVote(
         sender, to, message.term, message.last_log_index, message.last_log_term
     )
@@ -23,13 +23,13 @@ def request(sender: Node, to: Node, message: core.RequestVote) -> Any:
 
 
 def answer(sender: Node, to: Node, message: core.RequestVoteReply) -> Any:
-    """Its answer, of either kind."""
+    """Translate the reply to a vote or pre-vote request."""
     kind = spec.PreVoteReply if message.pre_vote else raft.RequestVoteReply
     return kind(sender, to, message.term, message.vote_granted)
 
 
 class PreVoteSession(RaftSession):
-    """Servers that ask before they begin a term; who asks is a follower to the spec."""
+    """A cluster with Pre-Vote. The spec regards a pre-candidate as a follower."""
 
     vocabulary = replace(
         RaftSession.vocabulary,
@@ -42,34 +42,35 @@ class PreVoteSession(RaftSession):
         return replace(super().options(), pre_vote=self.parameters["pre_vote"])
 
     def is_gone(self, name: str) -> bool:
-        """Whether a server is down for good: then nothing is in flight to it."""
+        """True if a server is down for good."""
         for_good = self.parameters["pre_vote"] and self.parameters["crash_stop"]
         return bool(for_good) and not self.sites[name].up
 
     def reaches(self, sender: str, to: str) -> bool:
-        """Whether what is sent is in flight at all."""
+        """Messages to a server that is down for good are dropped at once."""
         return not self.is_gone(to)
 
     def crash(self, name: str) -> None:
-        """A server stops, and with it what is on its way to it, if that is for good."""
+        """Crash a server. If it will not restart, drop the messages addressed to it."""
         super().crash(name)
         self.network.lose_where(lambda one: self.is_gone(one.to))
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables: what `raft` has, and three more."""
+        """Add the pre-votes, which the core keeps in `votes`, and their messages."""
         seen = super().state()
-        asks = self.each(lambda site: site.up and site.core.role is core.Role.PRE_CANDIDATE)
         roles, votes = dict(seen["role"]), dict(seen["votes"])
-        for node in asks:
-            if asks[node]:
-                roles[node], votes[node] = raft.Role.FOLLOWER, ()
-        heeds = self.parameters["pre_vote"]
+        pre_votes = dict.fromkeys(votes, ())
+        for node, role in seen["role"].items():
+            if role is core.Role.PRE_CANDIDATE:
+                roles[node] = raft.Role.FOLLOWER
+                pre_votes[node], votes[node] = votes[node], ()
+        enabled = self.parameters["pre_vote"]
         return {
             **seen,
             "role": roles,
             "votes": votes,
-            "pre_votes": {n: seen["votes"][n] if asks[n] else () for n in asks},
-            "hears_leader": self.each(lambda site: heeds and site.up and site.core.hears_leader),
+            "pre_votes": pre_votes,
+            "hears_leader": self.each(lambda site: enabled and site.up and site.core.hears_leader),
             **self.in_flight("network", "polls"),
         }
 

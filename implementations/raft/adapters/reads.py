@@ -1,4 +1,4 @@
-"""Replays `raft-reads` on `implementations.raft`: what `raft` is, and reads."""
+"""The adapter for `raft-reads`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ..adapter import RaftSession
 
 
 class ReadsSession(RaftSession):
-    """Servers and their clocks, and what clients know. Of a lease, only what it allows shows."""
+    """A cluster with clocks and reading clients. A lease is visible only by the reads it allows."""
 
     vocabulary = replace(
         RaftSession.vocabulary,
@@ -22,38 +22,46 @@ class ReadsSession(RaftSession):
         clock=core.Clock,
         actions={
             **RaftSession.vocabulary.actions,
-            **dict.fromkeys(("read", "read_under_lease"), lambda self, given: self.read(**given)),
+            "read": lambda self, given: self.read(**given),
+            "read_under_lease": lambda self, given: self.read(**given),
             "call": RaftSession.vocabulary.actions["send_heartbeat"],
             "tick": lambda self, given: self.tick(given["slow"]),
         },
         demands={"read_under_lease": core.ReadReady},
     )
 
-    asked = known = 0
-    answer: Any = None
+    asked = 0
+    """The number of ReadIndex requests so far."""
+    known = 0
+    """The highest index that any server has applied."""
+    answer: spec.Answer | None = None
+    """The answer to the latest read."""
 
     def options(self) -> core.Options:
         """The variant that all servers run; a client's entry serves as the first of a term."""
         kind = core.Reads(self.parameters["reads"].value)
-        counted = ("election_timeout", "clock_drift") if kind is core.Reads.LEASE else ()
-        times = {name: self.parameters[name] for name in counted}
-        return replace(super().options(), reads=kind, no_op=False, **times)
+        options = replace(super().options(), reads=kind, no_op=False)
+        if kind is not core.Reads.LEASE:
+            return options
+        timeout, drift = self.parameters["election_timeout"], self.parameters["clock_drift"]
+        return replace(options, election_timeout=timeout, clock_drift=drift)
 
     def read(self, server: Any) -> None:
-        """A client asks a server; what it asks again has the number that it had before."""
-        self.asked += self.parameters["reads"] is spec.Reads.READ_INDEX
+        """Send a read. The client retries under the same request number."""
+        if self.parameters["reads"] is spec.Reads.READ_INDEX:
+            self.asked += 1
         number = 1 if core.Flaw.READINDEX_ACK_REUSED.value in self.flaws else self.asked
-        confirmed_by: Any = IGNORE  # it does not show
+        confirmed_by: Any = IGNORE  # The core does not expose it.
         self.sites[server.name].memory["read"] = spec.Waiting(number, confirmed_by, self.known)
         self.feed(server.name, core.ReadRequest(1))
 
     def observe(self, site: sessions.Site) -> None:
-        """Clients know what a leader has applied for them, which nobody else applies before it."""
+        """Track the highest applied index: clients may have seen its result."""
         super().observe(site)
         self.known = max(self.known, site.core.last_applied)
 
     def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
-        """A leader answers a read from what it has applied, or gives it up."""
+        """Finish the pending read when the leader answers or abandons it."""
         super().carry_out_one(site, effect)
         if isinstance(effect, core.ReadReady | core.ReadFailed):
             read = site.memory.pop("read")
@@ -61,7 +69,7 @@ class ReadsSession(RaftSession):
                 self.answer = spec.Answer(read.known, site.core.last_applied)
 
     def image(self, sender: str, to: str, message: core.Message) -> Any:
-        """AppendEntries and its reply with their number: that of the read, or of the time."""
+        """Wrap AppendEntries and its reply with the read's number, or the lease's end."""
         image = super().image(sender, to, message)
         match message, self.parameters["reads"]:
             case core.AppendEntries(), spec.Reads.LEASE:
@@ -76,7 +84,7 @@ class ReadsSession(RaftSession):
         return image
 
     def promise(self, site: sessions.Site) -> Any:
-        """Until when a server elects nobody: it only says whether that is still to come."""
+        """The end of a server's promise not to vote. The core only shows if it is in the future."""
         leased = self.parameters["reads"] is spec.Reads.LEASE
         if not (leased and site.up and site.core.hears_leader):
             return 0
@@ -84,7 +92,7 @@ class ReadsSession(RaftSession):
         return any_of(*range(now + 1, now + self.parameters["election_timeout"] + 1))
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables: what `raft` has, and these."""
+        """Add the variables for reads and leases."""
         return {
             **super().state(),
             **self.in_flight("network", "exchanges"),

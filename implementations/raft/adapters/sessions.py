@@ -1,4 +1,4 @@
-"""Replays `raft-sessions` on `implementations.raft`: what `raft` is, and a state machine."""
+"""The adapter for `raft-sessions`."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ..adapter import RaftSession
 
 
 class ClientSession(RaftSession):
-    """Servers that execute what is committed; a value of the spec is a client with one command."""
+    """A cluster with a state machine. Each value of the spec is a client with one command."""
 
     vocabulary = replace(
         RaftSession.vocabulary,
@@ -31,14 +31,14 @@ class ClientSession(RaftSession):
         return replace(super().options(), deduplicate=self.parameters["max_executions"] > 0)
 
     def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
-        """The state machine executes a command; it refuses no retry."""
+        """Count executions. Filtering duplicates is left to the core."""
         if isinstance(effect, core.Apply):
             executed, client = site.memory.get("machine", {}), effect.command.client
             site.memory["machine"] = {**executed, client: executed.get(client, 0) + 1}
         super().carry_out_one(site, effect)
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables: what `raft` has, and how often each command was executed."""
+        """Add the number of executions of each command."""
         most = self.parameters["max_executions"]
         values = self.translation.names("values")
 

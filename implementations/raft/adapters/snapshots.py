@@ -1,4 +1,4 @@
-"""Replays `raft-snapshots` on `implementations.raft`: what `raft` is, and snapshots."""
+"""The adapter for `raft-snapshots`."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ..adapter import RaftSession
 
 
 class SnapshotSession(RaftSession):
-    """Servers, and the application that takes their snapshots: all it was told, and its state."""
+    """A cluster whose snapshots hold the compacted entries, so the whole log can be compared."""
 
     vocabulary = replace(
         RaftSession.vocabulary,
@@ -28,7 +28,7 @@ class SnapshotSession(RaftSession):
     )
 
     def compact(self, name: str) -> None:
-        """The application saves its state, which has all that was applied."""
+        """Take a snapshot of all applied entries."""
         site = self.sites[name]
         if not site.up:
             raise StepRefused(f"{name} is down")
@@ -40,26 +40,26 @@ class SnapshotSession(RaftSession):
         self.feed(name, core.Compact(applied, json.dumps(state).encode()))
 
     def carry_out_one(self, site: sessions.Site, effect: Any) -> None:
-        """The state machine goes on from a snapshot."""
+        """Restore the state machine from a snapshot."""
         super().carry_out_one(site, effect)
         if isinstance(effect, core.Restore):
             site.memory["machine"] = json.loads(effect.snapshot.data)["machine"]
 
     def whole_log(self, site: sessions.Site) -> tuple[Any, ...]:
-        """What the snapshot stands for, and the entries behind it."""
+        """The entries that the snapshot covers, followed by the log."""
         snapshot = site.core.snapshot
         covered = self.covered(snapshot) if snapshot else ()
         return (*covered, *self.entries(site.core.log))
 
     def covered(self, snapshot: core.Snapshot) -> tuple[Any, ...]:
-        """The entries that a snapshot stands for; the term of the last one is what it says."""
+        """The entries that a snapshot covers. The last one gets the snapshot's `last_term`."""
         nodes: Any = self.translation.nodes
         told = json.loads(snapshot.data)["told"]
         applied = [raft.Entry(term, nodes[name]) for term, name in told]
         return (*applied[:-1], replace(applied[-1], term=snapshot.last_term))
 
     def image(self, sender: str, to: str, message: Any) -> Any:
-        """Snapshots as the spec writes them; a reply that is not the last says that nothing is."""
+        """Translate snapshot messages. Only the final reply acknowledges an index."""
         nodes: Any = self.translation.nodes
         match message:
             case core.InstallSnapshot(term, part):
@@ -72,7 +72,7 @@ class SnapshotSession(RaftSession):
                 return super().image(sender, to, message)
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables: what `raft` has, and two more."""
+        """Add the variables for snapshots, and show each log in full."""
         return {
             **super().state(),
             "log": self.each(self.whole_log),
