@@ -59,7 +59,7 @@ def of_kind(effects: Iterable[Effect], kind: type) -> list[Any]:
 
 
 def image(core: Raft) -> str:
-    """All that a core knows, to see that nothing changed."""
+    """A core's whole state, for checking that nothing changed."""
     server = core._server
     found = {}
     for field in fields(server):
@@ -109,10 +109,10 @@ class Cluster:
         first = tuple(self.names[:voters])
         self.voters = {name: first if name in first else () for name in self.names}
         self.led: dict[int, set[str]] = {}
-        """Who has led in each term."""
+        """The leaders seen in each term."""
         self.flying: list[tuple[str, str, Message]] = []
         self.effects: list[Effect] = []
-        """Of the last step, sends and records left out."""
+        """The effects of the last step, without sends and records."""
         for name in self.names:
             self.restart(name)
 
@@ -120,7 +120,7 @@ class Cluster:
         return self.cores[str(number)]
 
     def restart(self, name: str | int, *, wipe: bool = False) -> None:
-        """Lose what was not forced, and begin again."""
+        """Crash, losing unforced records, and recover."""
         name = str(name)
         if wipe:
             self.logs[name] = MemoryLog()
@@ -129,7 +129,7 @@ class Cluster:
         self.cores[name], _ = Raft.recover(name, self.voters[name], records, self.options)
 
     def step(self, server: str | int, event: Event) -> list[Effect]:
-        """Pass an event; what is sent flies."""
+        """Handle an event, and put the messages that it sends in flight."""
         name = str(server)
         rest = Journal(self.logs[name]).write(self.cores[name].handle(event))
         self.flying += [(name, *sent) for sent in sends(rest)]
@@ -155,7 +155,7 @@ class Cluster:
         self.step(server, Heartbeat(str(to)))
 
     def find(self, kind: type, sender: int, to: int) -> tuple[str, str, Message]:
-        """The oldest such message that flies."""
+        """The oldest matching message in flight."""
         for item in self.flying:
             if item[:2] == (str(sender), str(to)) and isinstance(item[2], kind):
                 return item
@@ -179,7 +179,7 @@ class Cluster:
         self.step(to, Received(str(sender), message))
 
     def elect(self, server: int, *voters: int) -> None:
-        """A time-out, and the votes of these."""
+        """Let a server time out and collect the votes of these others."""
         self.time_out(server)
         for voter in voters:
             self.vote(server, voter)
@@ -189,7 +189,7 @@ class Cluster:
         self.deliver(VOTES, voter, server)
 
     def copy(self, server: int, to: int, *, entries: bool = True) -> None:
-        """Send what is missing (or a heartbeat), and bring the answer back."""
+        """Send missing entries (or a heartbeat), and deliver the reply."""
         if entries:
             self.replicate(server, to)
         else:
@@ -198,7 +198,7 @@ class Cluster:
         self.deliver(ACKS, to, server)
 
     def forget(self) -> None:
-        """Lose all that flies."""
+        """Drop all messages in flight."""
         self.flying.clear()
 
     def data(self, server: int) -> list[str]:

@@ -16,7 +16,7 @@ from quorate.tests.implementations.raft.cluster import (
 
 @dataclass(frozen=True)
 class Case:
-    """What a scenario shows of the correct core, and of the flawed one."""
+    """A scenario with its results for the correct core and the flawed one."""
 
     scenario: Callable[[Cluster], object]
     correct: object

@@ -23,7 +23,7 @@ READ = ReadRequest(7)
 
 
 def answered(c: Cluster) -> bool:
-    """Whether the last step answered the read."""
+    """True if the last step answered the read."""
     return ReadReady(7) in c.effects
 
 
@@ -83,7 +83,7 @@ def leader_asks_nobody(c: Cluster) -> object:
 
 
 def lease(c: Cluster, *, acknowledged: int, read: int) -> bool:
-    """A call at 0, its answer later; whether a read then is answered from the lease."""
+    """Send a heartbeat at time 0, reply later, and see if the lease covers a read."""
     c.elect(1, 2)
     c.copy(1, 2)
     c.time_out(1, Timer.HEARTBEAT)

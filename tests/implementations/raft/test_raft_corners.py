@@ -1,4 +1,4 @@
-"""What neither a run of a spec nor another test would notice if it were wrong."""
+"""Corner cases that neither the specs nor other tests cover."""
 
 from __future__ import annotations
 
@@ -227,7 +227,7 @@ def test_a_leader_of_the_own_term_cannot_overwrite_what_is_committed() -> None:
         core.handle(Received("b", AppendEntries(2, 0, 0, (entry(2, "x"),), 0)))
 
 
-# What is durable, and when
+# Durability
 
 
 def test_a_configuration_that_counts_once_applied_is_durable_before_anything_is() -> None:
@@ -241,7 +241,7 @@ def test_a_configuration_that_counts_once_applied_is_durable_before_anything_is(
 
 
 def test_a_crash_between_two_records_brings_no_configuration_back() -> None:
-    """Others may have moved on by two, and elect somebody without asking this server's majority."""
+    """Others may be two configurations ahead, with a majority disjoint from this server's."""
     options = Options(membership=Membership.SINGLE, configuration_at_apply=True)
     four, five = (Entry(1, Configuration.of(names)) for names in ("abcd", "abcde"))
     core, _ = Raft.recover("b", "abc", (), options)

@@ -1,4 +1,4 @@
-"""What is durable: records, their order, recovery after a crash at each write, kill -9."""
+"""Durability: records, their order, recovery after a crash at each write, kill -9."""
 
 from __future__ import annotations
 
@@ -169,7 +169,7 @@ def test_every_kind_of_record_is_written() -> None:
 
 
 def test_after_a_crash_at_each_write_the_rest_of_life_goes_on() -> None:
-    """What is recovered may be older than the core was, and takes the same messages."""
+    """The recovered state may be older than the lost one, but accepts the same messages."""
     writes = [
         (number, part)
         for number, effects in enumerate(_life())

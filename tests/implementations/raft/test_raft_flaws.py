@@ -5,14 +5,22 @@ Most are the shortest ways to break a property of Figure 3, up to where they cou
 
 from __future__ import annotations
 
+from unittest.mock import patch
+
 import pytest
 
 from quorate.implementations.raft import (
     AppendEntries,
+    AppendEntriesReply,
+    ClientRequest,
     Compact,
     Flaw,
     Received,
+    TimedOut,
+    Timer,
 )
+from quorate.implementations.raft.flaws import FlawedRules
+from quorate.implementations.raft.rules import Rules
 from quorate.tests.implementations.raft import (
     flaws_of_elections,
     flaws_of_membership,
@@ -24,6 +32,7 @@ from quorate.tests.implementations.raft.cluster import (
     APPENDS,
     Cluster,
     entry,
+    leader,
 )
 from quorate.tests.implementations.raft.flaw_cases import CASES, Case, play
 from quorate.tests.implementations.raft.flaws_of_snapshots import install
@@ -48,7 +57,23 @@ def test_a_flaw_is_one_guard(flaw: Flaw) -> None:
     assert play(case, {flaw}) == case.flawed
 
 
-# The masks
+def test_only_flaws_select_the_flawed_rules() -> None:
+    assert type(Cluster(1)[1]._server) is Rules
+    assert type(Cluster(1, flaws=frozenset({Flaw.MAJORITY_HALF}))[1]._server) is FlawedRules
+
+
+def test_an_eager_leader_does_not_send_for_ever_at_the_snapshot_boundary() -> None:
+    core = leader(flaws=frozenset({Flaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE}))
+    core.handle(ClientRequest(b"x"))
+    core.handle(Received("b", AppendEntriesReply(1, True, 1)))
+    core.handle(Compact(1, b"state"))
+    with patch.object(Rules, "send", side_effect=[None] * 10) as send:  # The eleventh raises.
+        core.handle(TimedOut(Timer.HEARTBEAT))
+        core.handle(TimedOut(Timer.HEARTBEAT))
+    assert send.call_count == 4
+
+
+# Flaws that mask each other
 
 
 def test_a_snapshot_that_drops_the_suffix_is_masked_by_the_check_of_commit_index() -> None:

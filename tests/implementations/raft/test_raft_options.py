@@ -1,4 +1,4 @@
-"""What options add: sections of Ongaro's dissertation."""
+"""The optional extensions; numbers are sections of Ongaro's dissertation."""
 
 from __future__ import annotations
 

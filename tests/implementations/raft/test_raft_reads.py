@@ -81,7 +81,7 @@ def test_a_refusal_within_the_term_confirms_too() -> None:
 
 
 def test_a_refusal_of_an_old_term_confirms_nothing() -> None:
-    """It says the follower's term; who called may lead in that one when the answer comes."""
+    """The reply has the follower's term, which its receiver may lead by the time it arrives."""
     core = follower(term=5)
     [(_, reply)] = sends(core.handle(Received("c", AppendEntries(4, 0, 0, (), 0, round=3))))
     assert reply == AppendEntriesReply(5, False, 0, round=0)
@@ -141,7 +141,7 @@ def test_an_answer_to_a_snapshot_confirms_as_well() -> None:
 
 
 def leased(**options: Any) -> Raft:
-    """A leader whose call at 1000 a majority has answered at 1050; the lease ends at 1090."""
+    """A majority answered the heartbeat of time 1000 at 1050, so the lease ends at 1090."""
     core = reader(Reads.LEASE, election_timeout=100, clock_drift=10, **options)
     core.handle(Clock(1000))
     [number] = rounds(core.handle(HEARTBEAT))

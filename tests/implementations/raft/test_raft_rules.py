@@ -41,7 +41,7 @@ ELECTION = TimedOut(Timer.ELECTION)
 
 
 def appended(core: Raft, *args: object, sender: str = "b") -> AppendEntriesReply:
-    """What a server answers to AppendEntries."""
+    """A server's reply to AppendEntries."""
     message = AppendEntries(*args)  # type: ignore[arg-type]
     [(to, reply)] = sends(core.handle(Received(sender, message)))
     assert to == sender

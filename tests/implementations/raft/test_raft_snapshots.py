@@ -1,4 +1,4 @@
-"""Section 7: compaction, and the rules of Figure 13 for who receives InstallSnapshot."""
+"""Section 7: compaction, and the receiver's rules for InstallSnapshot in Figure 13."""
 
 from __future__ import annotations
 

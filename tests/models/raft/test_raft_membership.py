@@ -6,9 +6,7 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.conformance import conform
 from quorate.cli import check, registry
-from quorate.implementations.raft.adapters.membership import adapter
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.membership import Membership, RaftMembership
@@ -17,7 +15,6 @@ from quorate.models.raft.spec import (
 )
 from quorate.tests.models.raft.steps import campaign, replicate
 from quorate.tests.reference_search import reference_search
-from quorate.traces import Setting, check_adapter
 
 MODEL = registry.find("raft-membership")
 
@@ -169,69 +166,3 @@ def test_the_reference_search_agrees() -> None:
     instance = check.build(MODEL, entry.parameters, entry.flaws)
     found = reference_search(instance.evaluator(), instance.ir.properties)
     assert not set(found.violated) & set(entry.properties or ())
-
-
-SMALL: dict[str, Setting] = {
-    "servers": 2,
-    "values": 2,
-    "membership": "single_server",
-    "max_term": 1,
-    "max_log": 2,
-    "max_messages": 2,
-    "max_crashes": 0,
-    "heartbeats": False,
-}
-JOINT = SMALL | {"membership": "joint", "max_messages": 1}
-LATE = SMALL | {"max_applied": 2, "max_messages": 1}
-JOINS = SMALL | {"newcomers": 1, "check_quorum": True}
-
-
-@pytest.mark.parametrize(
-    ("parameters", "size"),
-    [(SMALL, (192, 364)), (JOINT, (95, 130)), (LATE, (207, 358)), (JOINS, (288, 582))],
-    ids=["single", "joint", "late", "joins"],
-)
-def test_every_edge_of_the_graph_is_driven(
-    parameters: dict[str, Setting], size: tuple[int, int]
-) -> None:
-    instance = check.build(MODEL, parameters, ())
-    covered = conform(instance, adapter)
-    assert not covered.divergences, covered.divergences[0].reason
-    assert (covered.states, covered.driven) == size
-
-
-MORE: dict[str, Setting] = {
-    "servers": 4,
-    "newcomers": 1,
-    "values": 4,
-    "max_term": 3,
-    "max_log": 4,
-    "batch": 2,
-    "max_messages": 8,
-    "max_crashes": 0,
-}
-
-
-@pytest.mark.parametrize(
-    "given",
-    [
-        {"membership": "single_server", "max_crashes": 1},
-        {"membership": "joint", "max_crashes": 1},
-        {"membership": "single_server", "max_applied": 4},
-        {"membership": "joint", "max_applied": 4, "max_crashes": 1, "elects_by_log": True},
-    ],
-    ids=["single", "joint", "late", "late-by-log"],
-)
-def test_the_implementation_follows_the_spec(given: dict[str, Setting]) -> None:
-    """Random runs; the flawed one follows the flawed spec along the traces of the corpus."""
-    parameters = MORE | given
-    instance = check.build(MODEL, parameters, ())
-    found = check_adapter(
-        adapter,
-        instance.evaluator(),
-        ir=instance.ir,
-        parameters=parameters,
-        walks=2,
-        steps=40,
-    )
-    assert found is None, found[1].lines()

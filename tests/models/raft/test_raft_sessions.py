@@ -6,15 +6,9 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.conformance import conform
-from quorate.cli import check, registry
-from quorate.implementations.raft.adapters.sessions import adapter
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.sessions import RaftSessions
-from quorate.traces import Setting, check_adapter
-
-MODEL = registry.find("raft-sessions")
 
 
 def alone(**given: Any) -> tuple[RaftSessions, Node, Any]:
@@ -63,40 +57,3 @@ def test_the_flaw_executes_again() -> None:
     spec.client_request(server, value)
     assert spec.executed[server][value] == 2
     assert not spec.executed_once()
-
-
-@pytest.mark.parametrize(
-    ("flaws", "edges"), [((), 171), (("no_client_dedup",), 431)], ids=["correct", "R29"]
-)
-def test_every_edge_of_the_graph_is_driven(flaws: tuple[str, ...], edges: int) -> None:
-    entry = next(entry for entry in MODEL.instances if entry.name == "one-log")
-    instance = check.build(MODEL, entry.parameters, flaws)
-    found = conform(instance, adapter)
-    assert (found.edges, found.driven, found.divergences) == (edges, edges, ())
-
-
-MORE: dict[str, Setting] = {
-    "servers": 3,
-    "values": 2,
-    "max_executions": 3,
-    "max_term": 2,
-    "max_log": 3,
-    "batch": 2,
-    "max_messages": 6,
-    "max_crashes": 2,
-}
-
-
-@pytest.mark.parametrize("flaws", [(), ("no_client_dedup",)], ids=["correct", "R29"])
-def test_the_implementation_follows_the_spec(flaws: tuple[str, ...]) -> None:
-    instance = check.build(MODEL, MORE, flaws)
-    found = check_adapter(
-        adapter,
-        instance.evaluator(),
-        ir=instance.ir,
-        parameters=MORE,
-        flaws=flaws,
-        walks=3,
-        steps=60,
-    )
-    assert found is None, found[1].lines()

@@ -1,0 +1,229 @@
+"""The core takes the same steps as each layer of the spec, with and without flaws."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from quorate.checkers.conformance import conform
+from quorate.cli import registry
+from quorate.cli.instances import build
+from quorate.language import Instance
+from quorate.language.ir.nodes import Kind
+from quorate.language.labels import Label
+from quorate.traces import check_adapter
+from quorate.traces.adapter import Named, StepRefused
+from quorate.traces.compare import state_differences
+from quorate.traces.trace import stored
+
+
+def layer(model: str, settings: str, flaws: str = "") -> tuple[Instance, Any]:
+    """An instance and its adapter. `settings` are as for `--set`; later ones override earlier."""
+    found = registry.find(model)
+    words = {"true": True, "false": False}
+    pairs = (one.split("=") for one in settings.split())
+    given = {name: int(text) if text.isdigit() else words.get(text, text) for name, text in pairs}
+    adapter = found.adapter(found.manifest.implementations[0].name)
+    return build(found, given, tuple(flaws.split())), adapter
+
+
+def listed(model: str, instance: str) -> str:
+    """The settings of an instance in a manifest."""
+    (entry,) = (one for one in registry.find(model).instances if one.name == instance)
+    return " ".join(f"{name}={value}".lower() for name, value in entry.parameters.items())
+
+
+def case(name: str, settings: str, *counts: int, flaws: str = "", slow: bool = False) -> Any:
+    model, marks = name.partition("/")[0], [pytest.mark.slow] * slow
+    return pytest.param(model, settings, flaws, *counts, id=name, marks=marks)
+
+
+# Small instances: every edge of the state graph
+
+TWO = "servers=2 values=1 max_term=1 max_log=1 max_messages=1 max_crashes=0 heartbeats=false"
+THREE = f"{TWO} servers=3 max_messages=2"
+FAULTS = "max_crashes=1 lossy=true"
+PRE_VOTE = "pre_vote=true max_pre_votes=1"
+READ_INDEX = "reads=read_index max_calls=1 max_reads=1"
+LEASE = "reads=lease max_calls=1 election_timeout=2 clock_drift=1 max_time=1"
+SNAPSHOT = "max_compacted=1 max_transfers=1"
+SINGLE = "values=2 max_log=2 membership=single_server"
+JOINS = f"{SINGLE} newcomers=1"
+POLLING = f"{TWO} {PRE_VOTE} max_log=0"
+COMPACTING = f"{TWO} {SNAPSHOT} {FAULTS} max_messages=2"
+FULL = f"{TWO} {SNAPSHOT} max_log=2 max_executions=2"
+ONE_LOG = listed("raft-sessions", "one-log")
+
+GRAPHS = [
+    case("raft/terms", f"{THREE} max_term=2 max_log=0", 82, 117),
+    case("raft/entry", THREE, 604, 1200),
+    case("raft/terms-and-entry", f"{THREE} max_term=2", 3010, 6204, slow=True),
+    case("raft/two-leaders", f"{TWO} max_messages=2", 142, 312, flaws="majority_half"),
+    case("raft-prevote/heartbeats", f"{POLLING} heartbeats=true check_quorum=true", 79, 164),
+    case("raft-prevote/stop", f"{POLLING} {FAULTS} max_pre_votes=2 crash_stop=true", 377, 1716),
+    case("raft-reads/read-index", f"{TWO} {READ_INDEX} max_crashes=1", 312, 594),
+    case("raft-reads/lease", f"{TWO} {LEASE} max_time=2", 268, 462),
+    case("raft-sessions/correct", ONE_LOG, 167, 171),
+    case("raft-sessions/duplicates", ONE_LOG, 417, 431, flaws="no_client_dedup"),
+    case("raft-snapshots/faults", COMPACTING, 216, 568),
+    case("raft-snapshots/sent", listed("raft-snapshots", "a-snapshot"), 3121, 8553, slow=True),
+    case("raft-snapshots/two", f"{COMPACTING} max_log=2 max_compacted=2", 1074, 4002, slow=True),
+    case("raft-membership/single", f"{TWO} {SINGLE} max_messages=2", 192, 364),
+    case("raft-membership/joint", f"{TWO} {SINGLE} membership=joint", 95, 130),
+    case("raft-membership/at-apply", f"{TWO} {SINGLE} max_applied=2", 207, 358),
+    case("raft-membership/joins", f"{TWO} {JOINS} max_messages=2 check_quorum=true", 288, 582),
+    case("raft-full/joins", f"{FULL} {JOINS}", 240, 510),
+    case("raft-full/crash", f"{FULL} {PRE_VOTE} max_crashes=1", 830, 1878, slow=True),
+    case("raft-full/read-index", f"{FULL} {PRE_VOTE} {JOINS} {READ_INDEX}", 1442, 3392, slow=True),
+    case("raft-full/lease", f"{FULL} {LEASE} max_log=1", 124, 209, slow=True),
+    case("raft-full/lease-and-change", f"{FULL} {JOINS} {LEASE}", 4400, 13012, slow=True),
+    case("raft-full/joint", f"{FULL} {JOINS} values=3 membership=joint", 1624, 3326, slow=True),
+]
+
+
+@pytest.mark.parametrize(("model", "settings", "flaws", "states", "edges"), GRAPHS)
+def test_the_core_takes_every_edge(
+    model: str, settings: str, flaws: str, states: int, edges: int
+) -> None:
+    found = conform(*layer(model, settings, flaws))
+    assert not found.divergences
+    assert (found.states, found.edges, found.driven) == (states, edges, edges)
+
+
+def test_with_pre_vote_only_timeouts_exceed_the_bounds() -> None:
+    found = conform(*layer("raft-prevote", POLLING), beyond=True)
+    assert found.driven == found.edges
+    assert found.attempts > 100
+    assert {one.label.action for one in found.divergences if one.label} == {"time_out"}
+    assert all(one.beyond for one in found.divergences)
+
+
+def explore(instance: Instance, adapter: Any) -> Iterator[tuple[Named, Any, list[Label]]]:
+    """Compare along every edge. Yield each state, a session in it, and its enabled steps."""
+    semantics, names = instance.evaluator(), [one.name for one in instance.ir.variables]
+    (initial,) = semantics.initial_states()
+    waiting, seen = [(initial, adapter.start(dict(instance.parameters), ()))], set()
+    while waiting:
+        state, session = waiting.pop()
+        named = dict(zip(names, state, strict=True))
+        assert not state_differences(named, session.project()), session.label
+        if state not in seen:
+            seen.add(state)
+            transitions = semantics.successors(state)
+            for transition in transitions:
+                after = session.fork()
+                after.apply(transition.label, {}, {})
+                after.caused.clear()  # Saves copying it.
+                waiting.append((transition.target, after))
+            yield named, session, [transition.label for transition in transitions]
+
+
+def test_the_core_refuses_every_step_that_the_spec_forbids() -> None:
+    """Stricter than `conform(beyond=True)`, which also accepts a step that is silently ignored."""
+    settings = f"{TWO} {FAULTS} max_messages=2 heartbeats=true check_quorum=true"
+    graph = list(explore(*layer("raft", settings)))
+    edges = [label for _, _, enabled in graph for label in enabled]
+    assert (len(graph), len(edges)) == (726, 3008)
+    kinds = (Kind.TIMEOUT, Kind.REQUEST, Kind.INTERNAL, Kind.DELIVER)
+    steps = {label for label in edges if label.kind in kinds}
+    refused, out_of_bounds = set(), set()
+    for state, session, enabled in graph:
+        trial = session.fork()
+        for label in steps.difference(enabled):
+            message = dict(label.parameters).get("message")
+            if message is not None and message not in state["network"]:
+                continue
+            try:
+                trial.apply(label, {}, {})
+            except StepRefused:
+                refused.add(label.action)
+                assert not state_differences(state, trial.project()), label
+            else:
+                out_of_bounds.add(label.action)
+                terms, logs, network = map(trial.project().get, ("current_term", "log", "network"))
+                assert max(*terms.values(), *map(len, logs.values())) > 1 or len(network) > 2, label
+                trial = session.fork()
+    assert out_of_bounds == {"time_out", "client_request", "send_entries", "send_heartbeat"}
+    assert refused == {label.action for label in steps}
+
+
+# Large instances: random walks
+
+MEDIUM = "servers=3 values=1 max_term=2 max_log=2 max_messages=5 max_crashes=1"
+LARGE = f"{MEDIUM} max_term=3 max_log=3 batch=2"
+ALL_FAULTS = "max_crashes=2 lossy=true duplicating=true check_quorum=true"
+LONG_LEASE = f"{LEASE} max_calls=3 election_timeout=3 max_time=5"
+MANY_READS = f"{READ_INDEX} max_calls=3 max_reads=3"
+JOINT = "values=4 max_log=4 membership=joint max_crashes=0"
+PRE_VOTES = f"{MEDIUM} {ALL_FAULTS} {PRE_VOTE} max_term=3 max_messages=6 max_pre_votes=6"
+READS = f"{LARGE} {FAULTS} {READ_INDEX} max_log=2 max_calls=4 max_reads=4"
+LEASES = f"{LARGE} {FAULTS} {LONG_LEASE} max_log=2 max_calls=4"
+SESSIONS = f"{LARGE} values=2 max_term=2 max_messages=6 max_crashes=2 max_executions=3"
+SNAPSHOTS = f"{LARGE} lossy=true max_crashes=2 max_compacted=3 max_transfers=3"
+CHANGES = f"{LARGE} {JOINS} servers=4 values=4 max_log=4 max_messages=8"
+BY_LOG = "membership=joint max_applied=4 elects_by_log=true"
+EVERYTHING = (
+    f"{LARGE} {FAULTS} {PRE_VOTE} {JOINS} max_log=3 max_messages=4 check_quorum=true "
+    "max_pre_votes=4 max_compacted=3 max_transfers=2 max_executions=2"
+)
+
+
+def with_each(model: str, settings: str, walks: int, steps: int, *flaws: str) -> list[Any]:
+    return [case(f"{model}/{one or 'correct'}", settings, walks, steps, flaws=one) for one in flaws]
+
+
+BASE_FLAWS = registry.find("raft").flaws
+LEASE_FLAWS = ("lease_ignores_skew", "lease_from_ack_time", "no_stickiness")
+READ_FLAWS = sorted({*registry.find("raft-reads").flaws} - {*BASE_FLAWS, *LEASE_FLAWS})
+PRE_VOTE_FLAWS = ("prevote_reply_low_term_dropped low_prevote_ignored", "leader_grants_prevote")
+SNAPSHOT_FLAWS = ("snapshot_drops_suffix snapshot_ignores_commit_check", "snapshot_sets_term")
+
+WALKS = [
+    case("raft/three", MEDIUM, 6, 40),
+    case("raft/four", f"{LARGE} {ALL_FAULTS} servers=4 values=2 max_messages=9", 6, 40),
+    *with_each("raft", MEDIUM, 2, 40, *BASE_FLAWS),
+    *with_each("raft-prevote", PRE_VOTES, 2, 40, "", *PRE_VOTE_FLAWS),
+    case("raft-reads/read-index", READS, 2, 40),
+    case("raft-reads/lease", LEASES, 2, 40),
+    *with_each("raft-reads", READS, 1, 40, *READ_FLAWS),
+    *with_each("raft-reads", LEASES, 1, 40, *LEASE_FLAWS),
+    *with_each("raft-sessions", SESSIONS, 3, 60, "", "no_client_dedup"),
+    *with_each("raft-snapshots", SNAPSHOTS, 3, 60, "", *SNAPSHOT_FLAWS),
+    case("raft-membership/single", CHANGES, 2, 40),
+    case("raft-membership/joint", f"{CHANGES} membership=joint", 2, 40),
+    case("raft-membership/at-apply", f"{CHANGES} max_applied=4 max_crashes=0", 2, 40),
+    case("raft-membership/by-log", f"{CHANGES} {BY_LOG}", 2, 40),
+    case("raft-full/lease", f"{EVERYTHING} {LONG_LEASE}", 1, 30),
+    case("raft-full/joint", f"{EVERYTHING} {MANY_READS} {JOINT}", 1, 30),
+    case("raft-full/long-read-index", f"{EVERYTHING} {MANY_READS}", 20, 100, slow=True),
+    case("raft-full/long-lease", f"{EVERYTHING} {LONG_LEASE}", 20, 100, slow=True),
+    case("raft-full/long-joint", f"{EVERYTHING} {MANY_READS} {JOINT}", 20, 100, slow=True),
+    case("raft-full/long-stop", f"{EVERYTHING} {MANY_READS} crash_stop=true", 20, 100, slow=True),
+    case(
+        "raft-full/flawed",
+        f"{EVERYTHING} {JOINT}",
+        1,
+        30,
+        flaws="snapshot_without_configuration",
+        slow=True,
+    ),
+]
+
+
+@pytest.mark.parametrize(("model", "settings", "flaws", "walks", "steps"), WALKS)
+def test_the_core_follows_random_walks(
+    model: str, settings: str, flaws: str, walks: int, steps: int
+) -> None:
+    instance, adapter = layer(model, settings, flaws)
+    found = check_adapter(
+        adapter,
+        instance.evaluator(),
+        ir=instance.ir,
+        parameters=stored(instance.parameters),
+        flaws=instance.flaws,
+        walks=walks,
+        steps=steps,
+    )
+    assert found is None, found[1].lines()

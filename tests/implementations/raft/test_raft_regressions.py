@@ -1,0 +1,40 @@
+"""Conformance and simulation find the bugs that the core once had."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from quorate.implementations.raft.adapters.membership import MembershipSession
+from quorate.implementations.raft.rules import Rules
+from quorate.implementations.simulation import SETTLES
+from quorate.tests.implementations.regressions import divergences, violation
+
+pytestmark = pytest.mark.slow
+AT_APPLY: Any = {"membership": "joint", "max_applied": 3}
+
+
+def records_apart(patch: pytest.MonkeyPatch) -> None:
+    patch.setattr(Rules, "join_records", lambda self, records: None)
+    patch.setattr(Rules, "known_committed", lambda server: 0)
+
+
+def candidates_wait(patch: pytest.MonkeyPatch) -> None:
+    options = MembershipSession.options
+    patch.setattr(MembershipSession, "options", lambda s: replace(options(s), elects_by_log=False))
+
+
+def test_nothing_is_found_without_them() -> None:
+    assert divergences("raft-membership", "raft-at-apply") == 0
+    assert violation("raft-membership", seeds=20, **AT_APPLY) is None
+
+
+@pytest.mark.parametrize(
+    ("bug", "violated"), [(records_apart, "one_change_pending"), (candidates_wait, SETTLES)]
+)
+def test_both_find_the_bug(bug: Any, violated: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    bug(monkeypatch)
+    assert divergences("raft-membership", "raft-at-apply") > 0
+    assert violation("raft-membership", seeds=200, **AT_APPLY) == violated
