@@ -10,9 +10,10 @@ from pathlib import Path
 import pytest
 
 from quorate.cli import registry
-from quorate.cli.check import build, command_line
 from quorate.cli.engines import Limits
+from quorate.cli.instances import build
 from quorate.cli.registry import Model
+from quorate.cli.results import command_line
 from quorate.cli.settings import Settings, settle, stored
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, write

@@ -19,8 +19,8 @@ import pytest
 from quorate.checkers.explorer.compiled import chosen
 from quorate.checkers.explorer.meaning import Meaning, meaning
 from quorate.cli import verdicts
-from quorate.cli.check import build
 from quorate.cli.engines import Limits
+from quorate.cli.instances import build
 from quorate.cli.manifest import load
 from quorate.cli.registry import from_manifest
 from quorate.cli.settings import settle

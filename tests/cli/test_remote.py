@@ -14,8 +14,8 @@ import pytest
 
 from quorate.checkers.conformance import conform
 from quorate.cli import registry, remote
-from quorate.cli.check import build
 from quorate.cli.corpus import CORPUS
+from quorate.cli.instances import build
 from quorate.cli.interrupts import unheard
 from quorate.cli.remote import Remote, RemoteError
 from quorate.cli.replay import load

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.cli.settings import stored
 from quorate.language.labels import Trap
 from quorate.tests.cli.conftest import Quorate
@@ -27,7 +28,7 @@ def stolen(lock: str, tmp_path: Path) -> Path:
 
 def save(path: Path, model: str, outcome: Outcome = Outcome.REPRODUCED) -> Path:
     """Take the lock twice, with the flaw; as a file."""
-    instance = check.build(registry.find(model), {"clients": 2}, ("steal",))
+    instance = build(registry.find(model), {"clients": 2}, ("steal",))
     reference = instance.reference()
     (state,) = reference.initial_states()
     assert not isinstance(state, Trap)

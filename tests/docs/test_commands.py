@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from quorate.cli import registry
-from quorate.cli.check import build
 from quorate.cli.commands import load_command
 from quorate.cli.engines import ENGINES
+from quorate.cli.instances import build
 from quorate.cli.layers import select
 
 ROOT = Path(__file__).parents[2]

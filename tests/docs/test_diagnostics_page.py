@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.registry import find
 from quorate.language import SpecErrors
 from quorate.language.diagnostics import Code

@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.invariants import consensus, paxos
 from quorate.language import Set, action, deliver, instantiate, require
 from quorate.language.declarations import mark_of
@@ -168,7 +169,7 @@ LOSSY = {
 
 @pytest.mark.parametrize("flaws", [(), ("lossy_phase1_no_retry",)])
 def test_a_learner_learns_no_more_if_nobody_asks_again(flaws: tuple[str, ...]) -> None:
-    instance = check.build(registry.find("paxos-system"), LOSSY, flaws)
+    instance = build(registry.find("paxos-system"), LOSSY, flaws)
     result = explore(instance, properties=["can-learn"])
     assert [one.property for one in result.violations] == ["can-learn"] * len(flaws)
 

@@ -18,8 +18,8 @@ import tree_sitter_tlaplus
 from tree_sitter import Language, Node, Parser
 
 from quorate.benchmarks import tlc
-from quorate.cli.check import build
 from quorate.cli.export import module_of
+from quorate.cli.instances import build
 from quorate.cli.registry import find
 from quorate.cli.settings import settle
 from quorate.language import (

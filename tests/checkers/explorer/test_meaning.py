@@ -11,7 +11,7 @@ import pytest
 from quorate.checkers.explorer.meaning import Meaning, meaning
 from quorate.checkers.mutation.specs import mistakes
 from quorate.cli import registry
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.language.ir.nodes import SpecIR
 from quorate.tests.cli.specs import LOCK, write
 from quorate.tests.generated.specs import random_spec

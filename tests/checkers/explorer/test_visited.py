@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.explorer.visited import visited
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.registry import find
 from quorate.language import Instance
 from quorate.tests.reference_search import reference_search

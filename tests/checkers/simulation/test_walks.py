@@ -6,7 +6,7 @@ import pytest
 
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.simulation import walk, walks
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.registry import find
 from quorate.language import Spec, action, instantiate, witness
 

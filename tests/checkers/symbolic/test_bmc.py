@@ -20,7 +20,7 @@ from quorate.checkers.symbolic import bmc
 from quorate.checkers.symbolic.bmc import search
 from quorate.checkers.symbolic.induction import prove
 from quorate.checkers.symbolic.queries import Answer, Clock, OutOfTime, Solver
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.cli.registry import Model, find
 from quorate.cli.status import Status

@@ -14,7 +14,7 @@ import z3
 from quorate.checkers.symbolic import bits
 from quorate.checkers.symbolic.bits import Bit
 from quorate.checkers.symbolic.system import Snapshot, Step, System
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.registry import from_manifest, manifests
 from quorate.cli.settings import settle
 from quorate.language import Instance

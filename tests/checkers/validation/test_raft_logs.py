@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from quorate.checkers.validation import Order, Validation, Verdict, read_log, validate
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.registry import find
 from quorate.implementations.raft import Flaw, Options
 from quorate.language.instance import Instance

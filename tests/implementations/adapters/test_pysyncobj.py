@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.conformance import conform
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.traces import Setting, check_adapter
 
 # The library leaves a file open for the garbage collector when it reads a journal.
@@ -30,7 +31,7 @@ LARGE: dict[str, Setting] = {"servers": 3, "max_term": 3, "max_log": 5, "max_mes
 )
 def test_the_library_takes_every_step_of_the_spec(more: dict[str, Setting], edges: int) -> None:
     parameters = {**SMALL, **more}
-    instance = check.build(MODEL, parameters, ())
+    instance = build(MODEL, parameters, ())
     found = conform(instance, ADAPTER)
     assert not found.divergences
     assert (found.driven, found.edges) == (edges, edges)
@@ -39,7 +40,7 @@ def test_the_library_takes_every_step_of_the_spec(more: dict[str, Setting], edge
 def parting(more: dict[str, Setting], flaws: tuple[str, ...] = ()) -> str:
     """What a random run ends with that the library does not follow; empty if it follows all."""
     parameters = {**LARGE, **more}
-    instance = check.build(MODEL, parameters, flaws)
+    instance = build(MODEL, parameters, flaws)
     found = check_adapter(
         ADAPTER, instance.evaluator(), ir=instance.ir, parameters=parameters, walks=8, steps=40
     )

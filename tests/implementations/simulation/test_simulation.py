@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from quorate.checkers.simulation import Judge
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.registry import find
 from quorate.implementations import raft, sessions
 from quorate.implementations.raft.adapter import RaftSession

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.traces import Setting, check_adapter
 
 MODELS = (
@@ -18,7 +19,7 @@ def follows(
     name: str, parameters: dict[str, Setting], flaws: tuple[str, ...] = (), *, seed: int = 0
 ) -> None:
     model = registry.find(name)
-    instance = check.build(model, parameters, flaws)
+    instance = build(model, parameters, flaws)
     found = check_adapter(
         model.adapter("two-phase-commit"),
         instance.evaluator(),

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.cli.registry import Model
 from quorate.tests.reference_search import reference_search
@@ -24,7 +25,7 @@ QUICK = [
 
 @pytest.mark.parametrize(("model", "entry"), QUICK, ids=lambda item: item.name)
 def test_the_reference_search_agrees(model: Model, entry: InstanceEntry) -> None:
-    instance = check.build(model, entry.parameters, entry.flaws)
+    instance = build(model, entry.parameters, entry.flaws)
     found = reference_search(instance.evaluator(), instance.ir.properties)
     assert (found.distinct, found.generated, found.depth) == (
         entry.distinct,
@@ -45,7 +46,7 @@ SHORT = [
 
 @pytest.mark.parametrize(("model", "entry"), SHORT, ids=lambda item: item.name)
 def test_the_reference_search_finds_the_flaw_as_soon(model: Model, entry: InstanceEntry) -> None:
-    instance = check.build(model, entry.parameters, entry.flaws)
+    instance = build(model, entry.parameters, entry.flaws)
     wanted = [item for item in instance.ir.properties if item.name == entry.violates]
     found = reference_search(instance.evaluator(), wanted, max_states=600)
     assert found.violated == {entry.violates: entry.length}

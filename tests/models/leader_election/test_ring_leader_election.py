@@ -8,7 +8,8 @@ import math
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.language import action, instantiate, require
 from quorate.language.failures import Disabled
@@ -48,7 +49,7 @@ def test_the_formula_agrees(entry: InstanceEntry) -> None:
 
 @pytest.mark.parametrize("entry", COUNTED[:2], ids=lambda entry: entry.name)
 def test_the_reference_search_agrees(entry: InstanceEntry) -> None:
-    instance = check.build(MODEL, entry.parameters, ())
+    instance = build(MODEL, entry.parameters, ())
     found = reference_search(instance.evaluator(), instance.ir.properties)
     counts = (found.distinct, found.generated, found.depth)
     assert counts == (entry.distinct, entry.generated, entry.depth)
@@ -61,7 +62,7 @@ def test_the_reference_search_finds_the_flaw_as_soon(name: str) -> None:
     entry = MODEL.instance(name)
     clean = next(one for one in COUNTED if one.parameters == entry.parameters)
     assert clean.properties is None
-    instance = check.build(MODEL, entry.parameters, entry.flaws)
+    instance = build(MODEL, entry.parameters, entry.flaws)
     found = reference_search(instance.evaluator(), instance.ir.properties)
     assert found.violated["UniqueLeader"] == entry.length
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.language.failures import Disabled
 from quorate.models.locks.distributed import DistributedLock, Locked, Transfer
@@ -36,7 +37,7 @@ def test_the_formula_agrees(entry: InstanceEntry) -> None:
 
 def test_the_reference_search_agrees() -> None:
     entry = MODEL.instance("nodes-3")
-    instance = check.build(MODEL, entry.parameters, ())
+    instance = build(MODEL, entry.parameters, ())
     found = reference_search(instance.evaluator(), instance.ir.properties)
     counts = (found.distinct, found.generated, found.depth)
     assert counts == (entry.distinct, entry.generated, entry.depth)
@@ -47,7 +48,7 @@ def test_the_reference_search_agrees() -> None:
 @pytest.mark.parametrize("entry", FLAWED, ids=lambda entry: entry.name)
 def test_the_reference_search_finds_the_flaw_as_soon(entry: InstanceEntry) -> None:
     assert entry.parameters == MODEL.instance("nodes-3").parameters
-    instance = check.build(MODEL, entry.parameters, entry.flaws)
+    instance = build(MODEL, entry.parameters, entry.flaws)
     wanted = [p for p in instance.ir.properties if p.name == entry.violates]
     found = reference_search(instance.evaluator(), wanted, max_states=150)
     assert found.violated[entry.violates or ""] == entry.length
@@ -86,7 +87,7 @@ BROKEN = {
 
 @pytest.mark.parametrize("flaw", BROKEN)
 def test_a_flaw_breaks_the_property(flaw: str) -> None:
-    instance = check.build(MODEL, {"nodes": 3, "epochs": 4}, (flaw,))
+    instance = build(MODEL, {"nodes": 3, "epochs": 4}, (flaw,))
     for name in sorted(BROKEN[flaw]):
         result = explore(instance, properties=[name])
         assert [violation.property for violation in result.violations] == [name]

@@ -8,7 +8,8 @@ from typing import NamedTuple
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.language import deliver, instantiate, request, require
 from quorate.language.failures import Disabled
@@ -81,7 +82,7 @@ def test_a_flaw_is_found_where_the_service_is_clean_without_it(entry: InstanceEn
 
 def test_the_reference_search_finds_a_flaw_as_soon() -> None:
     entry = MODEL.instance("K02-token-given-twice")
-    instance = check.build(MODEL, entry.parameters, entry.flaws)
+    instance = build(MODEL, entry.parameters, entry.flaws)
     wanted = [p for p in instance.ir.properties if p.name == entry.violates]
     found = reference_search(instance.evaluator(), wanted, max_states=40)
     assert found.violated == {entry.violates: entry.length}

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.cli.registry import Model
 from quorate.language.instance import Instance
@@ -65,7 +66,7 @@ SMALL: list[tuple[str, str, str, dict[str, int | bool]]] = [
 
 
 def built(model: Model, entry: InstanceEntry) -> Instance:
-    return check.build(model, entry.parameters, entry.flaws)
+    return build(model, entry.parameters, entry.flaws)
 
 
 @pytest.mark.parametrize(("model", "entry"), QUICK, ids=[f"{m.name}/{e.name}" for m, e in QUICK])
@@ -86,10 +87,10 @@ def test_the_reference_search_finds_the_flaw_as_soon(
     name: str, flaw: str, broken: str, parameters: dict[str, int | bool]
 ) -> None:
     model = registry.find(name)
-    clean = check.build(model, parameters, flaws=())
+    clean = build(model, parameters, flaws=())
     (claim,) = (item for item in clean.ir.properties if item.name == broken)
     assert not reference_search(clean.evaluator(), [claim]).violated
-    instance = check.build(model, parameters, (flaw,))
+    instance = build(model, parameters, (flaw,))
     (trace,) = (v.trace for v in explore(instance, properties=[broken], once=True).violations)
     assert trace is not None
     wanted = [item for item in instance.ir.properties if item.name == broken]
@@ -114,9 +115,7 @@ def test_paxos_counts_as_tlc_does() -> None:
 
     Each quorum that permits a 2a message is a step, and so is each report in it that is the latest.
     """
-    instance = check.build(
-        registry.find("paxos"), {"acceptors": 3, "values": 2, "ballots": 2}, flaws=()
-    )
+    instance = build(registry.find("paxos"), {"acceptors": 3, "values": 2, "ballots": 2}, flaws=())
     found = reference_search(instance.evaluator())
     assert (found.distinct, found.generated, found.depth) == (3921, 23563, 17)
 
@@ -124,7 +123,7 @@ def test_paxos_counts_as_tlc_does() -> None:
 @pytest.mark.parametrize(("ballots", "classes"), [(2, 443), (3, 17_153)])
 def test_paxos_has_as_many_classes_as_other_searches_find(ballots: int, classes: int) -> None:
     parameters = {"acceptors": 3, "values": 2, "ballots": ballots}
-    instance = check.build(registry.find("paxos"), parameters, flaws=())
+    instance = build(registry.find("paxos"), parameters, flaws=())
     result = explore(instance, properties=["voting"], symmetry=True)
     assert result.distinct_states == classes
 
@@ -135,7 +134,7 @@ def test_no_number_above_its_promise_means_no_choice() -> None:
     entry = next(e for e in model.instances if e.name == "P08-accept-gt")
     small = {**entry.parameters, "ballots": 1}
     for flaws, possible in (((), True), (entry.flaws, False)):
-        instance = check.build(model, small, flaws)
+        instance = build(model, small, flaws)
         semantics = instance.evaluator()
         found = reference_search(semantics)
         chosen = {state for state in found.states if semantics.holds("can-choose", state)}

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.conformance import Agreement, conform
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.traces import Setting, check_adapter
 
 MODEL = registry.find("multi-paxos-disk-loss")
@@ -30,7 +31,7 @@ SMALL: dict[str, Setting] = {
 def test_replicas_that_lose_disks_take_every_step(
     flaws: tuple[str, ...], parameters: dict[str, Setting], size: tuple[int, int]
 ) -> None:
-    instance = check.build(MODEL, parameters, flaws)
+    instance = build(MODEL, parameters, flaws)
     found = conform(instance, MODEL.adapter("multi-paxos"))
     assert found.agreement is Agreement.CONFORMS
     assert (found.states, found.driven) == size
@@ -39,7 +40,7 @@ def test_replicas_that_lose_disks_take_every_step(
 @pytest.mark.parametrize("flaws", [(), (FLAW,)])
 def test_random_runs_agree(flaws: tuple[str, ...]) -> None:
     parameters = {**SMALL, "acceptors": 3, "commands": 2, "slots": 2, "max_losses": 2}
-    instance = check.build(MODEL, parameters, flaws)
+    instance = build(MODEL, parameters, flaws)
     found = check_adapter(
         MODEL.adapter("multi-paxos"),
         instance.evaluator(),

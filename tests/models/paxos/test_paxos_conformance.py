@@ -9,8 +9,9 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.conformance import Agreement, Conformance, Divergence, conform
-from quorate.cli import check, registry, replay
+from quorate.cli import registry, replay
 from quorate.cli.corpus import CORPUS
+from quorate.cli.instances import build
 from quorate.traces import Outcome, Setting, check_adapter
 from quorate.traces.continuation import goes_on
 from quorate.traces.replay import follow
@@ -24,7 +25,7 @@ def covered(
 ) -> Conformance:
     """The cores with some flaws, on the graph of the correct spec."""
     model, implementation = PAIRS[name]
-    instance = check.build(model, parameters, ())
+    instance = build(model, parameters, ())
     return conform(instance, model.adapter(implementation), flaws=flaws, beyond=beyond)
 
 
@@ -131,7 +132,7 @@ def test_random_runs_agree_flaw_by_flaw(
     name: str, parameters: dict[str, Setting], flaws: tuple[str, ...]
 ) -> None:
     model, implementation = PAIRS[name]
-    instance = check.build(model, parameters, flaws)
+    instance = build(model, parameters, flaws)
     found = check_adapter(
         model.adapter(implementation),
         instance.evaluator(),
@@ -160,7 +161,7 @@ def test_where_a_flaw_stops_all_progress_correct_code_goes_on(name: str, action:
     assert f"{action}(" in result.reason
 
     assert goes_on(trace, loaded.instance.evaluator(), loaded.instance.ir) is None
-    correct = check.build(loaded.model, trace.meta.parameters, ())
+    correct = build(loaded.model, trace.meta.parameters, ())
     longer = goes_on(trace, correct.evaluator(), correct.ir)
     assert longer is not None
     adapter = loaded.model.adapter(implementation)

@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.invariants.raft import committed_on_majority, leader_completeness
 from quorate.language import Node
 from quorate.language.failures import Disabled
@@ -143,7 +144,7 @@ def test_a_full_network_sends_nothing_new() -> None:
 
 def test_the_reference_search_agrees() -> None:
     entry = next(e for e in MODEL.instances if e.name == "two-servers")
-    instance = check.build(MODEL, entry.parameters, entry.flaws)
+    instance = build(MODEL, entry.parameters, entry.flaws)
     found = reference_search(instance.evaluator(), instance.ir.properties)
     figures = (found.distinct, found.generated, found.depth)
     assert figures == (entry.distinct, entry.generated, entry.depth)

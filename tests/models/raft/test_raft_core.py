@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.models.raft.calibration import RaftCore, RequestVoteRequest, RequestVoteResponse, Role
 from quorate.tests.reference_search import reference_search
@@ -21,7 +22,7 @@ def test_the_figures_of_tlc_are_in_the_manifest() -> None:
 
 @pytest.mark.parametrize("entry", SMALL, ids=lambda entry: entry.name)
 def test_the_reference_search_agrees(entry: InstanceEntry) -> None:
-    found = reference_search(check.build(MODEL, entry.parameters, entry.flaws).evaluator())
+    found = reference_search(build(MODEL, entry.parameters, entry.flaws).evaluator())
     figures = (found.distinct, found.generated, found.depth)
     assert figures == (entry.distinct, entry.generated, entry.depth)
 

@@ -8,7 +8,8 @@ from collections import Counter
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.language import Node, deliver, instantiate, require
 from quorate.language.failures import Disabled
@@ -46,7 +47,7 @@ def test_the_formula_agrees(name: str) -> None:
 
 def test_the_reference_search_agrees() -> None:
     entry = MODEL.instance("one-term")
-    instance = check.build(MODEL, entry.parameters, ())
+    instance = build(MODEL, entry.parameters, ())
     found = reference_search(instance.evaluator(), instance.ir.properties)
     counts = (found.distinct, found.generated, found.depth)
     assert counts == (entry.distinct, entry.generated, entry.depth)
@@ -137,6 +138,6 @@ def test_the_history_of_votes_adds_no_states_where_there_is_one_term() -> None:
     ],
 )
 def test_a_flaw_of_raft_is_no_step_of_elections(flaw: str, bounds: dict[str, int]) -> None:
-    instance = check.build(VOTES, {**RAFT, **bounds}, (flaw,))
+    instance = build(VOTES, {**RAFT, **bounds}, (flaw,))
     result = explore(instance, properties=["election"], symmetry=True)
     assert [violation.property for violation in result.violations] == ["election"]

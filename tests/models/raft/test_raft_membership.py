@@ -6,7 +6,8 @@ from typing import Any
 
 import pytest
 
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.membership import Membership, RaftMembership
@@ -163,6 +164,6 @@ def test_a_value_stands_for_one_thing() -> None:
 
 def test_the_reference_search_agrees() -> None:
     entry = next(e for e in MODEL.instances if e.name == "two-servers")
-    instance = check.build(MODEL, entry.parameters, entry.flaws)
+    instance = build(MODEL, entry.parameters, entry.flaws)
     found = reference_search(instance.evaluator(), instance.ir.properties)
     assert not set(found.violated) & set(entry.properties or ())

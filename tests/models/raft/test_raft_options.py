@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.language import UsageError
 from quorate.language.failures import Disabled
 from quorate.models.raft.reads import RaftReads, Reads
@@ -84,7 +85,7 @@ def test_an_option_that_is_on_and_could_do_nothing_is_refused(
     parameters = {"servers": 3, "values": 1, **ON[option]}
     for model in (registry.find(layer), registry.find("raft-full")):
         with pytest.raises(UsageError) as caught:
-            check.build(model, parameters | given, ())
+            build(model, parameters | given, ())
         assert f": {complaint}" in str(caught.value)
         name, *_ = given
         assert f"{name} = {given[name]}" in str(caught.value)

@@ -6,7 +6,8 @@ from typing import Any
 
 import pytest
 
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.prevote import PreVote, PreVoteReply, RaftPreVote, receiver
@@ -113,6 +114,6 @@ def test_a_leader_asks_for_no_pre_votes() -> None:
 
 def test_the_reference_search_agrees_that_it_is_raft() -> None:
     entry = next(e for e in registry.find("raft").instances if e.name == "two-servers")
-    found = reference_search(check.build(MODEL, entry.parameters, entry.flaws).evaluator())
+    found = reference_search(build(MODEL, entry.parameters, entry.flaws).evaluator())
     figures = (found.distinct, found.generated, found.depth)
     assert figures == (entry.distinct, entry.generated, entry.depth)

@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from quorate.cli import check, registry
+from quorate.cli import registry
+from quorate.cli.instances import build
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.snapshots import InstallSnapshot, InstallSnapshotReply, RaftSnapshots
@@ -185,6 +186,6 @@ def test_the_reference_search_agrees() -> None:
         **next(e for e in MODEL.instances if e.name == "a-snapshot").parameters,
         "servers": 2,
     }
-    instance = check.build(MODEL, parameters, ())
+    instance = build(MODEL, parameters, ())
     found = reference_search(instance.evaluator(), instance.ir.properties)
     assert (found.distinct, found.generated, found.depth) == (36, 53, 11)

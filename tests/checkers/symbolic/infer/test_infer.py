@@ -19,7 +19,7 @@ from quorate.checkers.symbolic.infer.source import module
 from quorate.checkers.symbolic.infer.truth import Literal, Truth
 from quorate.checkers.symbolic.prove.lifting import lifted
 from quorate.checkers.symbolic.queries import Clock
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.registry import from_manifest, manifests
 from quorate.language import (
     Instance,

@@ -26,7 +26,7 @@ from quorate.checkers.symbolic.prove.values import (
     Tuple,
     Variants,
 )
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.registry import from_manifest, manifests
 from quorate.language import Instance
 from quorate.language.ir.types import (

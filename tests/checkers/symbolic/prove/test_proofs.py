@@ -13,7 +13,7 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.symbolic.prove.engine import prove
 from quorate.checkers.symbolic.prove.lifting import NotGeneric, lifted
-from quorate.cli.check import build
+from quorate.cli.instances import build
 from quorate.cli.registry import Model, from_manifest, manifests
 from quorate.language import (
     Instance,
