@@ -136,10 +136,12 @@ class World:
         self._links.severed.clear()
         self._calm_since = self._now
         while run.violated is None and (work := self._open_work()):
-            taken = len(run.steps)
-            while len(run.steps) == taken and self._now < until:
+            # A restart that the adapter refuses is no step, but ends the wait for that site.
+            before = len(run.steps), len(self._restarting)
+            while (len(run.steps), len(self._restarting)) == before and self._now < until:
                 self._next()
-            if len(run.steps) == taken or taken - run.calm >= CALM_EVENTS:
+            stuck = (len(run.steps), len(self._restarting)) == before
+            if stuck or before[0] - run.calm >= CALM_EVENTS:
                 if down := [name for name, site in self._session.sites.items() if not site.up]:
                     work += f" (down for good: {', '.join(down)})"
                 run.violated, run.unsettled = run.violated or SETTLES, work

@@ -170,6 +170,17 @@ def test_a_site_whose_restart_is_refused_stays_down(tmp_path):
     assert (run.violated, run.unsettled.endswith("(down for good: server1)")) == (SETTLES, True)
 
 
+def test_a_refused_restart_is_no_open_work(tmp_path):
+    nothing_open = adapter('"a write is not safe"', '""')
+    instance, made = built(tmp_path, adapter("def recover", "def unused"), nothing_open)
+    faults = replace(NO_FAULTS, crash=1000)
+    ends = [
+        simulate(instance, made, seed=0, events=n, faults=faults, settle=True) for n in range(9)
+    ]
+    assert ends[-1].happened["crashes"]
+    assert not any(run.violated for run in ends)
+
+
 def test_work_that_takes_longer_than_the_next_request_settles(tmp_path):
     instance, made = built(
         tmp_path,
