@@ -40,7 +40,7 @@ class JsonCodec(Codec[R]):
     def encode(self, record: R) -> bytes:
         """The record as JSON with sorted keys."""
         tagged = {"record": self._names[type(record)], **(_plain(record) or {})}
-        return json.dumps(tagged, sort_keys=True, separators=(",", ":"), default=_plain).encode()
+        return _ENCODER.encode(tagged).encode()
 
     def decode(self, entry: bytes) -> R:
         """The inverse of `encode`. Raises DamagedRecordError."""
@@ -62,6 +62,9 @@ def _plain(value: Any) -> Any:
     if isinstance(value, Enum):
         return value.value
     return {one.name: getattr(value, one.name) for one in fields(value)} or None
+
+
+_ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), default=_plain)
 
 
 def _reader(kind: Any) -> _Reader:

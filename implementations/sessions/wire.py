@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum
-from functools import cached_property, lru_cache
+from functools import cached_property, lru_cache, partial
 from typing import Any, Protocol, TypeAlias, assert_never, cast
 
 from ...language import Node, Spec
@@ -38,8 +38,7 @@ receiver (nodes, or None for a site that is no node of the spec) and message, fo
 simple. None: the spec leaves them out.
 """
 
-_AS_THEY_ARE = {(BoolType, bool), (IntType, int), (NodeType, Node), (OptionType, type(None))}
-_NAMED = NodeType, str
+_Converter: TypeAlias = Callable[[Any], Value]
 
 
 def itself(value: Any) -> Any:
@@ -190,43 +189,64 @@ class Translation:
         be given as pairs, and may leave out keys (nodes or integers) whose value is None.
         Raises KeyError, ValueError or AttributeError for what does not fit.
         """
-        # Most values are plain, and each case of the `match` below costs a call.
-        given = type(kind), type(value)
-        if given in _AS_THEY_ARE or value is IGNORE:
-            return value
-        if given == _NAMED:
-            return self.nodes[self.name(value)]
-        if isinstance(value, Written):
-            return value.image()
-        if isinstance(value, AnyOf):
-            return AnyOf(tuple(self.value(kind, one) for one in value.values))
-        match kind:
-            case MapType(key, inner):
-                return self._map(key, inner, dict(value).items())
-            case BoolType():
+        return self._converter(kind)(value)
+
+    @cached_property
+    def _converters(self) -> dict[int, tuple[Type, _Converter]]:
+        """Keyed by identity, since hashing a nested type is slow. An entry keeps its type alive."""
+        return {}
+
+    def _converter(self, kind: Type) -> _Converter:
+        """The conversion to a type. It runs after every step, so the type is inspected once."""
+        if known := self._converters.get(id(kind)):
+            return known[1]
+        plain = self._plain_converter(kind)
+
+        def convert(value: Any) -> Value:
+            if value is IGNORE:
                 return value
+            if isinstance(value, Written):
+                return value.image()
+            if isinstance(value, AnyOf):
+                return AnyOf(tuple(map(convert, value.values)))
+            return plain(value)
+
+        self._converters[id(kind)] = kind, convert
+        return convert
+
+    def _plain_converter(self, kind: Type) -> _Converter:
+        match kind:
+            case BoolType():
+                return itself
             case IntType():
-                return value if isinstance(value, int) else self.number(value)
+                return lambda value: value if isinstance(value, int) else self.number(value)
             case EnumType(name):
                 member = self.shape.universe.enums[name]
-                return member(value.value if isinstance(value, Enum) else value)
+                return lambda value: member(value.value if isinstance(value, Enum) else value)
             case NodeType():
-                return value if isinstance(value, Node) else self.nodes[self.name(value)]
+                return lambda one: one if isinstance(one, Node) else self.nodes[self.name(one)]
             case OptionType(inner):
-                nothing = value is None or self._nobody(inner, value)
-                return None if nothing else self.value(inner, value)
+                some = self._converter(inner)
+                return lambda one: None if one is None or self._nobody(inner, one) else some(one)
             case RecordType(name):
-                own = isinstance(value, self.shape.universe.records[name]) and is_fixed(value)
-                return value if own else self._record(kind, lambda one: getattr(value, one))
+                record = self.shape.universe.records[name]
+                return lambda value: (
+                    value
+                    if isinstance(value, record) and is_fixed(value)
+                    else self._record(kind, partial(getattr, value))
+                )
             case UnionType(variants):
-                called = type(value).__name__
-                return self.value({one.name: one for one in variants}[called], value)
-            case SetType(element):
-                return frozenset(self.value(element, one) for one in value)
-            case SeqType(element):
-                return tuple(self.value(element, one) for one in value)
+                by_name = {one.name: self._converter(one) for one in variants}
+                return lambda value: by_name[type(value).__name__](value)
+            case SetType(element) | SeqType(element):
+                item = self._converter(element)
+                collect = frozenset if isinstance(kind, SetType) else tuple
+                return lambda value: collect(map(item, value))
             case BagType(element):
-                return FrozenBag((self.value(element, one), n) for one, n in value.items())
+                item = self._converter(element)
+                return lambda value: FrozenBag((item(one), n) for one, n in value.items())
+            case MapType(key, inner):
+                return self._map_converter(key, inner)
             case _:
                 assert_never(kind)
 
@@ -234,15 +254,15 @@ class Translation:
         make = self.shape.universe.records[kind.name]
         return make(**{name: self.value(inner, field(name)) for name, inner in kind.fields})
 
-    def _map(self, key: Type, inner: Type, items: Iterable[tuple[Any, Any]]) -> Value:
-        found: dict[Value, Value] = {}
+    def _map_converter(self, key: Type, inner: Type) -> _Converter:
+        absent: dict[Value, Value] = {}
         match key, inner:
             case NodeType(sort), OptionType():
-                found = dict.fromkeys(self.shape.universe.nodes[sort.name])
+                absent = dict.fromkeys(self.shape.universe.nodes[sort.name])
             case IntType(low, high), OptionType():
-                found = dict.fromkeys(range(low, high + 1))
-        found |= {self.value(key, one): self.value(inner, value) for one, value in items}
-        return FrozenMap(found)
+                absent = dict.fromkeys(range(low, high + 1))
+        left, right = self._converter(key), self._converter(inner)
+        return lambda pairs: FrozenMap(absent | {left(k): right(v) for k, v in dict(pairs).items()})
 
     def _nobody(self, kind: Type, value: Any) -> bool:
         if not isinstance(kind, NodeType) or isinstance(value, Node):

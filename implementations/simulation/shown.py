@@ -119,7 +119,8 @@ class Shown:
             for variable in self._common:
                 if common[variable] != commons[variable]:
                     commons[variable] = deepcopy(common[variable])
-                    self._compare(variable, common[variable], changes)
+                    value = self._session.translation.variable(variable, common[variable])
+                    self._compare(variable, value, changes)
         if self._rest:
             shown = self._session.project(self._rest)
             for variable in self._rest:
@@ -154,7 +155,7 @@ class Shown:
 
     def _compare(self, variable: str, value: Any, changes: list[Change]) -> None:
         """Compare a variable, key by key where it is a map."""
-        new, old = seen(self._session.translation.variable(variable, value)), self.now[variable]
+        new, old = seen(value), self.now[variable]
         if isinstance(new, list) and isinstance(old, list):
             for node, one in enumerate(new):
                 if _differ(one, old[node]):
