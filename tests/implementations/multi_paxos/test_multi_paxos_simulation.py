@@ -1,65 +1,130 @@
-"""One log under loss, copies, reordering, crashes and lost disks; and that the test can fail."""
+"""Multi-Paxos keeps one log under loss, duplication, reordering, crashes and lost disks."""
 
-from __future__ import annotations
+import json
+from collections import defaultdict
 
 import pytest
 
-from quorate.implementations.multi_paxos import Flaw, Noop, Options, ProtocolError
-from quorate.tests.implementations.multi_paxos.multi_paxos_simulation import Faults, run
+from quorate.implementations import multi_paxos as core
+from quorate.implementations import sessions
+from quorate.implementations.multi_paxos import Flaw, Options
+from quorate.implementations.storage import MemoryLog
+from quorate.tests.implementations.simulation.deployment import (
+    Deployment,
+    first_failure,
+    vocabulary,
+)
 
 SEEDS = range(60)
 
 
-@pytest.mark.parametrize("replicas", [1, 2, 3, 5])
-def test_agreement_order_and_progress(replicas: int) -> None:
-    for seed in SEEDS:
-        run(seed, Options(), Faults(), replicas=replicas).check_progress()
+class MultiPaxos(Deployment):
+    """Replicas, and two clients that repeat each of their four commands until it is answered."""
+
+    vocabulary = vocabulary(
+        persist=core.persist, timers=sessions.TimerWords(lasts={core.Timer.HEARTBEAT: 60})
+    )
+    options = Options()
+    events = 250
+    disks_to_lose = 0
+    lost = frozenset()
+
+    def recover(self, name, log):
+        lost = name in self.lost and not log.entries()
+        return core.Replica.recover(
+            name, self.names, self.load(log), self.options, disk_lost=lost
+        )
+
+    def start(self):
+        self.to_do = {c: [core.Command(c, n, f"{c}{n}") for n in range(1, 5)] for c in "ab"}
+        self.voters, self.chosen, self.submitted = defaultdict(set), {}, set()
+        self.order = {}
+        for name in self.names:
+            self.restart(name)
+
+    def crash(self, name):
+        super().crash(name)
+        if len(self.lost) < self.disks_to_lose and self.random.random() < 0.3:
+            self.lost |= {name}
+            self.sites[name].log = MemoryLog()
+
+    def work(self):
+        """Submit commands; sometimes take a checkpoint, or let a timer expire early."""
+        site = self.sites[self.random.choice(self.names)]
+        for command in [commands[0] for commands in self.to_do.values() if commands]:
+            self.submitted.add(command)
+            self.feed(site.name, core.Submit(command))
+        ledger = site.core.ledger
+        if ledger.executed > ledger.discarded and self.random.random() < 0.2:
+            state = json.dumps(site.memory.get("done", []))
+            self.feed(site.name, core.Checkpoint(ledger.executed, state))
+        if not self.calm and site.core.timer and self.random.random() < 0.2:
+            self.run_out(site.name, site.core.timer)
+
+    def carry_out_one(self, site, effect):
+        if isinstance(effect, core.SetTimer):
+            site.timers.clear()  # a replica has one timer
+        super().carry_out_one(site, effect)
+
+    def react(self, site, effect):
+        done = site.memory.setdefault("done", [])
+        match effect:
+            case core.Persist(core.VoteRecord(slot, _, value) as vote):
+                self.voters[vote].add(site.name)
+                if 2 * len(self.voters[vote]) > len(self.names):
+                    assert self.chosen.setdefault(slot, value) == value, "agreement"
+            case core.Execute(slot, command):
+                assert self.chosen.get(slot) == command, "executed but not chosen"
+                assert command in self.submitted, "validity"
+                assert command.operation not in done, "executed twice"
+                assert self.order.setdefault(len(done), command) == command, "order"
+                done.append(command.operation)
+                self.answer(command)
+            case core.Repeated(command):
+                assert command.operation in done, "repeated but not executed"
+                self.answer(command)
+            case core.Restore(_, state):
+                done[:] = json.loads(state)
+                assert done == [self.order[at].operation for at in range(len(done))], "order"
+
+    def answer(self, command):
+        if command in self.to_do[command.client]:
+            self.to_do[command.client].remove(command)
+
+    def open_work(self):
+        finished = all(len(site.memory.get("done", ())) == 8 for site in self.sites.values())
+        return "" if finished else "a replica has not executed every command"
 
 
-@pytest.mark.parametrize("options", [Options(window=1), Options(window=2, batch=1)])
-def test_agreement_order_and_progress_in_narrow_windows(options: Options) -> None:
-    for seed in SEEDS:
-        run(seed, options, Faults(), replicas=3).check_progress()
+@pytest.mark.parametrize(
+    ("replicas", "settings"),
+    [
+        *((replicas, {}) for replicas in (1, 2, 5)),
+        (3, {"options": Options(window=1)}),
+        (3, {"options": Options(window=2, batch=1)}),
+        (3, {"disks_to_lose": 1}),
+        (5, {"disks_to_lose": 2}),
+    ],
+)
+def test_agreement_order_and_progress(replicas, settings):
+    lost = [len(MultiPaxos.run(seed, replicas, **settings).lost) for seed in SEEDS]
+    assert max(lost) == settings.get("disks_to_lose", 0)
 
 
-@pytest.mark.parametrize(("replicas", "disks"), [(3, 1), (5, 2)])
-def test_agreement_order_and_progress_without_some_disks(replicas: int, disks: int) -> None:
-    for seed in SEEDS:
-        faults = Faults(disk_loss=disks)
-        run(seed, Options(), faults, replicas=replicas).check_progress()
+def test_three_replicas_agree_through_gaps_snapshots_and_leader_changes():
+    runs = [MultiPaxos.run(seed, 3) for seed in SEEDS]
+    assert any(core.Noop() in run.chosen.values() for run in runs)
+    assert any(site.core.ledger.checkpoint for run in runs for site in run.running())
+    assert any("Snapshot(" in run.result.log() for run in runs)
+    assert any(len({vote.ballot.proposer for vote in run.voters}) > 1 for run in runs)
 
 
-def test_what_should_happen_does() -> None:
-    """Gaps are filled, logs are truncated, replicas catch up from snapshots, clients ask twice."""
-    seen = set()
-    for seed in SEEDS:
-        world = run(seed, Options(), Faults(), replicas=3)
-        if any(isinstance(value, Noop) for _, _, value in world.votes):
-            seen.add("no-op")
-        if any(core.ledger.checkpoint for core in world.up()):
-            seen.add("checkpoint")
-        if any("Snapshot(" in event for event in world.events):
-            seen.add("snapshot")
-        if len({ballot.proposer for _, ballot, _ in world.votes}) > 1:
-            seen.add("leader change")
-    assert seen == {"no-op", "checkpoint", "snapshot", "leader change"}
+def test_same_seed_same_events():
+    assert MultiPaxos.run(7, 3).result.log() == MultiPaxos.run(7, 3).result.log()
 
 
-def test_same_seed_same_events() -> None:
-    first, second = (run(7, Options(), Faults(), replicas=3) for _ in range(2))
-    assert first.events == second.events
-
-
-FOUND = [flaw for flaw in Flaw if flaw is not Flaw.MARK_NONVOTING_REJOIN]
-
-
-@pytest.mark.parametrize("flaw", FOUND, ids=lambda flaw: flaw.value)
-def test_the_simulation_finds_flaws(flaw: Flaw) -> None:
-    """All but `mark_nonvoting_rejoin`, which takes an order that chance hardly ever does."""
-    for seed in range(200):
-        try:
-            options = Options(flaws=frozenset({flaw}))
-            run(seed, options, Faults(), replicas=3).check_progress()
-        except (AssertionError, ProtocolError):
-            return
-    pytest.fail("200 runs, and nobody noticed")
+@pytest.mark.parametrize("flaw", [one for one in Flaw if one is not Flaw.MARK_NONVOTING_REJOIN])
+def test_the_simulation_finds_flaws(flaw):
+    """The remaining flaw needs an order of events that random runs rarely take."""
+    options = Options(flaws=frozenset({flaw}))
+    assert first_failure(lambda seed: MultiPaxos.run(seed, 3, options=options), range(200))

@@ -1,74 +1,117 @@
-"""Agreement and progress under loss, copies, reordering and crashes; and that the test can fail."""
+"""Agreement, validity and progress of Paxos under loss, duplication, reordering and crashes."""
 
-from __future__ import annotations
+from collections import defaultdict
+from dataclasses import replace
 
 import pytest
 
-from quorate.implementations.paxos import Flaw, Options, ProtocolError
-from quorate.tests.implementations.paxos.paxos_simulation import Faults, World, run
+from quorate.implementations import paxos as core
+from quorate.implementations import sessions
+from quorate.implementations.paxos import Flaw, Options, Phase
+from quorate.implementations.simulation import NO_FAULTS
+from quorate.tests.implementations.simulation.deployment import (
+    ROUGH,
+    Deployment,
+    first_failure,
+    vocabulary,
+)
 
 SEEDS = range(60)
+INSTANCES = ("i0", "i1")
 
 
-@pytest.mark.parametrize("acceptors", [1, 2, 3, 5])
-def test_agreement_and_progress(acceptors: int) -> None:
-    for seed in SEEDS:
-        run(seed, Options(), Faults(), acceptors=acceptors).check_learned()
+class Paxos(Deployment):
+    """Two proposers, two learners, and acceptors. The first learner is the distinguished one."""
+
+    vocabulary = vocabulary(persist=core.persist, timers=sessions.TimerWords(lasts={"i0": 25}))
+    options = Options()
+    events = 200
+    reboots = True
+
+    def recover(self, name, log):
+        p1, p2, l1, l2, *acceptors = self.names
+        if name in acceptors:
+            return core.Acceptor.recover(name, [l1], self.load(log), self.options), ()
+        if name in (p1, p2):
+            return core.Proposer.recover(name, acceptors, self.load(log), self.options), ()
+        inform, ask = ((l2, p1, p2), (l2, p1)) if name == l1 else ((), (l1, p1))
+        return core.Learner(name, acceptors, self.options, inform=inform, ask=ask), ()
+
+    def start(self):
+        self.voters, self.proposed, self.chosen = defaultdict(set), set(), {}
+
+    def work(self):
+        """Idle proposers propose. In the calm the second gives way (2.4), and learners ask."""
+        if not self.calm and self.random.random() < 0.5:
+            # A quick restart, with the site's messages still in flight.
+            site = self.sites[self.random.choice(self.names)]
+            if site.up and self.reboots:
+                self.crash(site.name)
+                self.restart(site.name)
+        for site in self.running():
+            for instance in INSTANCES:
+                state = site.core.instance(instance)
+                if self.calm and site.name == self.names[1]:
+                    if state.phase not in (Phase.IDLE, Phase.DONE):
+                        self.feed(site.name, core.Abandon(instance))
+                elif isinstance(site.core, core.Proposer):
+                    if state.phase is Phase.IDLE and self.random.random() < 0.6:
+                        value = f"{site.name} {len(self.proposed)}"
+                        self.proposed.add((instance, value))
+                        self.feed(site.name, core.Propose(instance, value))
+                elif isinstance(site.core, core.Learner) and self.calm and not state.asking:
+                    self.feed(site.name, core.Ask(instance))
+
+    def react(self, site, effect):
+        match effect:
+            case core.Persist(core.AcceptorRecord(instance, _, core.Vote(_, value) as vote)):
+                self.voters[instance, vote].add(site.name)
+                if 2 * len(self.voters[instance, vote]) > len(self.names[4:]):
+                    assert self.chosen.setdefault(instance, value) == value, "agreement"
+                    assert (instance, value) in self.proposed, "validity"
+            case core.Learned(instance, value):
+                assert self.chosen.get(instance) == value, "learned but not chosen"
+
+    def open_work(self):
+        proposer, _, *learners = (self.sites[name].core for name in self.names[:4])
+        for instance in INSTANCES:
+            if not all(one.instance(instance).learned for one in learners):
+                return "a learner has learned nothing"
+            if proposer.instance(instance).phase is not Phase.DONE:
+                return "the proposer has not stopped"
+        return ""
 
 
 @pytest.mark.parametrize(
-    "options",
-    [Options(refusals=False), Options(promises_again=False), Options(resends=0)],
-    ids=["no refusals", "no promise twice", "no resends"],
+    ("acceptors", "options", "faults"),
+    [
+        *((acceptors, Options(), ROUGH) for acceptors in (1, 2, 3, 5)),
+        (3, Options(refusals=False), ROUGH),
+        (3, Options(promises_again=False), ROUGH),
+        (3, Options(resends=0), ROUGH),
+        (3, Options(), NO_FAULTS),
+    ],
 )
-def test_agreement_and_progress_in_every_variant(options: Options) -> None:
-    for seed in SEEDS:
-        run(seed, options, Faults(), acceptors=3).check_learned()
+def test_agreement_and_progress(acceptors, options, faults):
+    runs = (
+        Paxos.run(seed, 4 + acceptors, faults, options=options, reboots=faults is ROUGH)
+        for seed in SEEDS
+    )
+    winners = {run.chosen["i0"].split()[0] for run in runs}
+    assert len(winners) == 2
 
 
-def test_a_fault_free_run_chooses_and_informs() -> None:
-    for seed in SEEDS:
-        run(seed, Options(), Faults(0, 0, 0, 0, 0.02), acceptors=3).check_learned()
+def test_same_seed_same_events():
+    assert Paxos.run(7, 7).result.log() == Paxos.run(7, 7).result.log()
 
 
-def test_both_proposers_win_sometimes() -> None:
-    seen = set()
-    for seed in SEEDS:
-        seen |= run(seed, Options(), Faults(), acceptors=3, instances=1).learned["i0"]
-    assert {value[-2:] for value in seen} == {"p1", "p2"}
+# These need three ballots in an order that random runs rarely take.
+RARE = {Flaw.ADOPT_LOWEST, Flaw.ADOPT_ANY, Flaw.ACCEPT_KEEPS_MAXBAL, Flaw.REPORT_FIRST_ACCEPTED}
 
 
-def test_same_seed_same_events() -> None:
-    first, second = (run(7, Options(), Faults(), acceptors=3) for _ in range(2))
-    assert first.events == second.events
-
-
-CAUGHT = [
-    Flaw.FORGET_PROMISE,
-    Flaw.FORGET_ACCEPTED,
-    Flaw.DISK_LOSS,
-    Flaw.IGNORE_REPORTED,
-    Flaw.ACCEPT_WITHOUT_CHECK,
-    Flaw.PROMISE_NOT_RECORDED,
-    Flaw.ACCEPT_GT,
-    Flaw.BALLOT_REUSE,
-    Flaw.FORGET_BALLOT,
-    Flaw.PROMISES_COUNTED_TWICE,
-    Flaw.PROMISE_OF_OTHER_BALLOT,
-    Flaw.LEARNER_CROSSES_BALLOTS,
-    Flaw.QUORUM_HALF,
-    Flaw.LOSSY_PHASE1_NO_RETRY,
-]
-
-
-@pytest.mark.parametrize("flaw", CAUGHT, ids=lambda flaw: flaw.value)
-def test_the_simulation_finds_flaws(flaw: Flaw) -> None:
-    """The others need three ballots in one order that chance hardly ever takes."""
+@pytest.mark.parametrize("flaw", [flaw for flaw in Flaw if flaw not in RARE])
+def test_the_simulation_finds_flaws(flaw):
     options = Options(flaws=frozenset({flaw}), resends=0 if flaw is Flaw.ACCEPT_GT else 1)
-    for seed in range(400):
-        try:
-            world: World = run(seed, options, Faults(duplicate=0.4), acceptors=4)
-            world.check_learned()
-        except (AssertionError, ProtocolError):
-            return
-    pytest.fail("400 runs, and nobody noticed")
+    faults = replace(ROUGH, duplicate=0.4, slow=0.3)
+    size = 8 if flaw is Flaw.QUORUM_HALF else 7
+    assert first_failure(lambda seed: Paxos.run(seed, size, faults, options=options), range(400))

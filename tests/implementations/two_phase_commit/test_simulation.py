@@ -1,103 +1,187 @@
-"""Agreement under crashes, loss and duplication, in every variant; and that the test can fail."""
+"""AC1 to AC5 (BHG, chapter 7) in every variant, under crashes, loss and duplication."""
 
-from __future__ import annotations
+from collections import defaultdict
+from dataclasses import replace
 
 import pytest
 
+from quorate.implementations import sessions
+from quorate.implementations import two_phase_commit as core
+from quorate.implementations.simulation import NO_FAULTS
 from quorate.implementations.two_phase_commit import (
     Decision,
     Flaw,
     Options,
     Presumption,
-    ProtocolError,
     Termination,
     Vote,
 )
-from quorate.tests.implementations.two_phase_commit.simulation import Faults, flawed, run
+from quorate.implementations.two_phase_commit.coordinator import CoordinatorPhase
+from quorate.implementations.two_phase_commit.participant import ParticipantPhase
+from quorate.tests.implementations.simulation.deployment import (
+    ROUGH,
+    Deployment,
+    first_failure,
+    vocabulary,
+)
+from quorate.traces.adapter import StepRefused
 
 SEEDS = range(100)
 
 
-@pytest.mark.parametrize("presumption", Presumption)
-@pytest.mark.parametrize("participants", [1, 2, 3])
-def test_agreement_and_termination(presumption: Presumption, participants: int) -> None:
-    for seed in SEEDS:
-        world = run(seed, Options(presumption), Faults(), participants=participants)
-        world.check_decided()
+class Commit(Deployment):
+    """Three overlapping transactions. The first site coordinates; applications may answer late."""
+
+    vocabulary = vocabulary(persist=core.persist)
+    options = Options()
+    events = 100
+    no_votes = 0.2
+    application_remembers = True
+    working = frozenset()
+
+    def recover(self, name, log):
+        coordinator, records = self.names[0], self.load(log)
+        if name == coordinator:
+            return core.Coordinator.recover(records, self.options)
+        unfinished = [(t, coordinator) for at, t in sorted(self.working) if at == name]
+        known = unfinished if self.application_remembers else []
+        return core.Participant.recover(name, records, self.options, unfinished=known)
+
+    def start(self):
+        self.outcomes, self.votes = {}, defaultdict(list)
+
+    def work(self):
+        if self.calm:
+            self.repair()
+        for site in self.running():
+            while site.memory:
+                self.answer(site)
+        if len(self.outcomes) == 3:
+            raise StepRefused("all transactions have begun")
+        transaction = f"t{len(self.outcomes)}"
+        self.outcomes[transaction] = {}
+        for name in self.names[1:]:
+            if self.sites[name].up and self.random.random() < 0.8:
+                self.working |= {(name, transaction)}
+                self.feed(name, core.Enlist(transaction, self.names[0]))
+        if self.sites[self.names[0]].up:
+            self.feed(self.names[0], core.Request(transaction, self.names[1:]))
+
+    def observe(self, site):
+        if site.memory and self.random.random() < 0.5:
+            self.answer(site)
+
+    def answer(self, site):
+        transaction, event = site.memory.popitem()
+        if isinstance(event, core.CastVote):
+            self.votes[site.name, transaction].append(event.vote)
+        self.feed(site.name, event)
+
+    def react(self, site, effect):
+        match effect:
+            case core.VoteRequested(t):
+                self.working |= {(site.name, t)}
+                vote = Vote.NO if self.random.random() < self.no_votes else Vote.YES
+                site.memory[t] = core.CastVote(t, vote)
+            case core.DecisionReady(t):
+                site.memory[t] = core.Decide(t)
+            case core.ProceedWhenSent(t):
+                site.memory[t] = core.Proceed(t)
+            case core.Decided(t, decision):
+                self.working -= {(site.name, t)}
+                site.memory.pop(t, None)
+                assert set(self.outcomes[t].values()) <= {decision}, "AC1, AC2"
+                self.outcomes[t][site.name] = decision
+                if decision is Decision.COMMIT:
+                    assert all(self.votes[one, t] == [Vote.YES] for one in self.names[1:]), "AC3"
+
+    def open_work(self):
+        coordinator, *participants = (site.core for site in self.sites.values())
+        phases = {state.phase for one in participants for state in one.transactions.values()}
+        unfinished = coordinator.transactions or phases - {ParticipantPhase.DECIDED}
+        return "AC5" if self.stay_down or unfinished or len(self.outcomes) < 3 else ""
+
+
+class Forwarding(Commit):
+    """A synchronous network, with time-outs that outlast all forwarding."""
+
+    vocabulary = replace(
+        Commit.vocabulary, needs=(sessions.Need.NO_LOSS, sessions.Need.BOUNDED_DELAY)
+    )
+    told = frozenset()
+    """(site, transaction) pairs for which a decision was sent since the site's last time-out."""
+
+    def carry_out_one(self, site, effect):
+        match effect:
+            case core.Send(_, core.DecisionNotice(transaction)):
+                self.told |= {(name, transaction) for name in self.names}
+        super().carry_out_one(site, effect)
+
+    def run_out(self, name, key=None):
+        site, coordinator = self.sites[name], self.sites[self.names[0]].running
+        state = coordinator and coordinator.transactions.get(key)
+        may_hear = (
+            (name, key) in self.told
+            or (state and state.phase is CoordinatorPhase.COLLECTING)
+            or any(key in one.memory for one in self.running())
+        )
+        self.told -= {(name, key)}
+        if may_hear and site.core.transactions[key].phase is ParticipantPhase.UNCERTAIN:
+            self.carry_out(site, (core.SetTimer(key, core.Wait.DECISION),))
+        else:
+            super().run_out(name, key)
+
+
+def run(seed, participants, options, faults=ROUGH, **settings):
+    kind = Forwarding if options.termination is Termination.FORWARDING else Commit
+    return kind.run(seed, 1 + participants, faults, options=options, **settings)
 
 
 @pytest.mark.parametrize("presumption", Presumption)
-def test_agreement_when_the_application_forgets_what_it_was_doing(
-    presumption: Presumption,
-) -> None:
-    faults = Faults(application_remembers=False, crash=0.05, duplicate=0.5)
+@pytest.mark.parametrize(
+    ("participants", "termination", "settings"),
+    [
+        *((participants, Termination.COOPERATIVE, {}) for participants in (1, 2, 3)),
+        (
+            2,
+            Termination.COOPERATIVE,
+            {"application_remembers": False, "faults": replace(ROUGH, duplicate=0.5, crash=8)},
+        ),
+        (3, Termination.FORWARDING, {}),
+        (3, Termination.FORWARDING, {"stay_down": True}),
+    ],
+)
+def test_agreement_and_termination(presumption, participants, termination, settings):
+    seen = set()
     for seed in SEEDS:
-        run(seed, Options(presumption), faults, participants=2).check_decided()
-
-
-@pytest.mark.parametrize("presumption", Presumption)
-@pytest.mark.parametrize("restart", [False, True])
-def test_agreement_of_the_forwarding_variant(presumption: Presumption, restart: bool) -> None:
-    faults = Faults(drop=0, restart=restart, crash=0.05)
-    for seed in SEEDS:
-        run(
-            seed,
-            Options(presumption, Termination.FORWARDING),
-            faults,
-            participants=3,
-            transactions=2,
-        ).check_decided()
+        outcomes = run(seed, participants, Options(presumption, termination), **settings).outcomes
+        seen |= {decision for one in outcomes.values() for decision in one.values()}
+    assert seen == set(Decision)
 
 
 @pytest.mark.parametrize("presumption", Presumption)
 @pytest.mark.parametrize("termination", Termination)
-def test_all_yes_and_no_failure_is_commit(
-    presumption: Presumption, termination: Termination
-) -> None:
-    """AC4 of BHG: no failures and all Yes => Commit."""
+def test_all_yes_and_no_failure_is_commit(presumption, termination):
     for seed in range(30):
-        world = run(seed, Options(presumption, termination), Faults.none(), participants=3)
-        for transaction, outcomes in world.outcomes.items():
-            assert {votes[0] for votes in world.votes[transaction].values()} == {Vote.YES}
-            decided = {name for name, decision in outcomes if decision is Decision.COMMIT}
-            assert decided == {*world.names, "c"}
+        done = run(seed, 3, Options(presumption, termination), NO_FAULTS, no_votes=0)
+        assert [*done.outcomes.values()] == 3 * [dict.fromkeys(done.names, Decision.COMMIT)]
 
 
-def test_both_outcomes_occur() -> None:
-    seen = set()
-    for seed in range(30):
-        world = run(seed, Options(), Faults(), participants=2)
-        seen |= {decision for outcomes in world.outcomes.values() for _, decision in outcomes}
-    assert seen == set(Decision)
+def test_same_seed_same_events():
+    assert Commit.run(7, 4).result.log() == Commit.run(7, 4).result.log()
 
 
-def test_same_seed_same_events() -> None:
-    first = run(7, Options(), Faults(), participants=3)
-    second = run(7, Options(), Faults(), participants=3)
-    assert first.events == second.events
+VARIANTS = {
+    Flaw.PRESUMED_ABORT_FORGETS_COMMIT: Options(Presumption.ABORT),
+    Flaw.PRESUMED_COMMIT_NO_COLLECTING_RECORD: Options(Presumption.COMMIT),
+    Flaw.DELIVER_BEFORE_FORWARD: Options(termination=Termination.FORWARDING),
+}
+NOT_DRIVEN = {Flaw.BACKUP_TM_READS_STATE, Flaw.FORGET_DROPS_OUTCOME, Flaw.FORGET_NOT_FORCED}
 
 
-FLAWED = [
-    flawed(Flaw.ABORT_AFTER_YES),
-    flawed(Flaw.HEURISTIC_COMMIT),
-    flawed(Flaw.PEER_READY_MEANS_ABORT),
-    flawed(Flaw.RECOVER_READY_ABORTS),
-    flawed(Flaw.DECISION_NOT_FORCED),
-    flawed(Flaw.YES_NOT_FORCED),
-    flawed(Flaw.MISSING_VOTE),
-    flawed(Flaw.PRESUMED_ABORT_FORGETS_COMMIT, presumption=Presumption.ABORT),
-    flawed(Flaw.PRESUMED_COMMIT_NO_COLLECTING_RECORD, presumption=Presumption.COMMIT),
-    flawed(Flaw.DELIVER_BEFORE_FORWARD, termination=Termination.FORWARDING),
-]
-
-
-@pytest.mark.parametrize("options", FLAWED, ids=lambda options: next(iter(options.flaws)).value)
-def test_the_simulation_finds_every_flaw(options: Options) -> None:
-    forwarding = options.termination is Termination.FORWARDING
-    faults = Faults(drop=0 if forwarding else 0.1, crash=0.05, restart=not forwarding)
-    for seed in range(400):
-        try:
-            run(seed, options, faults, participants=2)
-        except (AssertionError, ProtocolError):
-            return
-    pytest.fail("400 runs, and nobody noticed")
+@pytest.mark.parametrize("flaw", [flaw for flaw in Flaw if flaw not in NOT_DRIVEN])
+def test_the_simulation_finds_every_flaw(flaw):
+    options = replace(VARIANTS.get(flaw, Options()), flaws=frozenset({flaw}))
+    down = flaw is Flaw.DELIVER_BEFORE_FORWARD
+    reason = first_failure(lambda seed: run(seed, 2, options, stay_down=down), range(400))
+    assert reason.startswith(("AssertionError: AC", "RemoteError"))
