@@ -1,3 +1,3 @@
-"""Real protocol modules: sans-IO cores, durable storage, and what replays traces on them."""
+"""Protocol implementations: sans-IO cores, durable storage, adapters and simulation."""
 
 from .. import moved  # noqa: F401 - keeps old import paths working

@@ -1,11 +1,11 @@
-"""Writes what happens at a node as lines that `quorate validate` reads.
+"""Writes a node's events as lines for `quorate validate`.
 
     log = EventLog("server1", open("server1.ndjson", "a"))
     clock = log.write("elected", state={"term": 3})      # send the clock along with each message
     log.write("received", heard=message.clock, message=message)
 
-Lines of several nodes may go to one file, or to a file each that are joined in any order: the
-clocks tell what came before what.
+Nodes may share a file, or have one each. Vector clocks order the events, so files can be
+concatenated in any order.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ Clock = Mapping[str, int]
 
 
 class Stream(Protocol):
-    """Where lines go."""
+    """A writable text stream."""
 
     def write(self, text: str, /) -> object:
         """Add text."""
@@ -31,7 +31,7 @@ class EventLog:
     """The events of one node, with its vector clock."""
 
     def __init__(self, node: str, stream: Stream, clock: Clock | None = None) -> None:
-        """`clock`: what an earlier run of the node ended with; a clock never goes back."""
+        """After a restart, pass the node's last `clock`: clocks must not go back."""
         self.node = node
         self.clock: dict[str, int] = {node: 0, **(clock or {})}
         self._stream = stream
@@ -39,8 +39,8 @@ class EventLog:
     def write(self, event: str, *, heard: Clock | None = None, **told: Any) -> Clock:
         """Write a line, and return the clock for the messages that the event sends.
 
-        `heard`: the clock that came with the message. What is `told` may hold dataclasses, members
-        of enumerations, sets, sequences and bytes.
+        `heard` is the clock of a received message. Other fields may hold dataclasses, enumeration
+        members, sets, sequences and bytes.
         """
         for node, count in (heard or {}).items():
             self.clock[node] = max(count, self.clock.get(node, 0))

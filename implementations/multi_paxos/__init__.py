@@ -1,9 +1,8 @@
 """Multi-Paxos as a sans-IO core: a replicated log with a leader; events in, effects out.
 
-A driver owns one `Replica` a process, made by `Replica.recover`. It passes what happens to `handle`
-and carries out the effects in order, each completely before the next: a forced `Persist` has
-returned from the device before the `Send` behind it leaves. The application executes commands as
-`Execute` brings them, hands over a `Checkpoint` now and then, and answers clients.
+Each process creates one `Replica` with `Replica.recover`, and drives it as described in
+`implementations.contract`. The application executes each `Execute`, takes a `Checkpoint` now and
+then, and answers clients.
 
 Network: messages may be lost, duplicated, reordered and delayed without limit, across restarts too;
 they are not forged or altered. Safety does not rest on clocks. A leader returns once a majority of
@@ -13,10 +12,9 @@ Disk: a crash may come between any two effects. It leaves a prefix of the record
 whole, up to the last forced record at least. A replica that has lost its log, acceptor or not, must
 be recovered with `disk_lost`.
 
-The protocol is that of Lamport, "Paxos Made Simple" (2001), section 3: phase 1 once for all slots,
-re-proposals slot by slot, no-ops in gaps. Leaders are found by time-out, replicas that lag ask
-whoever is ahead, and a client's command is executed once, however often it is submitted. Which
-processes are members does not change.
+The protocol follows Lamport, "Paxos Made Simple" (2001), section 3: phase 1 once for all slots,
+re-proposals slot by slot, no-ops in gaps. Leaders are elected by time-out, lagging replicas catch
+up from peers, and a command is executed once however often it is submitted. Membership is fixed.
 """
 
 from ..contract import (

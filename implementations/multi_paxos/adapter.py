@@ -1,10 +1,10 @@
 """Replays `multi-paxos` on `implementations.multi_paxos`.
 
-Acceptors of the spec are replicas that vote, its replicas are replicas that do not, and the leader
-of a ballot, whom the spec does not name, is one more, which leads in that ballot only.
+The spec's acceptors are voting replicas, and its replicas are non-voting ones. The spec does not
+name leaders, so each ballot gets an extra replica that leads only that ballot.
 
-A replica of the spec sees by itself that a majority has voted. The code's is told by the leader,
-whom the acceptors tell: these messages all arrive in the step `execute`.
+In the spec, a replica sees a majority of votes directly. In the code, votes go to the leader, which
+announces the choice. The step `execute` delivers all of these messages.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
         self.learn(name, accept)
 
     def learn(self, name: str, accept: spec.Accept) -> None:
-        """The leader is told of the votes, and tells the replica what is chosen."""
+        """Deliver the votes to the leader, and its announcement to the replica."""
         leader = LEADERS[accept.ballot]
         votes = self.network.sent(spec.Accepted, ballot=accept.ballot, slot=accept.slot)
         self.arrive(leader, *votes)
@@ -98,7 +98,7 @@ class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
 
 
 def executed(replica: sessions.Site) -> list[core.Command | None]:
-    """What a replica had its application execute, and the no-ops between."""
+    """The commands that a replica has executed, with None for no-ops."""
     ledger = replica.core.ledger
     commands = {one.slot: one.command for one in replica.past(core.Execute)}
     return [commands.get(slot) for slot in sorted(ledger.chosen) if slot <= ledger.executed]

@@ -1,4 +1,4 @@
-"""Effects: what a replica asks of its driver, to be carried out in order."""
+"""The effects of a replica, to be carried out in order."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class Execute:
 
 @dataclass(frozen=True)
 class Repeated:
-    """The client submits again what is executed: answer it as then, or with a later answer."""
+    """A client resubmitted an executed command: repeat that answer, or a later one."""
 
     command: Command
 

@@ -1,4 +1,4 @@
-"""Events: what a driver tells a replica."""
+"""The events that a replica handles."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .messages import Command, Message
 
 
 class Timer(Enum):
-    """What a replica's only timer waits for; the driver chooses how long.
+    """The purpose of a replica's only timer. The driver chooses the duration.
 
     ELECTION: a sign of a leader, or, in a candidate, promises. At random, several times a
     HEARTBEAT and the time of a round trip, so that candidates seldom meet (section 2.4).

@@ -1,4 +1,4 @@
-"""What can never happen: checked before a replica changes anything."""
+"""Rejects impossible events before a replica changes its state."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ from .messages import (
 class Gate:
     """The checks of the replica `name`. They raise, or find nothing and return.
 
-    `trusts_numbers` is false in a replica that lost its disk: it cannot tell an answer to a ballot
-    that it has forgotten from one to a ballot that never was.
+    `trusts_numbers` is false after the loss of a disk: the replica then cannot distinguish a
+    forgotten ballot from one that it never used.
     """
 
     name: str
@@ -106,7 +106,7 @@ class Gate:
         self._check_answer(sender, ballot, ledger)
 
     def _check_answer(self, sender: str, ballot: Ballot, ledger: Ledger) -> None:
-        """Any member refuses what is below its own ballot, an acceptor or not."""
+        """Any member may refuse a low ballot, so the sender need not be an acceptor."""
         if ballot.proposer != self.name:
             raise RemoteError(f"{sender!r} answers {ballot}, a number of {ballot.proposer!r}")
         if self.trusts_numbers and is_above(ballot, ledger.max_bal):

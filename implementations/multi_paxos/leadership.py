@@ -1,4 +1,4 @@
-"""What a candidate gathers and a leader follows up; all of it is lost in a crash."""
+"""The volatile state of a candidate or leader."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Leadership:
     reported: dict[int, Vote] = field(default_factory=dict)
     """By slot: of the votes that the promises report, the one of the highest ballot."""
     checkpoint: int = 0
-    """The highest slot that somebody's checkpoint covers: chosen, and not reported."""
+    """The highest checkpoint in any promise. Slots up to it are chosen, and not reported."""
     leads: bool = False
     proposals: dict[int, Value] = field(default_factory=dict)
     acks: dict[int, set[str]] = field(default_factory=dict)
@@ -45,9 +45,9 @@ class Leadership:
         self.checkpoint = max(self.checkpoint, promise.checkpoint)
 
     def inherited(self, ledger: Ledger, flaws: AbstractSet[Flaw]) -> dict[int, Value]:
-        """What to propose before anything new, by slot, in order; sets `next_slot` behind it.
+        """A new leader's first proposals, in slot order. Sets `next_slot` past them.
 
-        Section 3: the leader proposes what the promises report, and no-ops in the gaps below.
+        Section 3: the reported values, and no-ops in the gaps between them.
         """
         hand_over(self, flaws)
         floor = max(ledger.prefix, self.checkpoint)
@@ -65,7 +65,7 @@ class Leadership:
         return dict.fromkeys(slots, Noop())
 
     def chosen_ahead(self, ledger: Ledger) -> Iterator[Value]:
-        """What is chosen and waits for earlier slots."""
+        """Chosen values that wait for earlier slots before they can be executed."""
         for slot in range(ledger.executed + 1, self.next_slot):
             if slot in ledger.chosen:
                 yield ledger.chosen[slot]

@@ -1,4 +1,4 @@
-"""What a replica holds, apart from leading: its promise, its votes, and the log of the chosen."""
+"""A replica's promise, its votes, and its log of chosen values."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ class Ledger:
         return (Persist(VoteRecord(slot, vote.ballot, vote.value), forced=True),)
 
     def choose(self, slot: int, value: Value) -> tuple[Effect, ...]:
-        """Note what is chosen, and execute what that allows. Old news changes nothing."""
+        """Record a chosen value and execute the slots it unblocks. Repeats are ignored."""
         if slot <= self.discarded or slot in self.chosen:
             return ()
         self.chosen[slot] = value
@@ -86,7 +86,7 @@ class Ledger:
         return tuple((slot, self.votes[slot]) for slot in sorted(self.votes) if slot >= first)
 
     def is_executed(self, command: Command) -> bool:
-        """Whether this command, or a later one of its client, is executed."""
+        """True if this command, or a later one of its client, has been executed."""
         return command.sequence <= self.sessions.get(command.client, 0)
 
     def truncate(self, slot: int, state: str) -> tuple[Effect, ...]:
@@ -135,7 +135,7 @@ class Ledger:
         return tuple(effects)
 
     def recover(self, records: Iterable[Record]) -> tuple[Effect, ...]:
-        """Become what the records of a log say; what the application is to do first."""
+        """Rebuild the ledger from records; return the effects that restore the application."""
         for record in records:
             match record:
                 case PromiseRecord(ballot):

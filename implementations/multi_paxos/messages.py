@@ -1,4 +1,4 @@
-"""What a log holds, and the messages between replicas. Slots are numbered from 1.
+"""Log values, and the messages between replicas. Slots are numbered from 1.
 
 The names are those of Lamport, "Paxos Made Simple" (2001), section 3; his instances are slots here.
 """
@@ -13,7 +13,7 @@ from ..paxos.messages import Ballot
 
 @dataclass(frozen=True)
 class Command:
-    """What a client wants executed, once.
+    """A client's operation, to be executed once.
 
     Invariant: a client numbers its commands upwards from 1, and submits the next one when the one
     before has been answered. Repeating one is harmless.
@@ -34,7 +34,7 @@ Value: TypeAlias = Command | Noop
 
 @dataclass(frozen=True)
 class Vote:
-    """What a replica has accepted in a slot: maxVBal and maxVal there."""
+    """The proposal that a replica last accepted in a slot: maxVBal and maxVal."""
 
     ballot: Ballot
     value: Value
@@ -87,7 +87,7 @@ class Refused:
 
 @dataclass(frozen=True)
 class Chosen:
-    """From whoever knows: this value is chosen in this slot."""
+    """Announces the value chosen in a slot."""
 
     slot: int
     value: Value
@@ -107,7 +107,7 @@ class Heartbeat:
 
 @dataclass(frozen=True)
 class Behind:
-    """I know what is chosen only up to `prefix`: tell me what comes next."""
+    """Requests the chosen values after slot `prefix`."""
 
     prefix: int
 

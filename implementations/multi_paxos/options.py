@@ -24,10 +24,9 @@ class Options:
     """A variant; every replica of a system must run the same one."""
 
     window: int = 64
-    """How many slots a leader may be ahead of the last one before which all are chosen (alpha in
-    section 3); commands beyond wait."""
+    """Maximum number of slots in use beyond the chosen prefix (alpha in section 3)."""
     batch: int = 64
-    """How many chosen values a replica that lags is sent at a time."""
+    """Maximum number of chosen values sent to a lagging replica at a time."""
     flaws: frozenset[Flaw] = frozenset()
 
     def __post_init__(self) -> None:

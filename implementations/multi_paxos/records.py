@@ -18,7 +18,7 @@ class PromiseRecord:
 
     @property
     def key(self) -> str:
-        """Where the log keeps it."""
+        """The record's key in the log."""
         return "promise"
 
 
@@ -32,7 +32,7 @@ class VoteRecord:
 
     @property
     def key(self) -> str:
-        """Where the log keeps it."""
+        """The record's key in the log."""
         return f"slot {self.slot}"
 
 
@@ -45,7 +45,7 @@ class ChosenRecord:
 
     @property
     def key(self) -> str:
-        """Where the log keeps it."""
+        """The record's key in the log."""
         return f"slot {self.slot}"
 
 
@@ -60,19 +60,19 @@ class CheckpointRecord:
 
     @property
     def key(self) -> str:
-        """Where the log keeps it."""
+        """The record's key in the log."""
         return f"checkpoint {self.slot}"
 
 
 @dataclass(frozen=True)
 class VotingRecord:
-    """Whether I vote: not, once a disk was lost, for what was promised is lost too."""
+    """Marks a replica as non-voting after it lost its disk, and its promises with it."""
 
     voting: bool
 
     @property
     def key(self) -> str:
-        """Where the log keeps it."""
+        """The record's key in the log."""
         return "voting"
 
 

@@ -1,4 +1,4 @@
-"""The replica: votes, may lead, learns what is chosen in every slot, and executes it in order."""
+"""The replica: votes, may lead, learns the chosen values, and executes them in order."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ from .records import Record, VotingRecord
 
 
 class Role(Enum):
-    """What a replica does apart from voting and executing."""
+    """A replica's part in leadership. It can vote and execute in any role."""
 
     FOLLOWING = "following"
     PREPARING = "preparing"  # a candidate: waits for promises
@@ -88,7 +88,7 @@ class Replica:
         acceptors: Iterable[str] | None = None,
         disk_lost: bool = False,
     ) -> tuple[Replica, tuple[Effect, ...]]:
-        """The core after a start, from the records of its log; and what is to be done first.
+        """Rebuild the core from its log; return it with the effects of recovery.
 
         `disk_lost` says that there was a log, and is no more. The replica then never votes again
         under its name, for it cannot know its promises; it learns and executes as before.
@@ -110,14 +110,14 @@ class Replica:
 
     @property
     def role(self) -> Role:
-        """What it does apart from voting and executing."""
+        """Follower, candidate or leader."""
         if self._leadership is None:
             return Role.FOLLOWING
         return Role.LEADING if self._leadership.leads else Role.PREPARING
 
     @property
     def ledger(self) -> Ledger:
-        """What it holds: to read, not to change."""
+        """The promise, votes and chosen values. Read-only."""
         return self._ledger
 
     @property
@@ -127,7 +127,7 @@ class Replica:
 
     @property
     def leader(self) -> str | None:
-        """Whom it takes for the leader."""
+        """The presumed leader, if any."""
         return self._leader
 
     @property
@@ -360,7 +360,7 @@ class Replica:
         return (*effects, *self._wait_for_leader())
 
     def _step_down(self, ballot: Ballot) -> tuple[Effect, ...]:
-        """Give way to a ballot above the own one; what waits here would wait in vain."""
+        """Yield to a higher ballot, and reject the commands that have no slot yet."""
         if is_above(ballot, self._above):
             self._above = ballot
         if self._leadership is None:
@@ -385,7 +385,7 @@ class Replica:
     # Catching up
 
     def _send_chosen(self, sender: str, prefix: int) -> tuple[Effect, ...]:
-        """What is chosen above a prefix, some at a time; from the checkpoint on if it is below."""
+        """Send a batch of chosen values after `prefix`, preceded by the checkpoint if needed."""
         effects: list[Effect] = []
         if prefix < self._ledger.discarded and self._ledger.checkpoint is not None:
             prefix = self._ledger.discarded

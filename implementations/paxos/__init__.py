@@ -1,10 +1,8 @@
 """Single-decree Paxos as sans-IO cores: events in, effects out, nothing else.
 
-A driver owns a `Proposer`, an `Acceptor` or a `Learner`, or several, a process, with a log each
-and any number of instances in flight. It passes what happens to `handle` and carries out the
-effects in order, each completely before the next: a forced `Persist` has returned from the device
-before the `Send` behind it leaves. After a crash, `recover` makes a core anew from its log; a
-learner has no log, it asks the acceptors.
+A process runs any of `Proposer`, `Acceptor` and `Learner`, each for any number of instances, and
+drives them as described in `implementations.contract`. After a crash, `recover` rebuilds a proposer
+or acceptor from its own log. A learner has no log and asks the acceptors.
 
 Network: messages may be lost, duplicated, reordered and delayed without limit, across restarts too;
 they are not forged or altered. Safety does not rest on clocks.
@@ -13,8 +11,8 @@ Disk: a crash may come between any two effects. It leaves a prefix of the record
 the last forced one at least. An acceptor or proposer that has lost its log must not come back under
 its name.
 
-The protocol is that of Lamport, "Paxos Made Simple" (2001), section 2. Progress needs what section
-2.4 says: that one proposer at last is left alone by the others for long enough.
+The protocol follows Lamport, "Paxos Made Simple" (2001), section 2. Progress requires that one
+proposer eventually runs undisturbed for long enough (section 2.4).
 """
 
 from ..contract import DamagedRecordError, LocalError, Persist, ProtocolError, RemoteError, Send

@@ -29,7 +29,7 @@ from .records import AcceptorRecord, BallotRecord, Record
 
 @dataclass(frozen=True)
 class AcceptorInstance:
-    """What an acceptor remembers of an instance, all of it durable (section 2.2).
+    """An acceptor's state in one instance, all of it durable (section 2.2).
 
     Invariant: there is no vote above `max_bal`.
     """
@@ -47,7 +47,7 @@ _NEW = AcceptorInstance()
 class Acceptor:
     """An acceptor's core. `handle` either does the whole step or raises and does nothing.
 
-    It tells `learners` of its votes: all learners, or some distinguished ones (section 2.3).
+    Votes are sent to `learners`: all of them, or the distinguished ones (section 2.3).
     """
 
     def __init__(self, name: str, learners: Iterable[str], options: Options | None = None) -> None:
@@ -95,7 +95,7 @@ class Acceptor:
         return MappingProxyType(self._instances)
 
     def instance(self, name: str) -> AcceptorInstance:
-        """What it knows of an instance: nothing yet, perhaps."""
+        """The state of an instance; the initial state if it is unknown."""
         return self._instances.get(name, _NEW)
 
     def handle(self, event: AcceptorEvent) -> tuple[Effect, ...]:
@@ -164,7 +164,7 @@ class Acceptor:
     def _refusal(
         self, state: AcceptorInstance, sender: str, request: Prepare | Accept
     ) -> tuple[Effect, ...]:
-        """Tell a proposer of a promise above its number; nothing about one equal to it."""
+        """Refuse a request below the promised ballot; ignore one equal to it."""
         max_bal = state.max_bal
         if not self._options.refusals or max_bal is None or max_bal <= request.ballot:
             return ()

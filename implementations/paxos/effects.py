@@ -1,4 +1,4 @@
-"""Effects: what a core asks of its driver, to be carried out in order."""
+"""The effects of the cores, to be carried out in order."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .records import Record
 
 
 class Wait(Enum):
-    """What a timer waits for; the driver chooses how long, and longer after each time-out.
+    """The purpose of a timer. The driver chooses the duration, and raises it after a time-out.
 
     Proposers that back off for different times get out of each other's way (section 2.4).
     """
@@ -40,7 +40,7 @@ class CancelTimer(contract.NamedKey, contract.CancelTimer[str]):
 
 @dataclass(frozen=True)
 class Learned:
-    """Tell the application what is chosen. May come again, after a crash or when asked again.
+    """Report the chosen value. May be repeated after a crash or a new request.
 
     With another value only if a process of the system is flawed: agreement is broken.
     """

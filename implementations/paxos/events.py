@@ -1,4 +1,4 @@
-"""Events: what a driver tells a core."""
+"""The events that the cores handle."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .messages import Message
 
 @dataclass(frozen=True)
 class Propose:
-    """The application wants this value chosen; what the proposer was proposing is dropped.
+    """Try to get this value chosen, replacing any proposal in progress.
 
     `round` is the round of the ballot, above all that this proposer has used; None: the next one.
     """
@@ -23,14 +23,14 @@ class Propose:
 
 @dataclass(frozen=True)
 class Abandon:
-    """The application wants nothing chosen any more. What was sent may still be accepted."""
+    """Stop proposing. Requests already sent may still be accepted."""
 
     instance: str
 
 
 @dataclass(frozen=True)
 class Ask:
-    """The application wants to know what is chosen."""
+    """The application asks for the chosen value."""
 
     instance: str
 

@@ -1,4 +1,4 @@
-"""The learner: finds out what is chosen, and tells those who rely on it."""
+"""The learner: discovers the chosen value and passes it on."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from .options import Options
 
 @dataclass(frozen=True)
 class LearnerInstance:
-    """What a learner knows of an instance. It is volatile: acceptors can be asked again.
+    """A learner's state in one instance. It is volatile: acceptors can be asked again.
 
     Invariant: `asking` implies that nothing is learned, and that the timer runs.
     """
@@ -35,7 +35,7 @@ class LearnerInstance:
     heard: Mapping[str, Vote] = field(default_factory=dict)
     """The latest vote heard of, by acceptor."""
     learned: tuple[str, ...] = ()
-    """What is chosen. Two values only if a process of the system is flawed."""
+    """The chosen value. There are two only if some process is flawed."""
     asking: bool = False
 
 
@@ -46,9 +46,9 @@ _NEW = LearnerInstance()
 class Learner:
     """A learner's core. `handle` either does the whole step or raises and does nothing.
 
-    `inform` are those that it tells what it learns: other learners, if it is a distinguished one
-    (section 2.3), and proposers, which then stop. `ask` are those that it asks besides the
-    acceptors: what these tell may not be enough (2.3), and others may have learned.
+    The chosen value is sent to `inform`: other learners, if this is a distinguished one (section
+    2.3), and proposers, which then stop. Inquiries go to the acceptors and to `ask`, since the
+    acceptors' answers alone may not reveal the choice.
     """
 
     def __init__(
@@ -79,7 +79,7 @@ class Learner:
         return MappingProxyType(self._instances)
 
     def instance(self, name: str) -> LearnerInstance:
-        """What it knows of an instance: nothing yet, perhaps."""
+        """The state of an instance; the initial state if it is unknown."""
         return self._instances.get(name, _NEW)
 
     def handle(self, event: LearnerEvent) -> tuple[Effect, ...]:
@@ -142,7 +142,7 @@ class Learner:
         return after, behind
 
     def _tell_proposer(self, name: str, state: LearnerInstance, vote: Vote) -> tuple[Effect, ...]:
-        """Whoever still gets votes for what is learned long since has not heard of it."""
+        """A vote after the choice suggests that its proposer has missed the announcement."""
         proposer = vote.ballot.proposer
         if not state.learned or proposer not in self._inform:
             return ()

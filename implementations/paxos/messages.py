@@ -31,7 +31,7 @@ class Vote:
 
 @dataclass(frozen=True)
 class Prepare:
-    """Proposer to acceptor, 1a: promise to accept nothing below, and say what you accepted."""
+    """Proposer to acceptor, 1a: promise to accept no lower ballot, and report your last vote."""
 
     instance: str
     ballot: Ballot
@@ -75,14 +75,14 @@ class Refused:
 
 @dataclass(frozen=True)
 class Inquiry:
-    """Learner to acceptor, learner or proposer: what have you accepted, or learned?"""
+    """A learner asks an acceptor for its vote, or another process for the chosen value."""
 
     instance: str
 
 
 @dataclass(frozen=True)
 class Chosen:
-    """From whoever has learned it to whoever should: this value is chosen."""
+    """Announces the chosen value."""
 
     instance: str
     value: str
@@ -92,5 +92,5 @@ Message: TypeAlias = Prepare | Promise | Accept | Accepted | Refused | Inquiry |
 
 
 def is_above(ballot: Ballot, other: Ballot | None) -> bool:
-    """Whether a ballot is higher than another; every ballot is higher than none."""
+    """True if `ballot` is higher than `other`, or `other` is None."""
     return other is None or ballot > other

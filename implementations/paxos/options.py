@@ -36,16 +36,15 @@ class Options:
     """A variant; every process of a system must run the same one."""
 
     refusals: bool = True
-    """Whether acceptors tell a proposer that its number is too low (section 2.2)."""
+    """Acceptors notify a proposer whose ballot is too low (section 2.2)."""
     promises_again: bool = True
-    """Whether a prepare request is answered again, so that a lost promise costs one more message.
+    """Answer a repeated prepare request, so that a lost promise needs no new ballot.
 
     Without it, as in section 2.2, only a higher number is answered. Safe: promises are counted by
     acceptor, and an acceptor's answers to one ballot before its vote there are the same.
     """
     resends: int | None = 1
-    """How many time-outs in a row a proposer answers with the same ballot before it takes a
-    higher one; None: all of them."""
+    """Number of retries with one ballot before taking a higher one; None for no limit."""
     flaws: frozenset[Flaw] = frozenset()
 
     def __post_init__(self) -> None:
@@ -60,5 +59,5 @@ class Options:
         return bool({Flaw.BALLOT_REUSE, Flaw.FORGET_BALLOT} & self.flaws)
 
     def is_majority(self, count: int, acceptors: int) -> bool:
-        """Whether `count` acceptors are a quorum among `acceptors`."""
+        """True if `count` out of `acceptors` form a quorum."""
         return 2 * count > acceptors

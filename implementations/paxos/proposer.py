@@ -29,7 +29,7 @@ from .records import AcceptorRecord, BallotRecord, Record
 
 
 class Phase(Enum):
-    """What a proposer is doing in an instance."""
+    """A proposer's progress in one instance."""
 
     IDLE = "idle"
     PREPARING = "preparing"  # waits for promises
@@ -40,18 +40,18 @@ class Phase(Enum):
 
 @dataclass(frozen=True)
 class ProposerInstance:
-    """What a proposer knows of an instance. Only `tried` is durable (section 2.5).
+    """A proposer's state in one instance. Only `tried` is durable (section 2.5).
 
-    Invariants: 1. `wanted` is set except in IDLE and DONE; `value` exactly in PROPOSING (what it
-    asks votes for) and DONE (what is chosen). 2. There are promises in PREPARING only. 3. The
-    timer runs in PREPARING, PROPOSING and BACKING_OFF.
+    Invariants: 1. `wanted` is set except in IDLE and DONE; `value` exactly in PROPOSING (the
+    proposal) and DONE (the choice). 2. There are promises in PREPARING only. 3. The timer runs in
+    PREPARING, PROPOSING and BACKING_OFF.
     """
 
     tried: Ballot | None = None
     """The highest ballot that it has used."""
     phase: Phase = Phase.IDLE
     wanted: str | None = None
-    """What the application wants chosen."""
+    """The application's value."""
     value: str | None = None
     promised_by: frozenset[str] = frozenset()
     latest: Vote | None = None
@@ -59,13 +59,13 @@ class ProposerInstance:
     above: Ballot | None = None
     """The highest ballot that a refusal has told of."""
     silent: int = 0
-    """How many time-outs in a row were answered with the same ballot."""
+    """Number of consecutive retries in this phase."""
     counted: int = 0
     """Used by `flaws.py` only."""
 
     @property
     def proposal(self) -> str | None:
-        """What it asks votes for, or would."""
+        """The value proposed in phase 2; before that, the application's."""
         return self.wanted if self.value is None else self.value
 
 
@@ -120,11 +120,11 @@ class Proposer:
 
     @property
     def instances(self) -> Mapping[str, ProposerInstance]:
-        """The instances in which it has proposed, or knows what is chosen."""
+        """The instances in which it has proposed or heard of a choice."""
         return MappingProxyType(self._instances)
 
     def instance(self, name: str) -> ProposerInstance:
-        """What it knows of an instance: nothing yet, perhaps."""
+        """The state of an instance; the initial state if it is unknown."""
         return self._instances.get(name, _NEW)
 
     def handle(self, event: ProposerEvent) -> tuple[Effect, ...]:
@@ -300,7 +300,7 @@ def _refused(
 
 
 def _told(name: str, state: ProposerInstance, sender: str, value: str) -> _Step:
-    """A learner knows what is chosen: nothing is left to do."""
+    """Stop proposing: a learner has announced the choice."""
     if state.phase is Phase.DONE:
         if state.value != value:
             raise RemoteError(f"{sender!r} learned {value!r} in {name!r}, others {state.value!r}")

@@ -1,4 +1,4 @@
-"""Records of the log: what sections 2.2 and 2.5 want in stable storage; and their durable form."""
+"""The records that sections 2.2 and 2.5 require in stable storage, and their encoding."""
 
 from __future__ import annotations
 

@@ -50,7 +50,7 @@ class LibrarySession(sessions.ConnectedSession):
         super().crash(name)
 
     def observe(self, site: sessions.Site) -> None:
-        """Who led in which term."""
+        """Record the leaders of each term."""
         if site.core.role == "leader":
             self.elected[site.core.known("raftCurrentTerm")].add(site.name)
 
@@ -77,7 +77,7 @@ class LibrarySession(sessions.ConnectedSession):
 
 
 def of_others(site: sessions.Site, name: str, initially: int) -> dict[str, Any]:
-    """What a leader knows of the others; what the spec has of itself, nobody reads."""
+    """A leader's index for each peer. Its own entry is unused, and is not compared."""
     known = site.core.known(name, only="leader") or {}
     peers = site.core.known("otherNodes")
     return {p.id: max(known.get(p, 0) - 1, initially) for p in peers} | {site.name: IGNORE}

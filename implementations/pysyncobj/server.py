@@ -1,8 +1,8 @@
 """A server of PySyncObj as a core: events in, messages out.
 
-What a `SyncObj` has around it is replaced from outside, and nothing in the library is edited: the
-transport hands back what is sent, the clock moves when an event moves it, and every timeout has the
-same length. The journal is a file, so that a restart is a real one.
+The library is not edited; only its environment is replaced. The transport collects outgoing
+messages, events advance the clock, and all timeouts have one length. The journal is a real file, so
+restarts exercise the library's recovery.
 """
 
 from __future__ import annotations
@@ -100,7 +100,7 @@ def persist(effects: tuple[Any, ...], log: object) -> tuple[Any, ...]:
 
 
 class _Clock(threading.local):
-    """What the library takes for the time: that of the server which is running."""
+    """The library's clock, set to the time of the server that is running."""
 
     now = 0.0
 
@@ -111,7 +111,7 @@ syncobj.random = SimpleNamespace(random=lambda: 0.0)
 
 
 class _Wires(Transport):  # type: ignore[misc]
-    """A transport that keeps what is sent until it is asked for."""
+    """A transport that collects outgoing messages."""
 
     def __init__(self) -> None:
         super().__init__(None, None, [])
@@ -146,7 +146,7 @@ class Server:
         for file, content in disk.items():
             (self._folder / file).write_bytes(content)
         self.answers: list[int] = []
-        """What clients were told of their commands: members of the library's `FAIL_REASON`."""
+        """The results of clients' commands, as members of the library's `FAIL_REASON`."""
         self._now = _clock.now = 0.0
         self._wires = _Wires()
         others = [Node(one) for one in names if one != name]
@@ -157,14 +157,14 @@ class Server:
         self._tick(TICK)
 
     def __deepcopy__(self, memo: object) -> Server:
-        """A server that goes its own way from here: one that has been through the same."""
+        """An independent copy, made by replaying all events."""
         copied = Server(*self._given)
         for event in self._past:
             copied.handle(event)
         return copied
 
     def handle(self, event: Event) -> tuple[Send, ...]:
-        """Take an event; what is sent. Raises ProtocolError, and nothing has changed."""
+        """Return the messages that an event causes, or raise ProtocolError and change nothing."""
         leads = self.role == "leader"
         if leads and isinstance(event, ElectionTimeout):
             raise ProtocolError("a leader waits for no leader")
@@ -201,7 +201,7 @@ class Server:
         return ROLES[self.known("raftState")] if self._end.alive else ROLES[0]
 
     def known(self, name: str, *, only: str = "") -> Any:
-        """What a private attribute of `SyncObj` holds; None if it means nothing but in one role."""
+        """A private attribute of `SyncObj`; with `only`, None unless the server has that role."""
         told = not only or self.role == only
         return getattr(self._machine, f"_SyncObj__{name}") if told else None
 

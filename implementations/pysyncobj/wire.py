@@ -1,4 +1,4 @@
-"""What PySyncObj says, as the spec `pysyncobj` writes it.
+"""Translates PySyncObj's messages and logs to the values of the spec `pysyncobj`.
 
 The spec leaves out the entry with which every log begins, so its indices are one less.
 """

@@ -1,9 +1,8 @@
 """A session for implementations made of sans-IO cores: all that adapters have in common.
 
-`CoreSession` keeps a core, a log and timers for every site, and the network between them; it takes
-the steps that `models.environment` gives a spec (deliver, drop, duplicate, time-out, crash,
-restart, partition, heal). What is left for an adapter is a table of the protocol's own steps, a
-table of its messages, and the projection. Nothing here knows a protocol.
+`CoreSession` keeps a core, a log and timers for each site, and the network between them. It takes
+the steps of `models.environment`: deliver, drop, duplicate, time-out, crash, restart, partition,
+heal. An adapter adds the protocol's own steps, its messages, and the projection of its state.
 """
 
 from .clocks import Clocks

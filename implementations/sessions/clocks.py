@@ -11,9 +11,9 @@ class Clocks:
     """A time that goes on in ticks, and clocks that each may have missed some of them."""
 
     now: int = 0
-    """How many ticks there were."""
+    """Number of ticks so far."""
     missed: Counter[str] = field(default_factory=Counter)
-    """How many of them the clock of a site has missed."""
+    """Number of ticks that each site's clock has missed."""
 
     def tick(self, *slow: str) -> None:
         """A tick, for all clocks but those of the sites named."""
@@ -21,5 +21,5 @@ class Clocks:
         self.missed.update(slow)
 
     def shows(self, name: str) -> int:
-        """What the clock of a site shows."""
+        """The time on a site's clock."""
         return self.now - self.missed[name]

@@ -12,7 +12,7 @@ from .session import CoreSession
 
 
 class ConnectedSession(CoreSession[FifoNetwork]):
-    """All sites that are up are connected (TCP): with a connection goes what is on its way.
+    """Running sites are connected as by TCP: a broken connection loses its messages.
 
     A step that loses something breaks a connection, which is made again at once.
     """
@@ -30,7 +30,7 @@ class ConnectedSession(CoreSession[FifoNetwork]):
                 self.connect(name, peer)
 
     def step(self, given: Given) -> None:
-        """Take the step of `self.label`: what loses a message breaks its connection."""
+        """Take the step of `self.label`. A drop breaks the connection and reopens it."""
         if self.label.kind is Kind.DROP:
             ends = given["sender"].name, given["to"].name
             self.disconnect(*ends)
@@ -44,7 +44,7 @@ class ConnectedSession(CoreSession[FifoNetwork]):
         self.feed(peer, self.connected(name))
 
     def disconnect(self, name: str, peer: str) -> None:
-        """What is on its way between two sites is lost; whoever is up learns of it."""
+        """Drop the messages between two sites, and notify each end that is up."""
         self.network.lose_where(lambda one: {one.sender, one.to} == {name, peer})
         for site, other in ((name, peer), (peer, name)):
             if self.sites[site].up:

@@ -1,4 +1,4 @@
-"""Values of a spec that have no content, and what each of them has come to stand for."""
+"""Binds a spec's opaque values to objects of the implementation."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from ...traces.adapter import StepRefused
 
 @dataclass
 class Meanings:
-    """What values stand for in the code, as the steps of a run say it.
+    """The bindings that the steps of a run have made so far.
 
     Invariant: a value stands for one thing, and one thing has one value.
     """
 
     of: dict[Value, Hashable] = field(default_factory=dict)
-    """What a value stands for."""
+    """The object that each value stands for."""
     value: dict[Hashable, Value] = field(default_factory=dict)
     """The value that stands for something."""
 

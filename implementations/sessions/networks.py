@@ -1,8 +1,8 @@
 """Messages in flight, as the networks of `models.environment` keep them: a set, a bag, channels.
 
-A spec's message says less than the real one (it has no addresses where they do not matter, no
-transaction where there is one only). So what is in flight is both: the real message, which is what
-a core receives, and its image in the spec, by which steps name it and states are compared.
+A spec's message often omits details, such as addresses or the transaction. So the network carries
+both the real message, for the core, and its image in the spec, for naming steps and comparing
+states.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Envelope:
     image: Value
 
     def __deepcopy__(self, memo: object) -> Envelope:
-        """Itself: what is on its way does not change."""
+        """Envelopes are immutable, so copies share them."""
         return self
 
 
@@ -40,7 +40,7 @@ GONE = "GONE"
 
 
 class Network(Protocol):
-    """What a session asks of a network.
+    """The interface between a session and its network.
 
     The parameters of a step say which message it is about: `message` in a set or a bag, `sender`
     and `to` in channels. All raise StepRefused where there is no such message.
@@ -78,9 +78,9 @@ class PutsBack(Protocol):
 
 
 class UnorderedNetwork:
-    """A set: sending what is in flight already, as the spec writes it, changes nothing.
+    """A set of messages: sending one whose image is already in flight has no effect.
 
-    `duplicating`: what has arrived stays in flight.
+    If `duplicating`, a delivered message stays in flight.
     """
 
     def __init__(self, *, duplicating: bool = False) -> None:
@@ -88,7 +88,7 @@ class UnorderedNetwork:
         self._flying: dict[Value, Envelope] = {}
 
     def __deepcopy__(self, memo: object) -> Self:
-        """A network that goes its own way from here."""
+        """An independent copy."""
         copied = type(self)(duplicating=self._duplicating)
         copied._flying = dict(self._flying)
         return copied
@@ -99,7 +99,7 @@ class UnorderedNetwork:
         return cls(duplicating=parameters.get("duplicating", False))
 
     def send(self, envelope: Envelope) -> None:
-        """See `Network`. Of two with one image, the first is what arrives."""
+        """See `Network`. Of two messages with the same image, the first is kept."""
         self._flying.setdefault(envelope.image, envelope)
 
     def receive(self, given: Given) -> Envelope:
@@ -256,7 +256,7 @@ class FifoNetwork:
 
 
 def _named(flying: Mapping[Value, T], given: Given) -> T:
-    """What is in flight under the image that the step names."""
+    """Look up the message that a step names, or refuse the step."""
     if given["message"] not in flying:
         raise StepRefused(f"{given['message']} is not in flight")
     return flying[given["message"]]

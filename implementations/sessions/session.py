@@ -37,11 +37,10 @@ _NOT_COPIED = {"translation", "parameters", "label", "chronicle", "_outputs", "_
 class CoreSession(Generic[N]):
     """One run of an implementation whose cores have `handle(event) -> effects`.
 
-    An adapter derives from it, gives the vocabulary, and writes `share` or `state`, and of `create`
-    and `recover` at least one.
-    A step that is not in the table of actions is one of the environment: a delivery, a loss, a
-    copy, a time-out, a crash, a restart, a cut-off or its end. It concerns the first node among
-    its parameters. Override the method for what the spec does otherwise.
+    A subclass sets `vocabulary`, and defines `share` or `state`, and `create` or `recover`. Steps
+    without an entry in `actions` are handled by their kind (delivery, time-out, crash and so on),
+    at the first node among their parameters. Override the matching method if the spec's environment
+    behaves differently.
     """
 
     vocabulary: ClassVar[Vocabulary]
@@ -59,17 +58,17 @@ class CoreSession(Generic[N]):
         self.isolated: set[str] = set()
         self.clocks = Clocks()
         self.meanings = Meanings()
-        """What values stand for, where it is the steps that say so."""
+        """Bindings of the spec's opaque values."""
         self.common: dict[str, Any] = {}
         """Variables that are of no site by itself; see `share`."""
         self.taken: Counter[Kind] = Counter()
-        """How many steps of each kind were taken."""
+        """Number of steps taken, by kind."""
         self.label = Label("", Kind.INTERNAL)
         """The step that is being taken."""
         self.caused: list[Any] = []
-        """What all cores have asked for in this step so far."""
+        """The effects of all cores in this step so far."""
         self.chronicle: list[tuple[str, Any]] = []
-        """The histories of all sites in one: the site's name, and what it took or asked for."""
+        """The (site, event or effect) pairs of all sites, oldest first."""
         self._outputs: dict[str, list[Wrote | Sent]] = {}
         """The records and messages of each site in this step, in order."""
         self._unused: set[type] = set()
@@ -86,7 +85,7 @@ class CoreSession(Generic[N]):
                 self.feed(name, words.begin)
 
     def __deepcopy__(self, memo: dict[int, Any]) -> CoreSession[N]:
-        """A session that goes its own way from here; what does not change is shared."""
+        """An independent copy that shares the immutable parts."""
         copied = copy(self)
         copied.chronicle = copy(self.chronicle)
         copied._outputs = {}
@@ -111,21 +110,19 @@ class CoreSession(Generic[N]):
         raise StepRefused(f"{name} cannot be restarted: this adapter has no recovery")
 
     def share(self, site: Site) -> Mapping[str, Any]:
-        """What a site shows of itself: its value in variables that are maps of nodes.
+        """One site's entries in the variables that are maps of nodes.
 
-        An adapter that says it so, and no `state`, is simulated much faster: after an event only
-        the site that took it is looked at. What this reads is the site without its history, which
-        a simulation does not keep. Values that are replaced when they change are faster than
-        those that are changed.
+        Defining this instead of `state` makes simulation much faster, since only the site that
+        handled an event is read. Such a simulation keeps no history, so do not use it here.
+        Immutable values are faster to compare than mutable ones.
         """
         return {}
 
     def state(self) -> Mapping[str, Any]:
         """The state in the spec's variables, but in the cores' own values: all shares together.
 
-        Where the spec's types are not those of the cores, values are translated by name, value and
-        field: see `Translation.value`. What is left out, or IGNORE, cannot be seen; but see
-        `environment`.
+        Values are converted to the spec's types by `Translation.value`. Variables that are omitted
+        or IGNORE are not compared, except those that `environment` supplies.
         """
         shown: dict[str, Any] = {}
         for name in self.names:
@@ -144,7 +141,7 @@ class CoreSession(Generic[N]):
     def environment(self) -> Mapping[str, Any]:
         """The variables of `models.environment`: `project` shows those that the spec has.
 
-        What `state` says of one of them goes before it, if it means something else in a spec.
+        A variable of the same name in `state` takes precedence.
         """
         over = self.translation.names_in
         return {
@@ -206,7 +203,7 @@ class CoreSession(Generic[N]):
     # Steps
 
     def apply(self, label: Label, before: Named, after: Named) -> None:
-        """Take the step of the label; what a core refuses is a refused step."""
+        """Take the labelled step. A core's refusal is raised as StepRefused."""
         self.label = label
         self.caused.clear()
         self._outputs.clear()
@@ -266,9 +263,9 @@ class CoreSession(Generic[N]):
         return next((n for n in named if n in self.sites), *self.vocabulary.others[:1])
 
     def receive(self, given: Given, to: str = "") -> None:
-        """A message arrives; at `to`, where the step says who receives it, and the image does not.
+        """Deliver the message that a step names.
 
-        A message of the spec may be for whoever reads it.
+        `to` overrides the addressee, for specs in which any node may read a message.
         """
         envelope = self.network.receive(given)
         if any(getattr(choice, "name", "") == GONE for choice in self.label.choices):
@@ -289,7 +286,7 @@ class CoreSession(Generic[N]):
     def pass_on(self, sender: str, to: str, kind: type, **fields: Any) -> None:
         """The last message of a class with these fields that a site ever sent arrives at another.
 
-        For messages that the spec leaves out. Refused where there is none.
+        Use this for messages that the spec omits. Refuses the step if none was sent.
         """
         sent: tuple[Any, ...] = self.sites[sender].sent(kind, **fields)
         if not sent:
@@ -319,7 +316,7 @@ class CoreSession(Generic[N]):
         self.isolated.add(name)
 
     def crash(self, name: str) -> None:
-        """A site loses its core, its timers, and what its log had not forced."""
+        """Stop a site. It loses its core, its timers and its unforced records."""
         site = self.sites[name]
         site.up = False
         site.crashes += 1
@@ -378,7 +375,7 @@ class CoreSession(Generic[N]):
         return None
 
     def carry_out(self, site: Site, effects: tuple[Any, ...]) -> None:
-        """Do what a core asks for, each effect completely before the next; then answer it."""
+        """Carry out effects in order, then feed the application's answers to the core."""
         site.history.extend(effects)
         self.chronicle.extend((site.name, effect) for effect in effects)
         self.caused.extend(effects)
@@ -426,7 +423,7 @@ class CoreSession(Generic[N]):
             self._unused.add(type(effect))
 
     def observe(self, site: Site) -> None:
-        """Called after each step of a core: the place to note history that no effect tells."""
+        """Hook called after each event, for recording history that the effects do not show."""
 
     def send(self, sender: str, to: str, message: Any) -> None:
         """Put a message into the network, unless the spec leaves it out or it cannot get there."""
@@ -438,7 +435,7 @@ class CoreSession(Generic[N]):
             self.network.send(Envelope(sender, to, message, image))
 
     def reaches(self, sender: str, to: str) -> bool:
-        """Whether what is sent is in flight at all; lost at once otherwise. Here it always is."""
+        """Hook: return False to drop a message as it is sent."""
         return True
 
     def image(self, sender: str, to: str, message: Any) -> Value:
@@ -451,12 +448,12 @@ class CoreSession(Generic[N]):
         return ((name, one) for name, one in self.chronicle if isinstance(one, kind))
 
     def in_flight(self, *variables: str) -> dict[str, frozenset[Value]]:
-        """Variables of the spec that are sets of messages: of what is in flight, each its own."""
+        """Split the messages in flight among these set variables, by record type."""
         network, kinds = cast(UnorderedNetwork, self.network), self.translation.records_in
         return {name: network.contents(*kinds(name)) for name in variables}
 
     def imagine(self, name: str, events: Iterable[Any]) -> Any:
-        """A fresh core of a site after some events, outside the run: to ask what it would know."""
+        """Feed events to a fresh core outside the run, and return that core."""
         core = self.create(name)
         for event in events:
             effects_of(core.handle(event))
@@ -490,8 +487,9 @@ class CoreSession(Generic[N]):
 class InProcess:
     """An adapter that starts such sessions, from the parameters and flaws of a trace.
 
-    In a `synchronous` network who is silent has failed: time-outs come where the spec has them.
-    `simulated` replaces the session in simulations, for cores that the spec leads by the hand.
+    `synchronous` says that time-outs are accurate: they occur only where the spec allows them.
+    `simulated` is another session class for simulations, needed if `session` scripts steps that
+    deployed cores take by themselves.
     """
 
     session: Callable[[Mapping[str, Setting], tuple[str, ...]], CoreSession[Any]]

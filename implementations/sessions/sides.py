@@ -1,4 +1,4 @@
-"""A network that falls into two sides, and a membership service that says who is on one's own."""
+"""A network that splits into two sides, with a membership service."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ N = TypeVar("N", bound=Network)
 class SidedSession(CoreSession[N]):
     """Sites on two sides, for specs in which a step of the kind partition takes one to the other.
 
-    Nothing is sent between the sides, nor to or from a site that is down; what is on its way when
-    two sites are separated is lost. Whoever has not been told of the last change is `changed`.
+    Messages are lost between the sides, and to or from a site that is down, including those already
+    in flight. `changed` holds the sites that have not yet seen the latest view.
     """
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
@@ -36,12 +36,12 @@ class SidedSession(CoreSession[N]):
         }
 
     def reaches(self, sender: str, to: str) -> bool:
-        """Whether two sites are up and on one side."""
+        """True if both sites are up and on the same side."""
         up = self.sites[sender].up and self.sites[to].up
         return up and (sender in self.far_side) == (to in self.far_side)
 
     def view(self, name: str) -> frozenset[str]:
-        """Tell the side of a site who is on it; nothing is then on its way between these."""
+        """Install a new view on a site's side, drop the messages within it, and return it."""
         members = frozenset(other for other in self.names if self.reaches(name, other))
         self.changed -= members
         self.network.lose_where(lambda one: {one.sender, one.to} <= members)
@@ -63,6 +63,6 @@ class SidedSession(CoreSession[N]):
         self.disturb()
 
     def disturb(self) -> None:
-        """Who is connected has changed: what is between the separated is lost."""
+        """Outdate all views, and drop the messages between separated sites."""
         self.changed = set(self.names)
         self.network.lose_where(lambda one: not self.reaches(one.sender, one.to))

@@ -1,4 +1,4 @@
-"""One site of a session: a core that crashes, and what survives it."""
+"""One site of a session: a core with its log, timers and history."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class TimerWords:
-    """How cores ask for timers: the effects that start and stop one, and the event of its end.
+    """The effects that start and stop a timer, and the event of its expiry.
 
-    `ran_out` gets the key of the timer, which tells it from others of the same site: what `key`
-    says of either effect, or else the first field of the effect.
+    `ran_out` is called with the key that identifies the timer at its site. That is the effect's
+    first field, unless a function `key` extracts another.
     """
 
     start: type = contract.SetTimer
@@ -26,13 +26,13 @@ class TimerWords:
     ran_out: Callable[[Any], Any] = contract.TimedOut
     key: Callable[[Any], Hashable] | None = None
     lasts: Mapping[Hashable, int] = field(default_factory=dict)
-    """How long a timer runs in a simulation, by its key, where that is not 100 to 200 at random.
+    """Durations in a simulation, by key. Other timers last 100 to 200 units, at random.
 
     A message takes 1 to 10 units of that time, if nothing goes wrong.
     """
 
     def key_of(self, effect: Any) -> Hashable:
-        """Which timer an effect is about."""
+        """The key of the timer that an effect starts or stops."""
         if self.key is not None:
             return self.key(effect)
         first: Hashable = getattr(effect, fields(effect)[0].name)
@@ -40,7 +40,7 @@ class TimerWords:
 
 
 def has(message: Any, values: Mapping[str, Any]) -> bool:
-    """Whether the fields of a message have these values."""
+    """True if the message's fields have these values."""
     return all(getattr(message, name) == value for name, value in values.items())
 
 
@@ -48,32 +48,32 @@ def has(message: Any, values: Mapping[str, Any]) -> bool:
 class Site:
     """A core with its log and its timers.
 
-    Invariants: 1. A site that is down has no timers and no memory. 2. `history` has every event
-    that the core took and every effect it asked for, `outbox` every message it sent, oldest first,
-    crashes and restarts notwithstanding; so is `first` kept. 3. Events, effects and messages do not
-    change: copies share them, and what is in `memory` and in `first`.
+    Invariants: 1. A site that is down has no timers and no memory. 2. `history` has all events and
+    effects, and `outbox` all sent messages, oldest first; they and `first` survive crashes. 3.
+    Events, effects, messages and the values in `memory` and `first` are immutable, so copies share
+    them.
     """
 
     name: str
     core: Any
-    """While the site is down: the core as it was when it crashed."""
+    """The current core, or the crashed one while the site is down."""
     up: bool = True
     log: MemoryLog = field(default_factory=MemoryLog)
     timers: set[Hashable] = field(default_factory=set)
     memory: dict[str, Any] = field(default_factory=dict)
-    """What an application has there in memory, by names that the adapter gives it."""
+    """The application's volatile state, for the adapter's use."""
     first: dict[str, Any] = field(default_factory=dict)
-    """History that no effect tells, by names that the adapter gives it: see `note`."""
+    """The values recorded by `note`."""
     crashes: int = 0
     journal: Any = None
-    """What writes to the log, if that is more than a function: see `Vocabulary.journal`."""
+    """The log's writer, if there is a `Vocabulary.journal`."""
     history: list[Any] = field(default_factory=list)
     outbox: list[Any] = field(default_factory=list)
     read: set[type] = field(default_factory=set)
     """The classes of effects and messages that the adapter has asked for; copies share it."""
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Site:
-        """A site that goes its own way from here, with the same past."""
+        """An independent copy with the same history."""
         for one in (*self.history, *self.outbox):
             memo[id(one)] = one
         copied = {f.name: getattr(self, f.name) for f in fields(self)}
@@ -86,11 +86,11 @@ class Site:
 
     @property
     def running(self) -> Any:
-        """The core, or None while the site is down: what is volatile is gone."""
+        """The core, or None while the site is down."""
         return self.core if self.up else None
 
     def note(self, **seen: Any) -> None:
-        """Keep what is seen for the first time; None is not seen yet."""
+        """Record in `first` the first value other than None given for each name."""
         for name, value in seen.items():
             if value is not None:
                 self.first.setdefault(name, value)

@@ -1,4 +1,4 @@
-"""The words of an adapter: what a session must be told of a spec and of the cores."""
+"""The declarative part of an adapter."""
 
 from __future__ import annotations
 
@@ -20,8 +20,7 @@ from .site import TimerWords
 from .wire import Wire, itself
 
 Action: TypeAlias = Callable[[Any, Given], object] | object
-"""What a step of the spec is to a session: the event that the site concerned takes, or a function,
-called with the session and the step's parameters."""
+"""The code for a step: an event for its site, or a function of session and step parameters."""
 
 _DEFAULT: Any = object()
 
@@ -63,9 +62,9 @@ class Vocabulary:
     persist: Callable[[tuple[Any, ...], Log], tuple[Any, ...]] | None = None
     """Writes the records among some effects to a log, durably where they ask for it; the others."""
     journal: Callable[[Log], Journal] | None = None
-    """In place of `persist`, where whoever writes has to know more of a log than its end."""
+    """Creates a stateful writer for a log, as an alternative to `persist`."""
     refusal: type[Exception] = contract.ProtocolError
-    """What cores raise at an event that cannot be."""
+    """The exception that cores raise for an impossible event."""
     accusation: type[Exception] | None = _DEFAULT
     """The refusal of a message that no correct peer sends. Between correct cores, a failure."""
     needs: tuple[Need, ...] = ()
@@ -73,13 +72,13 @@ class Vocabulary:
     timers: TimerWords | None = _DEFAULT
     """None where the spec's time-outs are not the ends of timers that cores set."""
     clock: Callable[[int], Any] | None = None
-    """The event that a site's clock shows so many ticks; None where nobody has a clock."""
+    """Creates the event that reports a clock's time; None if the cores use no clock."""
     wire: Mapping[type, Wire] = field(default_factory=dict)
-    """How the spec writes messages, by class; those that it calls the same need no entry."""
+    """Translations of messages, by class. The default is the spec's record of the same name."""
     number: Callable[[Any], int] = int
-    """What the spec writes as an integer and the cores do not: a ballot, or that there is none."""
+    """Converts a core's value, such as a ballot or None, to the spec's integer."""
     name: Callable[[Any], Any] = itself
-    """The name of the node that the spec writes for what is none in the cores: a command, say."""
+    """Converts a core's value, such as a command, to the name of the spec's node."""
     actions: Mapping[str, Action] = field(default_factory=dict)
     """The spec's own steps, by name; they go before the environment's."""
     unprompted: tuple[str, ...] = ()
@@ -87,7 +86,7 @@ class Vocabulary:
     once: tuple[str, ...] = ()
     """Steps that are asked for once only: a transaction has a name, and does not begin again."""
     answers: Mapping[type, Callable[[Any, Given], Any]] = field(default_factory=dict)
-    """How the application answers an effect at once: the event, of session and step's parameters.
+    """Immediate answers to effects: functions from session and step parameters to an event.
 
     None refuses a step that has no answer: the core asks where it should not.
     """
@@ -108,7 +107,7 @@ class Vocabulary:
         return tuple(one.name for one in variable_attributes(self.spec))
 
     def require_steps(self, shape: Shape) -> None:
-        """Raises UsageError for a mistyped step of the spec: what is meant would never be taken.
+        """Raise UsageError for a step name that looks like a typo.
 
         Words for steps of other specs are no mistake: vocabularies are made of each other.
         """

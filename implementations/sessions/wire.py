@@ -30,31 +30,30 @@ from ...traces.trace import Setting
 from .taking import is_fixed
 
 Wire: TypeAlias = Callable[..., Value] | tuple[type, ...] | None
-"""How the spec writes the messages of one class.
+"""The translation of one message class to the spec.
 
-A record of the spec: its fields `sender` and `to` are the ends of the envelope, all others are the
-message's of the same name. Several records: the first whose ends are nodes. A function of sender,
-receiver (nodes, or None for a site that is no node of the spec) and message, for what is not that
-simple. None: the spec leaves them out.
+A record class takes `sender` and `to` from the envelope, and its other fields from the message. A
+tuple of record classes picks the first whose ends are nodes. A function is called with sender,
+receiver (None for a site that is not a node) and message. None omits the message.
 """
 
 _Converter: TypeAlias = Callable[[Any], Value]
 
 
 def itself(value: Any) -> Any:
-    """What stands for itself."""
+    """The identity function."""
     return value
 
 
 class Growing(Protocol):
-    """A sequence in a core that knows what has changed in it, so that nobody has to compare it."""
+    """A sequence that tracks its changes, so that readers need not compare it in full."""
 
     @property
     def revision(self) -> int:
         """A number that grows with every change."""
 
     def unchanged_since(self, revision: int) -> int:
-        """How many of the first items are those that were there at an earlier revision."""
+        """The length of the prefix that is unchanged since an earlier revision."""
 
     def tail(self, start: int) -> tuple[Any, ...]:
         """The items but for the first `start` of them."""
@@ -94,13 +93,13 @@ def _translation(
 
 @dataclass(frozen=True)
 class Translation:
-    """The types of a spec whose parameters are bound, and what they make of a core's values."""
+    """Converts a core's values to the types of a spec instance."""
 
     shape: Shape
     number: Callable[[Any], int] = int
-    """The integer of a spec for what is none in a core."""
+    """See `Vocabulary.number`."""
     name: Callable[[Any], Any] = itself
-    """The name of a spec's node for what is none in a core."""
+    """See `Vocabulary.name`."""
 
     @classmethod
     def of(
@@ -143,7 +142,7 @@ class Translation:
         return found
 
     def records_in(self, variable: str) -> tuple[type, ...]:
-        """The records of which a variable of the spec is a set. TypeError if it is none."""
+        """The element classes of a variable. Raises TypeError unless it is a set of records."""
         shape = self.shape.variables[variable]
         match shape.type:
             case SetType(UnionType(variants)):
@@ -183,11 +182,10 @@ class Translation:
     def value(self, kind: Type, value: Any) -> Value:
         """A value of a core as a type of the spec; a value of that type is its own.
 
-        What is no integer becomes one by `number`; names, and what has one by `name`, become nodes
-        (for `Node | None`, what is no node becomes None), members of enumerations those of equal
-        value, dataclasses the record field by field, in a union the one of the same name. A map may
-        be given as pairs, and may leave out keys (nodes or integers) whose value is None.
-        Raises KeyError, ValueError or AttributeError for what does not fit.
+        Integers go through `number` if needed, and nodes through `name`; for `Node | None`, an
+        unknown name becomes None. Enumerations are matched by value, records by field, and union
+        variants by class name. A map may be given as pairs, and may omit node or integer keys whose
+        value is None. Raises KeyError, ValueError or AttributeError if the value does not fit.
         """
         return self._converter(kind)(value)
 

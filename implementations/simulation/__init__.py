@@ -1,8 +1,8 @@
 """Deterministic simulation of a cluster of sans-IO cores: any that an adapter describes.
 
-`simulate` runs it in virtual time: one seeded scheduler decides what happens next and what goes
-wrong, and whoever watches judges each step. What fails is a schedule that can be taken again
-without the seed; `Shrinking` makes it small, `observe` says what it is in the spec's words.
+`simulate` runs it in virtual time. One seeded scheduler picks events and faults, and a `Watch`
+judges each step. A failing schedule can be replayed without the seed, minimised by `Shrinking`, and
+translated to the spec's terms by `observe`.
 """
 
 from .faults import NO_FAULTS, Faults

@@ -1,4 +1,4 @@
-"""The workload: steps of the spec that somebody outside asks for, with values at random."""
+"""The workload: the spec's requests, with random parameters."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ _ASKED = Kind.REQUEST, Kind.INTERNAL
 
 
 class Asking:
-    """Which steps a simulation asks for by itself, and how an application may answer a core.
+    """Generates requests, and the application's answers to a core.
 
-    Asked for are the spec's requests and internal steps for which the vocabulary has an action:
-    what arrives, runs out, crashes and restarts, happens by itself.
+    It draws from the spec's requests and internal steps that the vocabulary has an action for. The
+    scheduler produces deliveries, time-outs, crashes and restarts.
     """
 
     def __init__(self, ir: SpecIR, universe: Universe, words: Vocabulary) -> None:
@@ -43,9 +43,12 @@ class Asking:
         self.never = {one.name for one in ir.actions if one.kind in unprompted}
         """The steps that do not happen by themselves, and that no site has taken yet."""
         self.never.update(words.unprompted)
+        self.timed = {one.name for one in ir.actions if one.kind is Kind.TIMEOUT} - self.never
+        """The time-outs that are left to timers. They are in `never` until a core sets one."""
+        self.never |= self.timed
         self._asked = [(one, picks) for one in mine if (picks := self._picks(one)) is not None]
         self._last = ir.actions[0]
-        """What was asked for last."""
+        """The action drawn last."""
         arriving = [one for one in ir.actions if one.kind is Kind.DELIVER and words.answers]
         self._answers = [(one, self._picks(one, messages=True) or []) for one in arriving]
         self._sites = {s: list(nodes) for s, nodes in universe.nodes.items() if runs(words, s)}
@@ -53,7 +56,7 @@ class Asking:
     def ask(self, random: Random) -> Iterator[tuple[str, Label]]:
         """One step, as it may be asked of one site after another, each with the site's name.
 
-        Whoever does it is the first to be asked the next time, but for one time in four.
+        The site that served the last request comes first, three times out of four.
         """
         if not self._asked:
             return
@@ -74,7 +77,7 @@ class Asking:
         return isinstance(parameter.type, NodeType) and parameter.type.sort.name in self._sites
 
     def served(self, name: str) -> None:
-        """A site has done what was last asked."""
+        """Record that a site accepted the last request."""
         self.never.discard(self._last.name)
         if self._last.name in self._once:
             self._asked = [one for one in self._asked if one[0] is not self._last]
@@ -88,7 +91,7 @@ class Asking:
         yield from labels
 
     def _picks(self, action: Action, *, messages: bool = False) -> list[Pick] | None:
-        """How to pick each parameter; None where one is of a type that has no values to pick."""
+        """A generator for each parameter; None if one has an unsupported type."""
         picks = [self._pick(one.type, messages=messages) for one in action.parameters]
         known = [pick for pick in picks if pick is not None]
         return known if len(known) == len(picks) else None
@@ -137,7 +140,7 @@ def struck(kind: Kind, ir: SpecIR, universe: Universe, words: Vocabulary) -> set
 
 
 def runs(words: Vocabulary, node_set: str) -> bool:
-    """Whether the nodes of a node set are sites, which run a core."""
+    """True if the nodes of a node set run cores."""
     return not words.sites or node_set in words.sites
 
 

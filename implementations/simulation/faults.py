@@ -1,4 +1,4 @@
-"""What goes wrong in a simulated cluster, and how often."""
+"""The faults of a simulated cluster and their frequencies."""
 
 from __future__ import annotations
 
@@ -36,10 +36,10 @@ class Faults:
     torn: float = 0.5
     """Some writes that were not forced survive a crash: the first of them."""
     skew: float = 0.05
-    """How much faster or slower than time a clock goes, at most, timers with it."""
+    """The maximum relative drift of a site's clock and timers."""
 
     def __post_init__(self) -> None:
-        """Raises ValueError for what is no chance."""
+        """Raise ValueError for a probability or rate that is out of range."""
         for one in fields(self):
             value, most = getattr(self, one.name), 1000 if one.name in _RATES else 1
             if not 0 <= value <= most:

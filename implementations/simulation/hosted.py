@@ -1,4 +1,4 @@
-"""A session under a simulation: it hands out what cores send, and may crash within a step."""
+"""A session in a simulation: it hands messages to the scheduler, and can crash mid-step."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class Letter(NamedTuple):
 
 
 RAISES = "no-exception"
-"""In place of a property: a core raises what it may not."""
+"""The pseudo-property violated when a core raises an unexpected exception."""
 SETTLES = "settles-after-faults"
 """In place of a property: work stays open though faults have stopped."""
 
@@ -40,10 +40,10 @@ class Crashed(Exception):
 
 
 class Hosted(CoreSession[Any]):
-    """What a simulation has a session do otherwise: mixed into the session class of an adapter.
+    """Mixin that puts an adapter's session under the control of a simulation.
 
-    `sent` and `started` have what happened since they were last cleared: messages sent, and timers
-    started (site and key). `touched` are the sites that did anything.
+    `sent` collects messages, `started` the (site, key) pairs of new timers, and `touched` the sites
+    that acted. The caller clears them.
     """
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
@@ -69,18 +69,18 @@ class Hosted(CoreSession[Any]):
         self._no_records = {words.send, *((timers.start, timers.stop) if timers else ())}
         kind = type(self)
         self.by_shares = kind.state is CoreSession.state and kind.share is not CoreSession.share
-        """Whether the state is what the sites show, each of itself: see `CoreSession.share`."""
+        """True if the adapter defines `share` and not `state`."""
         adapted = kind.__mro__[2:]  # behind this class
         by_itself = next(one for one in adapted if "carry_out_one" in vars(one))
         self._is_plain = self.by_shares and by_itself is CoreSession
-        """Whether the adapter has nothing to say of effects, nor asks later what was sent."""
+        """True if sends can bypass the adapter's hooks and the outbox."""
         self._writing = False
         """True while effects are carried out: an exception there is no refusal of a core."""
         super().__init__(parameters, flaws)
         words.require_known()
 
     def take(self, step: Step, answers: Iterable[Label] = ()) -> None:
-        """Take a step. Raises StepRefused, or what the cores raise, where it cannot be taken."""
+        """Take a step. Raises StepRefused, or the core's error, if it is impossible."""
         self.crashed = self.answered = self.cut = None
         self._writing = False
         if isinstance(step, Crash):
@@ -130,7 +130,7 @@ class Hosted(CoreSession[Any]):
                     self.feed(site, self.vocabulary.clock(shows))
 
     def fail(self, name: str, kept: int) -> None:
-        """A site crashes, and what the system had written by itself of its log stays."""
+        """Crash a site, keeping its first `kept` unforced writes."""
         log = self.sites[name].log
         lost = self.cut is not None or log.unforced() > 0
         log.crash(kept=min(kept, log.unforced()))
@@ -191,7 +191,7 @@ class Hosted(CoreSession[Any]):
         return self.cut._replace(effects=self.cut.effects - before)
 
     def _answer(self, site: Site, effects: tuple[Any, ...]) -> None:
-        """The application answers what a core asks: as the first step that has an answer."""
+        """Answer a core's questions, each by the first candidate step that has an answer."""
         for effect in effects:
             answer = self.vocabulary.answers.get(type(effect))
             if answer is None:
@@ -234,7 +234,7 @@ def session_of(adapter: Adapter) -> type[CoreSession[Any]]:
 
 
 def settles(adapter: Adapter) -> bool:
-    """True if the adapter tells open work: see `CoreSession.unsettled`."""
+    """True if the adapter defines `CoreSession.unsettled`."""
     return session_of(adapter).unsettled is not CoreSession.unsettled
 
 

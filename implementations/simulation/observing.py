@@ -1,4 +1,4 @@
-"""A schedule as the spec sees it: what each step may be there, and the state that it leads to."""
+"""Translates a schedule to observations of the spec's steps and states."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .steps import Ask, Crash, Deliver, Restart, RunOut, Step, Tick
 
 
 def observe(failure: Failure, adapter: Adapter) -> tuple[Named, list[Observed]]:
-    """The state in which the cluster starts, and what is seen of each step."""
+    """The cluster's initial state, and an observation for each step."""
     replay = Replay(failure.instance, adapter)
     session, start = replay.session, _shown(replay.session)
     seen = []
@@ -56,7 +56,7 @@ def _image(session: Hosted, letter: Letter) -> Value:
 def _shown(session: Hosted) -> Named:
     """The state, without messages in flight: the simulation has those.
 
-    Of a site that is down nothing is said: a spec may show what it had, or what it will have.
+    Crashed sites are ignored: specs show either their old state or their recovered one.
     """
     down = {session.translation.nodes[n] for n in session.names if not session.sites[n].up}
     kinds = {name: shape.type for name, shape in session.translation.shape.variables.items()}

@@ -21,7 +21,7 @@ Resized = Callable[[Mapping[str, int]], Instance]
 
 
 class Replay:
-    """A cluster that takes steps as they are given. What cannot be taken is left out.
+    """A cluster that follows a given schedule and skips impossible steps.
 
     A message that is not on its way is replaced by the last one of its class between the same two
     sites: with less happening before, it may say something else.
@@ -32,7 +32,7 @@ class Replay:
         self.session = host(adapter, instance)
         self.taken: list[Step] = []
         self.letters: list[Letter] = []
-        """What is on its way; what nobody delivers stays there."""
+        """The messages in flight. They stay until a step delivers them."""
         self.sent: tuple[Letter, ...] = ()
         """The messages that the last step sent."""
         self._watch = watch
@@ -199,7 +199,7 @@ class _Renaming:
     sort: str
     index: int
     hosted: bool
-    """Whether the node is a site. One that is not, as a value, is replaced by the first."""
+    """True if the node is a site. Any other node is replaced by the first of its set."""
 
     def step(self, step: Step) -> Step | None:
         """The step without the node; None where it is the node's own."""

@@ -1,4 +1,4 @@
-"""The state of a cluster in the spec's variables, kept up with: after a step, what has changed."""
+"""Tracks a cluster's state in the spec's variables, incrementally."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ many of its first elements have not (None: nobody knows)."""
 
 
 def _asks_adapter(ask: Callable[P, T]) -> Callable[P, T]:
-    """What is raised within comes from an adapter that does not say its state: a UsageError."""
+    """Report an exception in the adapter's projection as a UsageError."""
 
     @functools.wraps(ask)
     def asked(*args: P.args, **kwargs: P.kwargs) -> T:
@@ -41,7 +41,7 @@ def _asks_adapter(ask: Callable[P, T]) -> Callable[P, T]:
 
 
 class Watch(Protocol):
-    """Whoever judges a run, after each of its steps."""
+    """Judges a run after each step."""
 
     @property
     def variables(self) -> Collection[str]:
@@ -61,10 +61,10 @@ class Watch(Protocol):
 
 
 class Shown:
-    """The variables that somebody reads, of a cluster.
+    """The watched variables of a cluster.
 
-    `now` is the state after the last step that was looked at, `before` the one before it. Only what
-    has changed is translated; `Hosted.by_shares` says whether only what was touched is looked at.
+    `now` is the state at the last `look`, and `before` the previous one. With `Hosted.by_shares`,
+    only the sites that acted are read, and only changes are translated.
     """
 
     @_asks_adapter
@@ -85,7 +85,7 @@ class Shown:
             self._common = tuple(name for name in wanted if name in session.common)
         apart = {*self._common, *(name for name, _ in self._own)}
         self._rest = tuple(name for name in wanted if name not in apart)
-        """What has to be asked of the whole session after every step."""
+        """The variables that need a projection of the whole session after every step."""
         sites = [session.sites[name] for name in session.names if self._own]
         self._shares = {site.name: dict(session.share(site)) for site in sites}
         self._commons = deepcopy(session.common)  # an adapter may change them in place
@@ -101,7 +101,7 @@ class Shown:
 
     @_asks_adapter
     def look(self, touched: Iterable[str]) -> list[Change]:
-        """Catch up after a step in which these sites did something: what has changed."""
+        """Update the state after these sites acted, and return the changes."""
         for variable, node, kept in self._behind:
             if node is None:
                 self.before[variable] = _apart(self.now[variable])
@@ -129,7 +129,7 @@ class Shown:
         return changes
 
     def _look_at(self, name: str, changes: list[Change]) -> None:
-        """Compare what a site shows with what it showed."""
+        """Compare a site's share with its previous one."""
         known, share = self._shares[name], self._session.share(self._session.sites[name])
         node = self._session.translation.nodes[name].index
         for variable, read in self._own:
@@ -171,7 +171,7 @@ def _is_map(kind: Type) -> TypeGuard[MapType]:
 
 
 def reader(kind: Type, translation: Translation) -> Callable[[Any], Any]:
-    """What makes a value to be judged of a core's: `seen` of its translation, but faster."""
+    """A function equivalent to `seen` of a translated value, with fast paths."""
 
     def translated(value: Any) -> Any:
         return seen(translation.value(kind, value))
@@ -216,7 +216,7 @@ def _rewrite(image: list[Value], new: Written, old: Written) -> int:
 
 
 def _may_be_live(new: Any, old: Any) -> bool:
-    """Whether equal values may hide a change: they have something in common that a core changes."""
+    """True if two equal values may share a mutable part, which could hide a change."""
     if type(new) in _PLAIN:
         return False
     if new is not old and isinstance(new, dict | set | list):

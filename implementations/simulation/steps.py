@@ -1,7 +1,7 @@
-"""What can happen to a cluster, one event at a time: a schedule free of time and chance.
+"""The steps of a schedule, without times or randomness.
 
-A run is the sequence of its steps. Taken again, without the seed that chose them, they lead to the
-same states; and a part of them is a run too, which is what makes a failing one shrink.
+Replaying a run's steps gives the same states, without the seed. A subsequence of the steps is a run
+too, so failures can be shrunk.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from ...language.labels import Label
 
 
 class Cut(NamedTuple):
-    """The site crashes within a step: after so many effects, with so many unforced writes kept."""
+    """A crash within a step, after `effects` effects; `kept` unforced writes survive."""
 
     effects: int
     kept: int = 0
@@ -33,7 +33,7 @@ class Deliver(NamedTuple):
     again: bool = False
     cut: Cut | None = None
     answer: Label | None = None
-    """How the application answers what the core asks: as in this step of the spec."""
+    """The spec's step that determines the application's answer to the core."""
 
     def __str__(self) -> str:
         copy = ", a copy stays on its way" if self.again else ""
@@ -54,7 +54,7 @@ class RunOut(NamedTuple):
 
 
 class Ask(NamedTuple):
-    """Somebody outside asks for a step that the spec names: a client, or whoever runs the sites."""
+    """A client or operator requests a step of the spec."""
 
     label: Label
     cut: Cut | None = None
@@ -65,7 +65,7 @@ class Ask(NamedTuple):
 
 
 class Crash(NamedTuple):
-    """A site loses what is volatile, and of what it did not force all but the first `kept`."""
+    """A site crashes. Only the first `kept` of its unforced writes survive."""
 
     site: str
     kept: int = 0
@@ -86,7 +86,7 @@ class Restart(NamedTuple):
 
 
 class Tick(NamedTuple):
-    """A site reads its clock, which shows so many ticks."""
+    """A site reads the time `shows` on its clock."""
 
     site: str
     shows: int
@@ -108,7 +108,7 @@ WORDS: dict[type, str] = {
     Restart: "restarts",
     Tick: "looks at a clock",
 }
-"""What several steps of a class are called."""
+"""The label of each step class in `Run.happened`."""
 
 
 def text(value: Any) -> str:

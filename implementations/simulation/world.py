@@ -1,4 +1,4 @@
-"""Virtual time: a seeded scheduler decides what happens next to a cluster, and what goes wrong."""
+"""The seeded scheduler that picks a cluster's events and faults in virtual time."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ from .shown import Change, Shown, Watch
 from .steps import WORDS, Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
 
 SHORTEST = 100
-"""How long a timer runs at least; twice that at most."""
+"""The shortest default duration of a timer; the longest is twice that."""
 ASKED_EVERY = 25
 DISTURBED_EVERY = 50
-"""How often it is decided whether a site crashes, or the network falls apart."""
+"""The interval between chances of a crash or partition."""
 PIECE = 1000
 """Events after which it is looked whether the time is over."""
 QUIET = 5000
@@ -44,7 +44,7 @@ RARE = 0.2
 
 
 class Timer(NamedTuple):
-    """A timer that runs: `number` tells it from the same one that was started anew."""
+    """A scheduled expiry. It is outdated if the timer was restarted with another `number`."""
 
     site: str
     key: Hashable
@@ -53,17 +53,17 @@ class Timer(NamedTuple):
 
 @dataclass
 class Run:
-    """What happened in a simulation. If something is violated, it is so after the last step."""
+    """The result of a simulation. A violation, if any, follows the last step."""
 
     seed: int
     steps: list[tuple[int, Step]] = field(default_factory=list)
     """The steps, with the time of each."""
     violated: str | None = None
-    """The property that is violated; `RAISES` if a core raises what it may not."""
+    """The violated property; `RAISES` for an unexpected exception."""
     raised: str = ""
-    """What it raised."""
+    """A description of that exception."""
     happened: Counter[str] = field(default_factory=Counter)
-    """How often each kind of step and of fault occurred."""
+    """Counts of steps and faults, by kind."""
     never: set[str] = field(default_factory=set)
     """The steps of the spec that have to be asked for, and were not taken."""
     calm: int | None = None
@@ -77,7 +77,7 @@ class Run:
 
 
 class World:
-    """A cluster, what is on its way in it, and what is yet to happen."""
+    """A cluster with its network and its queue of future events."""
 
     def __init__(
         self, instance: Instance, adapter: Adapter, seed: int, faults: Faults, watch: Watch | None
@@ -117,7 +117,7 @@ class World:
         self._follow()
 
     def go_on(self, events: int) -> Run:
-        """Let things happen until there were so many events, or a property is violated.
+        """Run until there are `events` steps in total, or a property is violated.
 
         It ends earlier where nothing happens any more for a long time.
         """
@@ -147,7 +147,7 @@ class World:
                 run.violated, run.unsettled = run.violated or SETTLES, work
 
     def close(self) -> None:
-        """End the session. Raises UsageError if that fails, unless there is a finding to tell."""
+        """Close the session. A failure raises UsageError, unless that would hide a violation."""
         try:
             require_run(self._session.close())  # type: ignore[func-returns-value]
         except (Exception, SystemExit) as error:
@@ -185,7 +185,7 @@ class World:
             self._take(site, RunOut(site, key))
 
     def _ask(self) -> None:
-        """A client, or whoever runs the sites, asks one after another, until one does it."""
+        """Offer a random request to one site after another, until one accepts it."""
         # Requests that keep interrupting each other (two proposers) get a pause in the end.
         pause = 1 if self.run.calm is None else self._random.choice((1, 1, 8))
         idle = self._now - (self._until - QUIET)  # ask less often while all is refused
@@ -269,7 +269,7 @@ class World:
         heappush(self._agenda, (due, self._number, what))
 
     def _take(self, site: str, step: Step) -> bool:
-        """Have a step taken, and judge what it leads to. False where a core refuses it."""
+        """Take a step and judge the new state. Returns False if a core refuses it."""
         session = self._session
         words = session.vocabulary
         if words.clock is not None and site and not isinstance(step, Tick | Crash):
@@ -333,7 +333,7 @@ class World:
             self._take(site, Tick(site, shows))
 
     def _follow(self) -> None:
-        """Plan what follows from the last step: messages arrive, timers run out."""
+        """Schedule the messages and timers of the last step."""
         session, chance = self._session, self._random.random
         for letter in session.sent:
             self._links.send(letter, self._now)
@@ -341,6 +341,7 @@ class World:
         words = session.vocabulary.timers
         for site, key in session.started:
             assert words is not None
+            self.run.never -= self._asking.timed
             length = words.lasts.get(key) or SHORTEST + int(chance() * SHORTEST)
             self._plan(length / self._rates[site], Timer(site, key, self._number + 1))
             self._timers[site, key] = self._number
@@ -372,9 +373,9 @@ def simulate(
 ) -> Run:
     """Simulate the cluster of an adapter, with the parameters and flaws of an instance of its spec.
 
-    Ends after so many events, or where `watch` finds a property violated; with a `time_limit`,
-    soon after so many seconds. Without `faults`, those of the seed: see `Faults.some`. With
-    `settle`, faults then stop, and the run goes on until the adapter tells of no open work.
+    The run ends after `events` steps, at a violation found by `watch`, or soon after `time_limit`
+    seconds. Without `faults`, the seed picks them: see `Faults.some`. With `settle`, faults then
+    stop and the run continues until the adapter reports no open work.
 
     Raises UsageError where the adapter has no sans-IO cores, or does not show their state.
     """

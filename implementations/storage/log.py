@@ -1,4 +1,4 @@
-"""What a protocol core's driver needs of stable storage: one append-only log a process."""
+"""The interface of stable storage: one append-only log for each process."""
 
 from __future__ import annotations
 

@@ -1,13 +1,13 @@
-"""A log in memory that knows what a crash would lose."""
+"""An in-memory log that can simulate crashes."""
 
 from __future__ import annotations
 
 
 class MemoryLog:
-    """A `Log` whose `crash` loses what was not forced.
+    """A `Log` whose `crash` loses unforced operations.
 
-    Invariants: 1. `durable()` is what the last force left. 2. A crash keeps `durable()` and, of
-    the operations since, the first `kept`: what the operating system had written by itself.
+    Invariants: 1. `durable()` is the state at the last force. 2. A crash keeps that and the next
+    `kept` operations, as if the operating system had flushed them.
     """
 
     def __init__(self) -> None:
@@ -49,11 +49,11 @@ class MemoryLog:
         return tuple(self._durable)
 
     def unforced(self) -> int:
-        """How many operations a crash can lose."""
+        """The number of operations that a crash can lose."""
         return len(self._pending)
 
     def crash(self, *, kept: int = 0) -> None:
-        """Lose what was not forced, but for its first `kept` operations.
+        """Lose all unforced operations except the first `kept`.
 
         Raises ValueError if `kept` is negative or more than there are.
         """

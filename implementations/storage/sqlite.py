@@ -22,10 +22,9 @@ class SqliteLog:
     An entry that is not forced waits in an open transaction, so a crash loses it. Forcing commits:
     with `synchronous=FULL` the write-ahead log is synced to the device before `commit` returns.
 
-    Every method raises StorageError when SQLite fails, and the log is broken from then on: it takes
-    and tells nothing more until it is closed and opened again. The file then has everything that
-    was forced. What was not forced is there too where closing could write it, else none of it. An
-    entry whose own `append` failed may be there or not.
+    If SQLite fails, the method raises StorageError, and so do later calls until the log is closed
+    and reopened. The file then has all forced entries. It has all unforced ones if closing could
+    write them, and otherwise none. An entry whose own `append` failed may or may not be there.
     """
 
     def __init__(self, path: str | Path) -> None:
@@ -79,9 +78,9 @@ class SqliteLog:
             self._pending.append(drop)
 
     def close(self) -> None:
-        """Force what is pending and release the file. A second call does nothing.
+        """Force pending operations and release the file. A second call does nothing.
 
-        Closing a broken log saves what it can. It raises nothing then: the error was raised before.
+        Closing a broken log tries to save pending operations, and does not raise again.
         """
         if self._closed:
             return
@@ -108,7 +107,7 @@ class SqliteLog:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        """Close; after an error too, because what is pending was appended before it."""
+        """Close the log, forcing pending operations even after an exception."""
         self.close()
 
     def _open(self) -> None:
@@ -156,7 +155,7 @@ class SqliteLog:
         self._pending = []
 
     def _write_again(self) -> None:
-        """Commit what was pending when the log broke; a second time it changes nothing."""
+        """Commit the operations that were pending when the log broke. Idempotent."""
         if self._connection.in_transaction:
             self._connection.execute("ROLLBACK")
         self._begin()
@@ -166,7 +165,7 @@ class SqliteLog:
 
     @contextlib.contextmanager
     def _working(self) -> Iterator[None]:
-        """Raises StorageError for what SQLite raises, and before anything else in a broken log."""
+        """Turn SQLite's errors into StorageError, and refuse to use a broken log."""
         if self._broken:
             raise StorageError(f"{self._path}: an earlier error ({self._broken}): {_REOPEN}")
         try:

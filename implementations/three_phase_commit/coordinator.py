@@ -82,7 +82,7 @@ class Coordinator:
         flaws: Iterable[str] = (),
         total_recovery: bool = True,
     ) -> tuple[Coordinator, tuple[Effect, ...]]:
-        """The core after a crash, from the records of its log, and what is to be done first.
+        """Rebuild the core from its log; return it with the effects of recovery.
 
         Without a record of PreCommit nobody can be committable, so the coordinator aborts (Skeen
         and Stonebraker 1983: the failure transition out of w). With it, participants may have
@@ -98,7 +98,7 @@ class Coordinator:
         return core, tuple(effects)
 
     def state(self, transaction: str) -> Coordination | None:
-        """What the coordinator knows of a transaction, None where it never began."""
+        """The state of a transaction, or None if it is unknown here."""
         return self._transactions.get(transaction)
 
     def handle(self, event: Event) -> tuple[Effect, ...]:
@@ -229,7 +229,7 @@ class Coordinator:
         return self._decide(name, known, Decision.COMMIT)
 
     def _told(self, name: str, known: Coordination, sender: str, decision: Decision) -> _Step:
-        """While it is up it decides itself; only a recovering coordinator is told."""
+        """Adopt a participant's decision. Only a recovering coordinator can lack it."""
         if decision_of(known.state) is decision:
             return known, ()
         if not known.recovering:

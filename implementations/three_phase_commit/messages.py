@@ -1,4 +1,4 @@
-"""What goes in and out of the cores: messages, events, effects, and the errors.
+"""Messages, events and effects of three-phase commit.
 
 Sites are named by strings. A transaction has one coordinator and an ordered list of participants;
 the order is the line of succession: when the coordinator is gone the first participant that is up
@@ -19,7 +19,7 @@ R_co = TypeVar("R_co", covariant=True)
 
 
 class State(Enum):
-    """Where a site stands in a transaction (Skeen 1981, figure 3; the letters are the paper's)."""
+    """A site's state in a transaction, with the letters of Skeen 1981, figure 3."""
 
     INITIAL = "q"  # has not voted, may abort alone
     UNCERTAIN = "w"  # voted yes and knows nothing about the others; the coordinator: collects votes
@@ -147,7 +147,7 @@ class TimedOut(contract.NamedKey, contract.TimedOut[str]):
 
 @dataclass(frozen=True, slots=True)
 class SiteDown:
-    """The failure detector says that a site is down; counts for what is awaited from it now."""
+    """The failure detector reports a crash. This affects only the answers awaited now."""
 
     site: str
 
@@ -217,7 +217,7 @@ FLAWS = {
     "recover_aborts": "a recovering participant that was uncertain or prepared aborts alone",
     "mixed_means_abort": "the termination rule aborts where some are prepared, some uncertain",
 }
-"""Departures from the protocol that can be switched on, to see what they break."""
+"""The names of the known mistakes in `flaws.py`."""
 
 
 def check_flaws(flaws: frozenset[str], known: Mapping[str, str] = FLAWS) -> frozenset[str]:

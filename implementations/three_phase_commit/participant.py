@@ -113,7 +113,7 @@ class Participant:
     def recover(
         cls, site: str, records: Iterable[Entered], *, flaws: Iterable[str] = ()
     ) -> tuple[Participant, tuple[Effect, ...]]:
-        """The core after a crash, from the records of its log, and what is to be done first.
+        """Rebuild the core from its log; return it with the effects of recovery.
 
         A yes vote binds: in w and in p it must ask, for the others may have decided either way
         while it was down (Skeen and Stonebraker 1983: no independent recovery). If all sites
@@ -134,7 +134,7 @@ class Participant:
         return core, tuple(effects)
 
     def state(self, transaction: str) -> Participation | None:
-        """What the participant knows of a transaction, None where it has not heard of it."""
+        """The state of a transaction, or None if it is unknown here."""
         return self._transactions.get(transaction)
 
     def handle(self, event: Event) -> tuple[Effect, ...]:
@@ -199,7 +199,7 @@ class Participant:
         return known
 
     def _vote(self, name: str, known: Participation, yes: bool) -> _Step:
-        """BHG 7.5, step 2: whoever votes no has decided."""
+        """BHG 7.5, step 2: a participant that votes No aborts at once."""
         answer = Send(known.coordinator, Vote(name, yes))
         if yes:
             return replace(known, state=State.UNCERTAIN, voted=True), (answer,)
@@ -241,7 +241,7 @@ class Participant:
                 assert_never(message)
 
     def _check_sender(self, sender: str, name: str, known: Participation) -> None:
-        """Of a transaction without a VoteRequest the participant cannot tell who belongs to it."""
+        """Reject outsiders. The members are unknown until the VoteRequest arrives."""
         if known.participants and sender not in (known.coordinator, *known.participants):
             raise RemoteError(f"{sender!r} takes no part in {name!r}")
 
@@ -333,7 +333,7 @@ class Participant:
                 return known, ()
 
     def _succeed(self, name: str, known: Participation, leader: str) -> _Step:
-        """Turn to the next in line, and tell it: it may have decided, and wait for nothing."""
+        """Follow the next in line, and prompt it: if it has decided, it will not time out."""
         line = (known.coordinator, *known.participants)
         after = line[line.index(leader) + 1 :]
         if after and after[0] != self.site:
@@ -342,7 +342,7 @@ class Participant:
         return self._take_over(name, known)
 
     def _is_next(self, known: Participation) -> bool:
-        """Whether it follows somebody before it in line, who is down if it is told to take over."""
+        """True if this site's current leader precedes it in the line of succession."""
         line = (known.coordinator, *known.participants)
         return isinstance(known.role, Following) and (
             line.index(known.role.leader) < line.index(self.site)

@@ -49,7 +49,7 @@ from .quorum_messages import (
 
 @dataclass(frozen=True, slots=True)
 class Follower:
-    """Does what `leader` says; None after a restart: nobody yet."""
+    """A site that follows `leader`, which is None after a restart."""
 
     leader: str | None
 
@@ -153,7 +153,7 @@ class QuorumSite:
         return core, tuple(decided)
 
     def state(self, transaction: str) -> QuorumParticipation | None:
-        """What the site knows of a transaction, None where it has not heard of it."""
+        """The state of a transaction, or None if it is unknown here."""
         return self._transactions.get(transaction)
 
     def handle(self, event: QuorumEvent) -> tuple[QuorumEffect, ...]:
@@ -251,7 +251,7 @@ class QuorumSite:
         return self._attempt(name, known, QuorumState.PRE_COMMITTED, others)
 
     def _elected(self, name: str, members: frozenset[str]) -> _Step:
-        """Whoever has decided tells; whoever has not voted aborts; the others collect reports."""
+        """Lead an election: abort if not yet voted, announce a decision, or poll the members."""
         known = self._transactions.get(name)
         if known is None:
             raise LocalError(f"{self.site!r} has not heard of {name!r}")
@@ -292,8 +292,8 @@ class QuorumSite:
     ) -> _Step:
         """All members know the number before anything is attempted under it.
 
-        That is what tells attempts of different leaders apart: two that both moved sites under one
-        number could be taken for one, by a third that meets a site of each.
+        Otherwise two leaders could move sites under one number, and a third could mistake their
+        attempts for a single one.
         """
         known = replace(known, last_elected=highest + 1)
         if not others:
@@ -413,10 +413,10 @@ class QuorumSite:
 
 
 def enhanced_rule(reports: Iterable[Report], sites: int) -> QuorumState | None:
-    """Keidar and Dolev 1998, figure 4: what a leader moves its members to; None: it blocks.
+    """Keidar and Dolev 1998, figure 4: the state to move the members to, or None to block.
 
-    Only the latest attempt counts. It may have led to a commit only if everybody who took part in
-    it and is here was to commit; otherwise aborting is safe.
+    Only the latest attempt counts. It can have led to a commit only if all reporting sites that
+    joined it are in pc. Otherwise aborting is safe.
     """
     known = tuple(reports)
     decided = _decided_among(known)

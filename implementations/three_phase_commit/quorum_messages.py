@@ -1,4 +1,4 @@
-"""What goes in and out of a site of quorum-based commit, and what it keeps in its log."""
+"""Messages, events, effects and records of quorum-based commit."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .messages import AskVote, Decide, Notify, Persist, Vote, VoteCast, VoteRequ
 
 
 class QuorumState(Enum):
-    """Where a site stands; the letters are Skeen's."""
+    """A site's state in a transaction, with Skeen's letters."""
 
     INITIAL = "q"
     UNCERTAIN = "w"
@@ -48,8 +48,8 @@ class Number:
 class Report:
     """Answer to Number: the state, and the last attempt that the site took part in.
 
-    `number` is that of the election: a report that comes late says nothing to a later one. None:
-    the site runs a release that does not tell, and the report must not outlive its election.
+    `number` identifies the election, so that a later one ignores the report. Older releases send
+    None; such a report must not outlive its election.
     """
 
     transaction: str
@@ -99,7 +99,7 @@ QuorumEvent = QuorumBegin | Received[QuorumMessage] | VoteCast | Elected
 
 @dataclass(frozen=True, slots=True)
 class QuorumEntered:
-    """A record for the log: what must survive a crash. The last of a transaction counts."""
+    """The durable state of a transaction. Its last record counts."""
 
     transaction: str
     sites: tuple[str, ...]

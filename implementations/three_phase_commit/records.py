@@ -1,4 +1,4 @@
-"""What a site must not forget, and the way between Persist effects and a log.
+"""The stored form of three-phase commit's records.
 
 A record says which state a transaction has entered. Every record is to be durable before the
 effects after it are carried out. Forcing the PreCommit record too is more than BHG ask for; it

@@ -1,4 +1,4 @@
-"""The termination rule: what a backup makes of the states that it has collected.
+"""The termination rule, by which a backup decides from the collected states.
 
 Bernstein, Hadzilacos and Goodman 1987, section 7.5, rules TR1 to TR4; Skeen 1981, section 5. A
 site that has not voted yet counts as aborted: it aborts when it is asked.
@@ -12,7 +12,7 @@ from .messages import State
 
 
 class Ruling(Enum):
-    """What the backup does next."""
+    """The backup's next action."""
 
     ABORT = "abort"
     COMMIT = "commit"

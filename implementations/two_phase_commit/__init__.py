@@ -1,9 +1,7 @@
 """Two-phase commit as sans-IO cores: events in, effects out, nothing else.
 
-A driver owns one `Coordinator` or `Participant` a process and any number of transactions in
-flight. It passes what happens to `handle` and carries out the effects in order, each completely
-before the next: a forced `Persist` has returned from the device before the `Send` behind it
-leaves. After a crash, `recover` makes the core anew from the log.
+Each process runs one `Coordinator` or `Participant` for any number of transactions, and drives it
+as described in `implementations.contract`. After a crash, `recover` rebuilds it from the log.
 
 The protocol is that of Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in
 Database Systems" (1987), section 7.4, with cooperative termination. `Options` choose presumed

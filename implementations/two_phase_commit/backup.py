@@ -1,9 +1,8 @@
 """A backup coordinator: drives cooperative termination when the coordinator is down.
 
-After `BTM` of tlaplus/Examples, 2PCwithBTM, but in messages: that module's backup reads all states
-at once, and nothing is in flight there. The backup originates no decision, so it needs no log: it
-passes on what somebody knows, and makes those abort that have not voted. If everybody it reaches
-is uncertain it waits, as two-phase commit must.
+Based on `BTM` in 2PCwithBTM of tlaplus/Examples, which reads all states atomically; this one uses
+messages. It takes no decision of its own, so it needs no log. It relays a known decision, and makes
+participants abort if they have not voted. If all that it reaches are uncertain, it blocks.
 """
 
 from __future__ import annotations
@@ -31,7 +30,7 @@ from .options import Options
 
 @dataclass(frozen=True)
 class BackupTransaction:
-    """What the backup has heard: who is uncertain, and the decision if anybody knew it."""
+    """The answers so far: the uncertain participants, and the decision if one knew it."""
 
     participants: tuple[str, ...]
     uncertain: frozenset[str] = frozenset()

@@ -1,4 +1,4 @@
-"""The coordinator: asks for votes, decides, tells everybody until all have acknowledged."""
+"""The coordinator: collects votes, decides, and resends the decision until it is acknowledged."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ from .records import DecisionRecord, EndRecord, Record, StartRecord, YesRecord
 
 
 class CoordinatorPhase(Enum):
-    """Where a transaction stands; a transaction that is forgotten has no phase."""
+    """A transaction's progress at the coordinator. A forgotten one has no phase."""
 
     COLLECTING = "collecting"
     FORWARDING = "forwarding"  # the decision is on its way, but not taken yet
@@ -46,7 +46,7 @@ class CoordinatorPhase(Enum):
 
 @dataclass(frozen=True)
 class CoordinatorTransaction:
-    """What the coordinator knows of one transaction.
+    """The coordinator's state for one transaction.
 
     Invariants: 1. `yes`, `no` and `acknowledged` are among `participants`; `yes` and `no` are
     disjoint, and empty once there is a decision. 2. `decision` is set exactly in FORWARDING and
@@ -76,7 +76,7 @@ class Coordinator:
     def recover(
         cls, records: Iterable[Record], options: Options | None = None
     ) -> tuple[Coordinator, tuple[Effect, ...]]:
-        """The core after a crash, from the records of its log; and what is to be done first.
+        """Rebuild the core from its log; return it with the effects of recovery.
 
         A start record without a decision is aborted (BHG 7.4, recovery); a decision that
         participants acknowledge is sent again. Raises LocalError on a participant's log.
@@ -225,7 +225,7 @@ class Coordinator:
     def _conclude(
         self, transaction: str, state: CoordinatorTransaction, decision: Decision
     ) -> _Step:
-        """Take a decision. Who voted No has aborted already and is not told."""
+        """Take a decision. Participants that voted No have already aborted and get no notice."""
         after = CoordinatorTransaction(
             state.participants, CoordinatorPhase.DECIDED, acknowledged=state.no, decision=decision
         )
@@ -267,7 +267,7 @@ class Coordinator:
         return (Persist(record, forced=True),)
 
     def _await_acknowledgements(self, transaction: str, state: CoordinatorTransaction) -> _Step:
-        """Remember a decision while somebody may ask whose answer presumption gets wrong."""
+        """Keep a decision as long as an inquiry could get the wrong answer by presumption."""
         assert state.decision is not None
         if not self._options.acknowledged(state.decision):
             return None, (CancelTimer(transaction), Ended(transaction))

@@ -1,4 +1,4 @@
-"""Effects: what a core asks of its driver, to be carried out in order."""
+"""The effects of the cores, to be carried out in order."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .records import Record
 
 
 class Wait(Enum):
-    """What a timer waits for; the driver chooses how long."""
+    """The purpose of a timer. The driver chooses the duration."""
 
     VOTE_REQUEST = "vote request"
     VOTES = "votes"

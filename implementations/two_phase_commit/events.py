@@ -1,4 +1,4 @@
-"""Events: what a driver tells a core."""
+"""The events that the cores handle."""
 
 from __future__ import annotations
 

@@ -39,7 +39,7 @@ class VoteReply:
 
 @dataclass(frozen=True)
 class DecisionNotice:
-    """COMMIT or ABORT: from the coordinator, or from whoever was asked and knows."""
+    """COMMIT or ABORT, from the coordinator or from a peer that knows the decision."""
 
     transaction: str
     decision: Decision

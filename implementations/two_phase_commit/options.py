@@ -10,7 +10,7 @@ from .messages import Decision
 
 
 class Presumption(Enum):
-    """What a coordinator without information answers, and what it may therefore not log.
+    """The outcome assumed for an unknown transaction, which saves records and messages.
 
     NOTHING: two-phase commit as in BHG 7.4; both outcomes are logged and acknowledged.
     ABORT: aborts are neither logged by the coordinator nor acknowledged; no start record.
@@ -24,7 +24,7 @@ class Presumption(Enum):
 
 
 class Termination(Enum):
-    """How an uncertain participant gets out of its doubt.
+    """The protocol by which an uncertain participant reaches a decision.
 
     COOPERATIVE: it asks coordinator and peers, and blocks while nobody knows (BHG 7.4).
     FORWARDING: who learns a decision forwards it to all others before deciding, so a time-out
@@ -68,11 +68,11 @@ class Options:
 
     @property
     def logs_start(self) -> bool:
-        """Whether the coordinator forces a start record before it asks for votes."""
+        """True if the coordinator forces a start record before it asks for votes."""
         return not self._saves_records
 
     def logs_decision(self, decision: Decision) -> bool:
-        """Whether the coordinator forces a record of this decision."""
+        """True if the coordinator forces a record of this decision."""
         return not self._saves_records or decision is Decision.COMMIT
 
     @property
@@ -81,7 +81,7 @@ class Options:
         return self.presumption is Presumption.ABORT and self.termination is Termination.COOPERATIVE
 
     def acknowledged(self, decision: Decision) -> bool:
-        """Whether participants acknowledge this decision, and the coordinator waits for it."""
+        """True if the coordinator waits for acknowledgements of this decision."""
         match self.presumption:
             case Presumption.NOTHING:
                 return True
@@ -94,7 +94,7 @@ class Options:
     def presumed(self) -> Decision:
         """The answer to an inquiry about a transaction that the coordinator knows nothing of.
 
-        Abort under NOTHING too: a commit is remembered until all have acknowledged it, and who
-        has acknowledged it does not ask.
+        Abort is safe under NOTHING too: a commit is kept until all participants have acknowledged
+        it, and after that none of them asks.
         """
         return Decision.COMMIT if self.presumption is Presumption.COMMIT else Decision.ABORT

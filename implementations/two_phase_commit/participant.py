@@ -1,4 +1,4 @@
-"""The participant: votes once, and after a Yes does only what somebody who knows tells it."""
+"""The participant: votes once, and after a Yes waits to learn the decision."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ from .records import DecisionRecord, EndRecord, Record, StartRecord, YesRecord
 
 
 class ParticipantPhase(Enum):
-    """Where a transaction stands at a participant."""
+    """A transaction's progress at a participant."""
 
     WORKING = "working"
     VOTING = "voting"  # the application has been asked
@@ -47,7 +47,7 @@ class ParticipantPhase(Enum):
 
 @dataclass(frozen=True)
 class ParticipantTransaction:
-    """What a participant knows of one transaction.
+    """A participant's state for one transaction.
 
     Invariants: 1. UNCERTAIN and FORWARDING imply `vote` is YES. 2. `decision` is set exactly in
     FORWARDING and DECIDED. 3. Without a YES vote, `decision` is ABORT or None.
@@ -60,7 +60,7 @@ class ParticipantTransaction:
     vote: Vote | None = None
     decision: Decision | None = None
     recovered: bool = False
-    """Whether a crash lies behind: then a time-out says nothing about what others were told."""
+    """True after a crash: it may have missed the decision, so a time-out proves nothing."""
     owes_forwarding: bool = False
     """Used by `flaws.py` only."""
 
@@ -87,7 +87,7 @@ class Participant:
         *,
         unfinished: Iterable[tuple[str, str]] = (),
     ) -> tuple[Participant, tuple[Effect, ...]]:
-        """The core after a crash, from the records of its log; and what is to be done first.
+        """Rebuild the core from its log; return it with the effects of recovery.
 
         `unfinished`: (transaction, coordinator) pairs that the application was working on when it
         crashed. One without a yes record is aborted; one with a yes record and no decision is
@@ -295,7 +295,7 @@ class Participant:
         return tuple(name for name in state.participants if name != self._name)
 
     def _answer(self, transaction: str, state: ParticipantTransaction | None, sender: str) -> _Step:
-        """Cooperative termination, the peer asked: tells, or aborts unvoted, or cannot help."""
+        """Answer a DECISION-REQ with the decision or Uncertain; abort first if not yet voted."""
         if state is None:
             after, effects = self._refuse_unknown(transaction)
             return after, (*effects, Send(sender, DecisionNotice(transaction, Decision.ABORT)))
@@ -379,7 +379,7 @@ class Participant:
     def _acknowledgement(
         self, transaction: str, state: ParticipantTransaction, sender: str, decision: Decision
     ) -> tuple[Effect, ...]:
-        """To the coordinator, who counts them, whoever told us."""
+        """Acknowledge to the coordinator, even if the decision came from a peer."""
         if not self._options.acknowledged(decision):
             return ()
         return (Send(state.coordinator or sender, Acknowledgement(transaction)),)

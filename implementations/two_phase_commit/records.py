@@ -19,7 +19,7 @@ class StartRecord:
 
 @dataclass(frozen=True)
 class YesRecord:
-    """Participant: I am about to vote Yes. Says whom to ask after a crash."""
+    """Participant: written before voting Yes. Names the sites to ask after a crash."""
 
     transaction: str
     coordinator: str
@@ -28,7 +28,7 @@ class YesRecord:
 
 @dataclass(frozen=True)
 class DecisionRecord:
-    """Commit or abort. At the coordinator it names those who are to be told."""
+    """Commit or abort. The coordinator's record also lists the participants to notify."""
 
     transaction: str
     decision: Decision

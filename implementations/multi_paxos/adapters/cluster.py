@@ -60,7 +60,7 @@ class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
         self.feed(site.name, event)
 
     def image(self, sender: str, to: str, message: Any) -> None:
-        """Messages are not shown: a leader's own vote is none, so votes are read from records."""
+        """Hide messages. Votes are read from records, since a leader does not send its own."""
 
     def persist(self, site: sessions.Site, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """A vote counts once it is written. Ballots are numbered in their order."""
@@ -75,7 +75,7 @@ class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
         return super().persist(site, effects)
 
     def observe(self, site: sessions.Site) -> None:
-        """Note what a member has executed, and take a checkpoint if one is due."""
+        """Record newly executed commands, and take a checkpoint if one is due."""
         ledger = site.core.ledger
         if site.memory.get("executed", 0) == ledger.executed:
             return
@@ -98,7 +98,7 @@ class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
         return {}
 
     def unsettled(self) -> str:
-        """While a majority votes, one member leads, and all execute a slot that is new."""
+        """If a majority can vote, one member must lead and all must execute a new slot."""
         up = [site for site in self.sites.values() if site.up]
         acceptors = self.translation.names("acceptors")
         voters = [one for one in up if one.name in acceptors and one.core.ledger.voting]

@@ -1,7 +1,7 @@
 """Replays `multi-paxos-disk-loss` on `implementations.multi_paxos`.
 
-How far the leaders had got when a disk was lost is what the spec has at once, and the code from the
-first heartbeat after it: that of the leader who had got furthest, or of the next to lead.
+The spec knows the last slot in use at the moment a disk is lost. The code learns it from the next
+heartbeat, which the adapter takes from the most advanced leader, or else from the next one elected.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class DiskLossSession(MultiPaxosSession):
             self.hear(name, max(leading, key=self.last_asked))
 
     def lead(self, ballot: int, quorum: frozenset[Any]) -> None:
-        """The leader's first heartbeat is what those hear that have heard from nobody."""
+        """Also deliver the first heartbeat to replicas that have had none since losing a disk."""
         super().lead(ballot, quorum)
         for name in self.translation.names("acceptors"):
             ledger = self.sites[name].core.ledger
@@ -53,7 +53,7 @@ class DiskLossSession(MultiPaxosSession):
                 self.hear(name, LEADERS[ballot])
 
     def rejoin(self, name: str, accept: Accept) -> None:
-        """A leader tells a replica what is chosen, from the end to the beginning."""
+        """Deliver the chosen values to a replica, last slot first."""
         self.hear(name, LEADERS[accept.ballot])
         for slot in range(accept.slot, 0, -1):
             self.learn(name, replace(accept, slot=slot))
@@ -69,7 +69,7 @@ class DiskLossSession(MultiPaxosSession):
         return last
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables: what `multi-paxos` has, and two more."""
+        """The variables of `multi-paxos`, plus `losses` and `lost_at`."""
         ledgers = self.each(lambda site: site.core.ledger, of="acceptors")
         return {
             **super().state(),

@@ -60,7 +60,7 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         self.feed(proposer.name, core.Propose(T, value.name, ballot))
 
     def used(self) -> list[tuple[str, core.Ballot]]:
-        """Who has noted which ballots as used, in order."""
+        """All (proposer, ballot) pairs logged so far, oldest first."""
         records = [(name, one.record) for name, one in self.past(core.Persist)]
         return [(name, one.ballot) for name, one in records if isinstance(one, core.BallotRecord)]
 
@@ -70,7 +70,7 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         return told or to not in self.translation.names("learners")
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables. What a log has is shown by a restart."""
+        """The spec's variables. Logs are checked through restarts."""
         # Code that counts acceptors has no count of promises.
         counted = {"counted": 0} if "promises_counted_twice" in self.flaws else {}
         return {
@@ -87,11 +87,11 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         }
 
     def proposer(self, site: sessions.Site) -> Any:
-        """What a proposer knows, or will know once it is up again."""
+        """A proposer's state; while it is down, the state that it will recover."""
         return (site.running or self.recover(site.name, site.log)[0]).instance(T)
 
     def violates(self, name: str) -> bool | None:
-        """Where nobody tells learners: could they learn two values, of each by its votes only?"""
+        """If the spec omits messages to learners, check that no two values could be learned."""
         if name != "learners-agree" or self.parameters["tells_learners"]:
             return None
         told = [(one.name, vote) for one in self.sites.values() for vote in one.sent(core.Accepted)]
@@ -108,7 +108,7 @@ class PaxosCluster(PaxosSession):
     """The same sites in a simulation. A run ends with its ballots, so that many runs are made."""
 
     def run_out(self, name: str, key: Hashable = None) -> None:
-        """Nobody tells a proposer what is chosen here: it would ask again for ever."""
+        """Limit resends. Proposers never hear of the choice here, and would not stop."""
         if len(self.sites[name].past(core.TimedOut)) >= RESENDS and not self.unsettled():
             raise StepRefused("nothing is left to ask for")
         super().run_out(name, key)

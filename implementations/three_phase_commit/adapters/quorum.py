@@ -68,7 +68,7 @@ class QuorumSites(sessions.CoreSession[N]):
         return ""
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables. What a role does not have is as in the beginning."""
+        """The spec's variables. Fields that a site's role lacks have their initial values."""
         return {
             **self.each_field(last_record, state=None, last_elected=1, last_attempt=0),
             "role": self.each(role_name),
@@ -79,10 +79,10 @@ class QuorumSites(sessions.CoreSession[N]):
 
 
 class QuorumSession(QuorumSites[sessions.FifoNetwork], sessions.SidedSession[sessions.FifoNetwork]):
-    """Some sites, and channels between them that lose what a partition separates."""
+    """Sites on FIFO channels that lose messages in a partition."""
 
     def elect(self, name: str) -> None:
-        """The membership service tells who is connected to a leader."""
+        """Announce a new view to its leader."""
         if not self.due(name) or last_record(self.sites[name]).state is wire.QuorumState.INITIAL:
             raise StepRefused(f"no election of {name} is due")
         self.feed(name, wire.Elected(T, self.view(name)))
@@ -93,7 +93,7 @@ class QuorumSession(QuorumSites[sessions.FifoNetwork], sessions.SidedSession[ses
 
 
 class SimulatedSession(QuorumSession):
-    """The same on a network that also loses messages between connected sites."""
+    """Quorum commit on a network that also loses messages between connected sites."""
 
     def due(self, name: str) -> bool:
         """True while a site is undecided."""
@@ -105,7 +105,7 @@ class SimulatedSession(QuorumSession):
 
 
 def last_record(site: sessions.Site) -> wire.QuorumEntered:
-    """The last record in the log of a site, or what it means to have none."""
+    """The last record in a site's log, or the initial state if the log is empty."""
     entries = site.log.entries()
     return decoded(*entries[-1]) if entries else NO_RECORD
 
@@ -119,20 +119,20 @@ def decoded(key: str, entry: bytes) -> wire.QuorumEntered:
 
 
 def role(site: sessions.Site) -> core.QuorumRole:
-    """What a site that is up and undecided is about; any other follows nobody."""
+    """A site's role. A crashed or decided site counts as a follower without a leader."""
     known = site.running and site.running.state(T)
     undecided = known and known.state not in core.DECIDED
     return known.role if undecided else core.Follower(None)
 
 
 def role_name(site: sessions.Site) -> str:
-    """What the spec calls it."""
+    """The spec's name for a site's role."""
     name = type(role(site)).__name__.lower()
     return "following" if name == "follower" else name
 
 
 def vote(site: sessions.Site) -> spec.Vote | None:
-    """The vote that was cast; who begins a transaction votes yes."""
+    """A site's vote. Beginning the transaction counts as Yes."""
     if site.past(wire.QuorumBegin):
         return spec.Vote.YES
     return next((VOTES[cast.yes] for cast in site.past(VoteCast)), None)

@@ -73,7 +73,7 @@ class ThreePhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
                 yield f"the notifications of {name} differ from its log"
 
     def state(self) -> Mapping[str, object]:
-        """The spec's variables. What a role does not have is as in the beginning."""
+        """The spec's variables. Fields that a site's role lacks have their initial values."""
         coordinator = self.sites[C]
         own = coordinator.up and coordinator.core.state(T)
         counts = own and (self.parameters["total_recovery"] or not own.recovering)
@@ -91,7 +91,7 @@ class ThreePhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
 
 class SimulatedSession(ThreePhaseCommitSession):
-    """The same with the failure detector that the cores need. With `partitions` it may be wrong."""
+    """Adds the accurate failure detector that the cores need. With `partitions` it can err."""
 
     def run_out(self, name: str, key: Hashable = None) -> None:
         """A timer starts again while an awaited site may still answer."""
@@ -147,7 +147,7 @@ def durable(site: sessions.Site) -> core.State:
 
 
 def role(site: sessions.Site) -> core.Following | core.Polling | core.Preparing | core.Recovering:
-    """What a participant that is up and undecided is about; any other follows the coordinator."""
+    """A participant's role. Unless it is up and undecided, it follows the coordinator."""
     known = site.running and site.running.state(T)
     undecided = known and known.state in UNDECIDED
     return known.role if undecided else core.Following(C)

@@ -48,7 +48,7 @@ class BackupSession(TwoPhaseCommitSession):
         self.feed(B, core.TakeOver(T, self.names))
 
     def image(self, sender: str, to: str, message: core.Message) -> Any:
-        """What the backup asks and is told has records of its own in the spec."""
+        """The spec has separate records for messages to and from the backup."""
         nodes = self.translation.nodes
         match message:
             case core.DecisionRequest() if sender == B:

@@ -78,7 +78,7 @@ class ForgettingSession(TwoPhaseCommitSession):
         super().carry_out_one(site, effect)
 
     def send(self, sender: str, to: str, message: Any) -> None:
-        """An erased participant acknowledges to whoever told it; the spec knows one receiver."""
+        """Redirect an erased participant's acknowledgement to the coordinator, as in the spec."""
         blind = isinstance(message, core.Acknowledgement) and erased(self.sites[sender])
         super().send(sender, C if blind else to, message)
 

@@ -62,7 +62,7 @@ class ForwardingSession(TwoPhaseCommitSession):
 
 
 class SimulatedSession(ForwardingSession):
-    """The same with time-outs as long as the cores need them."""
+    """Adds time-outs that outlast all forwarding, as the cores require."""
 
     def run_out(self, name: str, key: Hashable = None) -> None:
         """An uncertain participant's timer starts again while a decision may still come."""
@@ -97,7 +97,7 @@ def phase(site: sessions.Site) -> str:
 
 
 def known(site: sessions.Site) -> core.ParticipantTransaction:
-    """What a participant knows or knew of the transaction."""
+    """A participant's state of the transaction; after a crash, its last one."""
     transaction: core.ParticipantTransaction = site.core.transactions[T]
     return transaction
 

@@ -51,7 +51,7 @@ class TwoPhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         return core.Coordinator(self.options) if name == C else core.Participant(name, self.options)
 
     def recover(self, name: str, log: Log) -> tuple[Any, tuple[core.Effect, ...]]:
-        """The same from its log; what a participant worked on, its application knows."""
+        """Recover a core. A participant's application remembers its unfinished transaction."""
         if name == C:
             return core.Coordinator.recover(core.load(log), self.options)
         return core.Participant.recover(name, core.load(log), self.options, unfinished=[(T, C)])
@@ -80,7 +80,7 @@ class TwoPhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         return ""
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables. What a site knows while it is down is where the spec begins."""
+        """The spec's variables. A crashed site's volatile state has its initial values."""
         own = known(self.sites[C])
         unknown = "forgotten" if self.sites[C].up and self.taken[Kind.REQUEST] else "idle"
         return {
@@ -95,17 +95,17 @@ class TwoPhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
 
 def known(site: sessions.Site) -> Any:
-    """What a site that is up knows of the transaction, if anything."""
+    """A site's state of the transaction; None if it is down or has none."""
     return site.running and site.running.transactions.get(T)
 
 
 def called(own: Any, unknown: str) -> str:
-    """What the spec calls that."""
+    """The spec's name for a transaction's state, or `unknown` for None."""
     return OUTCOMES.get(own.decision, own.phase.value) if own else unknown
 
 
 def last_record(site: sessions.Site) -> Any:
-    """The last forced record, as the spec's logs call it; the end record is none there."""
+    """The spec's name for the last durable record. The spec has no end records."""
     for record in reversed(site.surviving(core.load)):
         match record:
             case core.StartRecord():

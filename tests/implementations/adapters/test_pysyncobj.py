@@ -38,7 +38,7 @@ def test_the_library_takes_every_step_of_the_spec(more: dict[str, Setting], edge
 
 
 def parting(more: dict[str, Setting], flaws: tuple[str, ...] = ()) -> str:
-    """What a random run ends with that the library does not follow; empty if it follows all."""
+    """The first divergence in some random runs; empty if the library follows them all."""
     parameters = {**LARGE, **more}
     instance = build(MODEL, parameters, flaws)
     found = check_adapter(

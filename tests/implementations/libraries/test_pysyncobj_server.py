@@ -31,7 +31,7 @@ NAMES = ("a", "b", "c")
 
 @pytest.fixture(autouse=True)
 def _collected() -> Iterator[None]:
-    """What a test leaves is collected where its warnings are expected."""
+    """Collect garbage while the test's warning filters still apply."""
     yield
     gc.collect()
 

@@ -7,12 +7,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 PAGE = Path(__file__).parents[3] / "docs" / "implementations.md"
+EXAMPLE = Path(__file__).with_name("example.md")  # replaces the page's core and adapter
 CORE, ADAPTER = "mirror_core.py", "mirror_adapter.py"
 
 
 @dataclass(frozen=True)
 class Mistake:
-    """What is wrong, and the text that is put in place of another one."""
+    """A named replacement of text in one of the example's files."""
 
     name: str
     file: str
@@ -21,20 +22,11 @@ class Mistake:
 
 
 def files(*mistakes: Mistake) -> dict[str, str]:
-    """The files of the example, with mistakes in them.
-
-    The core refuses to begin twice, which that of the documentation does not: so it is right beyond
-    what the spec has, too.
-    """
-    page = PAGE.read_text(encoding="utf-8")
+    """The files of the example, with mistakes in them."""
+    page = PAGE.read_text(encoding="utf-8") + EXAMPLE.read_text(encoding="utf-8")
     found = dict(
         re.findall(r"<!-- file: (mirror\w*\.py) -->\n```python\n(.*?)```", page, re.DOTALL)
     )
-    begin = "            case Begin(data, servers):\n"
-    refused = (
-        f"{begin}                if self.data:\n                    raise ValueError('begun')\n"
-    )
-    found[CORE] = found[CORE].replace(begin, refused)
     for mistake in mistakes:
         text = found[mistake.file]
         assert mistake.right in text, mistake

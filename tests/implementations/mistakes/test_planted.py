@@ -1,4 +1,4 @@
-"""Which way finds which mistake: the promise of the tools, on 42 mistakes."""
+"""The first tool that finds each of 42 planted mistakes."""
 
 from __future__ import annotations
 

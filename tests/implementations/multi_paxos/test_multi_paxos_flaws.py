@@ -37,7 +37,7 @@ V, W = command(1, "v"), command(1, "w")
 
 
 def asked(cluster: Cluster, name: str) -> dict[int, Value]:
-    """What a leader has asked votes for."""
+    """A leader's proposals."""
     requests = [m for _, m in sent(cluster.effects[name])]
     return {m.slot: m.value for m in requests if isinstance(m, Accept)}
 
@@ -172,7 +172,7 @@ class Duel:
                 self.kept.append((sender, to, message))
 
     def voted(self, slot: int) -> dict[Value, set[str]]:
-        """Who has ever voted for what; here each value has one leader, and one ballot."""
+        """All votes ever cast. Here each value has one leader and one ballot."""
         found: dict[Value, set[str]] = {}
         for name, effects in self.cluster.effects.items():
             for to, message in sent(effects):

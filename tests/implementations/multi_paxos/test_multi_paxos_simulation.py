@@ -31,9 +31,7 @@ class MultiPaxos(Deployment):
 
     def recover(self, name, log):
         lost = name in self.lost and not log.entries()
-        return core.Replica.recover(
-            name, self.names, self.load(log), self.options, disk_lost=lost
-        )
+        return core.Replica.recover(name, self.names, self.load(log), self.options, disk_lost=lost)
 
     def start(self):
         self.to_do = {c: [core.Command(c, n, f"{c}{n}") for n in range(1, 5)] for c in "ab"}

@@ -1,4 +1,4 @@
-"""What the adapter of Paxos judges by itself, as the spec leaves it out."""
+"""The Paxos adapter's own check of learners, which the spec may omit."""
 
 from __future__ import annotations
 

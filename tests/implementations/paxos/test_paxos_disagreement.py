@@ -156,7 +156,7 @@ class Stage:
             self.votes.setdefault((message.ballot, message.value), set()).add(sender)
 
     def chosen(self) -> set[str]:
-        """What a quorum has voted for, by what passes for one here; and what is learned."""
+        """The values learned, or accepted by a quorum as these options define it."""
         count = len(self.acceptors)
         voted = {
             value

@@ -62,7 +62,7 @@ def acceptor(options: Options, *messages: Prepare | Accept) -> tuple[Acceptor, l
 
 
 def restarted(options: Options) -> AcceptorInstance:
-    """What an acceptor remembers after a promise of 1, a vote there, and a promise of 2."""
+    """An acceptor restarted after promising ballot 1, voting in it, and promising ballot 2."""
     core, records = Acceptor("a1", ("l",), options), list[Record]()
     for message in (Prepare(X, B1), Accept(X, B1, "v"), Prepare(X, B2)):
         effects = core.handle(Received("p", message))

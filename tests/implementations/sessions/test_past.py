@@ -1,4 +1,4 @@
-"""What all sites did, what they sent, and what that lets a step of the spec hand over."""
+"""Sessions record events and messages, and can deliver them again."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What sessions keep beside the cores: clocks, what values stand for, and what is in memory."""
+"""Clocks, bindings of opaque values, and application memory in sessions."""
 
 from __future__ import annotations
 

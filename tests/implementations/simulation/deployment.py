@@ -55,7 +55,7 @@ class Deployment(sessions.CoreSession[Any]):
     calm = 0
     """The number of steps since faults stopped."""
     stay_down = False
-    """While true, crashed sites do not restart."""
+    """If true, crashed sites do not restart until `repair`."""
 
     def share(self, site: sessions.Site) -> dict[str, Any]:
         return {}

@@ -35,7 +35,7 @@ class Meet:
 
 @dataclass
 class Send:
-    """What nobody sends."""
+    """An effect that this core never uses."""
 
     to: str
     message: object

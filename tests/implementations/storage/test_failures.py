@@ -111,9 +111,9 @@ class Failing(sqlite3.Connection):
     left = -1
     """Statements until then; below 0, none fails."""
     rolls_back = False
-    """Whether all of the transaction is taken back, as SQLite does for most errors."""
+    """Roll back the whole transaction, as SQLite does for most errors."""
     carries_out = False
-    """Whether the statement is carried out all the same, as when a sync fails."""
+    """Execute the statement despite the error, as when a sync fails."""
     error: type[Exception] = sqlite3.OperationalError
 
     def execute(self, *statement: Any) -> sqlite3.Cursor:

@@ -51,8 +51,8 @@ class Commit(Deployment):
         self.outcomes, self.votes = {}, defaultdict(list)
 
     def work(self):
-        if self.calm:
-            self.repair()
+        if self.calm and not any(self.sites[name].timers for name in self.names[1:]):
+            self.repair()  # only now: with forwarding, the survivors must decide alone
         for site in self.running():
             while site.memory:
                 self.answer(site)
