@@ -45,7 +45,7 @@ class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
             "phase_2b": lambda self, given: self.arrive(given["acceptor"].name, given["accept"]),
             "execute": lambda self, given: self.execute(given["replica"].name, given["accept"]),
         },
-        # Whoever begins to lead waits for the time of the first heartbeat.
+        # A new leader sets its heartbeat timer.
         demands={"lead": core.SetTimer},
     )
 

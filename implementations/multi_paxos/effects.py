@@ -31,7 +31,7 @@ class Repeated:
 
 @dataclass(frozen=True)
 class Unavailable:
-    """Nothing will come of this command here and now: the client should submit it again."""
+    """The replica cannot take the command now: the client should submit it again."""
 
     command: Command
 

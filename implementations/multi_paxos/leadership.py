@@ -71,7 +71,7 @@ class Leadership:
                 yield ledger.chosen[slot]
 
     def settle(self, slot: int) -> None:
-        """Follow a slot up no more: it is chosen."""
+        """Stop tracking a slot that is chosen."""
         self.proposals.pop(slot, None)
         self.acks.pop(slot, None)
         self.next_slot = max(self.next_slot, slot + 1)

@@ -153,7 +153,7 @@ class Ledger:
                     self.voting = voting
                 case _:
                     assert_never(record)
-        # A discard may have been lost with the crash: the checkpoint goes before what it left.
+        # A discard may have been lost with the crash: drop the slots below the checkpoint.
         self.votes = _above(self.discarded, self.votes)
         self.chosen = _above(self.discarded, self.chosen)
         if self.checkpoint is None:

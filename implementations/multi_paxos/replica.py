@@ -336,7 +336,7 @@ class Replica:
         prefix = self._ledger.prefix
         say: list[Message] = [Heartbeat(leading.ballot, prefix, leading.next_slot - 1)]
         if leading.checkpoint > prefix:
-            say.append(Behind(prefix))  # what others have discarded, it can only be given
+            say.append(Behind(prefix))  # slots that others discarded come as a snapshot
         sends = tuple(Send(other, message) for message in say for other in self._others)
         return (*sends, self._set_timer(Timer.HEARTBEAT))
 

@@ -106,7 +106,7 @@ class Acceptor:
         if after == before:
             return effects
         self._instances[name] = after
-        # Stable storage first: who gets the answer relies on it (section 2.5).
+        # Stable storage first: the receiver relies on the answer (section 2.5).
         return (Persist(AcceptorRecord(name, after.max_bal, after.vote), forced=True), *effects)
 
     def _receive(self, state: AcceptorInstance, event: Received[Message]) -> _Step:

@@ -1,4 +1,4 @@
-"""Choices that the protocol leaves open, and its known mistakes as switches."""
+"""Choices that the protocol leaves open, and the names of the mistakes in `flaws.py`."""
 
 from __future__ import annotations
 

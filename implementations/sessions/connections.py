@@ -67,5 +67,5 @@ class ConnectedSession(CoreSession[FifoNetwork]):
             self.connect(name, peer)
 
     def others(self, name: str) -> list[str]:
-        """The sites that are up but one."""
+        """The other running sites."""
         return [one for one in self.names if one != name and self.sites[one].up]

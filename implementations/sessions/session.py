@@ -167,7 +167,7 @@ class CoreSession(Generic[N]):
         return {name: self.translation.variable(name, shown[name]) for name in names}
 
     def close(self) -> None:
-        """Nothing is held."""
+        """Hook for releasing resources."""
 
     def looked_at(self) -> Mapping[str, bool]:
         """See `traces.adapter.ListsEffects`. An adapter with its own `carry_out_one` sees all."""
@@ -350,7 +350,7 @@ class CoreSession(Generic[N]):
             if self.sites[name].up:
                 self.feed(name, shown(self.clocks.shows(name)))
 
-    # What cores ask for
+    # Events and effects
 
     def feed(self, name: str, event: Any) -> None:
         """Pass an event to the core of a site and carry out its effects."""
@@ -396,7 +396,7 @@ class CoreSession(Generic[N]):
                 self.feed(site.name, event)
 
     def persist(self, site: Site, effects: tuple[Any, ...]) -> tuple[Any, ...]:
-        """Write the records among some effects to the log of a site; the others."""
+        """Write the records among some effects to a site's log, and return the rest."""
         words = self.vocabulary
         if words.journal is not None:
             if site.journal is None:

@@ -1,4 +1,4 @@
-"""Takes results from cores and adapters, so that they cannot change or stay undone afterwards."""
+"""Normalises the results of cores and adapters: runs generators, copies mutable messages."""
 
 from __future__ import annotations
 

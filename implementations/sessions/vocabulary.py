@@ -34,7 +34,7 @@ class Journal(Protocol):
     """Writes to the log of a site, from its start to its crash."""
 
     def write(self, effects: tuple[Any, ...], /) -> tuple[Any, ...]:
-        """Write the records among some effects, durably where they ask for it; the others."""
+        """Write the records among some effects, and return the other effects."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -60,7 +60,7 @@ class Vocabulary:
     received: Callable[[str, Any], Any] = contract.Received
     """The event that a message came, made of sender and message."""
     persist: Callable[[tuple[Any, ...], Log], tuple[Any, ...]] | None = None
-    """Writes the records among some effects to a log, durably where they ask for it; the others."""
+    """Writes the records among some effects to a log, and returns the other effects."""
     journal: Callable[[Log], Journal] | None = None
     """Creates a stateful writer for a log, as an alternative to `persist`."""
     refusal: type[Exception] = contract.ProtocolError
@@ -88,7 +88,7 @@ class Vocabulary:
     answers: Mapping[type, Callable[[Any, Given], Any]] = field(default_factory=dict)
     """Immediate answers to effects: functions from session and step parameters to an event.
 
-    None refuses a step that has no answer: the core asks where it should not.
+    Returning None refuses the step: the core should not have asked.
     """
     demands: Mapping[str, type] = field(default_factory=dict)
     """An effect that a step must bring about, by the step's name; without it, it is refused."""
@@ -109,7 +109,7 @@ class Vocabulary:
     def require_steps(self, shape: Shape) -> None:
         """Raise UsageError for a step name that looks like a typo.
 
-        Words for steps of other specs are no mistake: vocabularies are made of each other.
+        Steps of other specs are allowed, since vocabularies extend one another.
         """
         steps = [one.name for one in shape.methods if one.mark.role == "action"]
         wordless = [name for name in steps if name not in self._steps]
@@ -132,7 +132,7 @@ class Vocabulary:
 
     @classmethod
     def of(cls, cores: ModuleType, **words: Any) -> Vocabulary:
-        """That of a package with the usual names: Send, Received, persist, and ProtocolError.
+        """The vocabulary of a package that exports Send, Received, persist, and ProtocolError.
 
         Its RemoteError, if it has one, is the `accusation`. `words` are the other fields, and those
         for which the package has another name.

@@ -83,7 +83,7 @@ def _translation(
     number: Callable[[Any], int],
     name: Callable[[Any], Any],
 ) -> Translation:
-    """Cached: sessions follow one another by the thousand, with the same."""
+    """Cached, since thousands of sessions share the same parameters."""
     given = dict(parameters)
     for one in parameter_attributes(spec):
         if isinstance(given.get(one.name), str):
@@ -113,7 +113,7 @@ class Translation:
         return _translation(cast(Any, spec), tuple(parameters.items()), number, name)
 
     def __deepcopy__(self, memo: object) -> Translation:
-        """Itself, as nothing in it changes: sessions are copied to go on in several ways."""
+        """Copies of a session share their translation."""
         return self
 
     @cached_property

@@ -139,12 +139,12 @@ class Hosted(CoreSession[Any]):
         self.crashed = name
         self.crash(name)
         if lost:
-            # What it had not written when it crashed is gone, so it is not shown either.
+            # Show the state that recovery will find, without the lost writes.
             with suppress(StepRefused):  # without recovery, it stays as it was
                 self.sites[name].core = self.recover(name, log)[0]
 
     def feed(self, name: str, event: Any) -> None:
-        """As any session does, but that it keeps no history which nobody asks for."""
+        """Pass an event to a core; keep no history if the adapter uses `share`."""
         site, self.fed = self.sites[name], name
         if not (self.by_shares and site.up):
             super().feed(name, event)
@@ -199,7 +199,7 @@ class Hosted(CoreSession[Any]):
             self.answers = tuple(self.answers)  # drawn only now that they are needed
             for label in self.answers:
                 self.label, event = label, None
-                with suppress(LookupError):  # a step that has not what the answer is made of
+                with suppress(LookupError):  # the step lacks a parameter that the answer needs
                     event = answer(self, self.given)
                 if event is not None:
                     self.answered = label
@@ -207,7 +207,7 @@ class Hosted(CoreSession[Any]):
                     break
 
     def carry_out_one(self, site: Site, effect: Any) -> None:
-        """As any session does, and the simulation is told of timers."""
+        """Carry out an effect, and report new timers to the scheduler."""
         if self._is_plain and type(effect) is self.vocabulary.send:  # most effects are
             sent = cast(Any, effect)
             self.sent.append(Letter(site.name, sent.to, detached(sent.message)))

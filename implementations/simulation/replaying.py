@@ -1,4 +1,4 @@
-"""A schedule taken again, without the chance that made it; and parts of it: which matter?"""
+"""Replays and shrinks schedules."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ class Replay:
         self._collect()
 
     def take(self, step: Step) -> bool:
-        """Take a step, if that can be."""
+        """Take a step; return False if it is impossible."""
         session = self.session
         found = self._fitting(step)
         if found is None:

@@ -196,7 +196,7 @@ def reader(kind: Type, translation: Translation) -> Callable[[Any], Any]:
 
 
 def _apart(value: Any) -> Any:
-    """A value of its own, as far as it is changed when a node does something."""
+    """Copy a value as deeply as `look` modifies it."""
     if not isinstance(value, list):
         return value if value is UNSEEN else copy(value)
     return [list(one) if isinstance(one, tuple | list) else one for one in value]

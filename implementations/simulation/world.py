@@ -32,9 +32,9 @@ ASKED_EVERY = 25
 DISTURBED_EVERY = 50
 """The interval between chances of a crash or partition."""
 PIECE = 1000
-"""Events after which it is looked whether the time is over."""
+"""The number of events between checks of the time limit."""
 QUIET = 5000
-"""A run ends where nothing happens for so long."""
+"""A run ends after this much time without activity."""
 CALM, CALM_EVENTS = 100_000, 100_000
 """The time and the events that a cluster has to settle in, once faults have stopped."""
 LULL = 2000
@@ -72,7 +72,7 @@ class Run:
     """The work that stayed open after that, with `SETTLES`."""
 
     def log(self) -> str:
-        """A line an event: the same for the same seed, byte by byte."""
+        """One line for each event. The same seed gives the same bytes."""
         return "".join(f"{time:>8}  {step}\n" for time, step in self.steps)
 
 
@@ -123,7 +123,7 @@ class World:
         """
         run, agenda = self.run, self._agenda
         with _without_collection():
-            # The agenda is never empty: it is planned anew what is asked, and what goes wrong.
+            # The agenda is never empty: requests and faults reschedule themselves.
             while len(run.steps) < events and run.violated is None and agenda[0][0] < self._until:
                 self._next()
         return run
@@ -173,7 +173,7 @@ class World:
         else:
             what()
 
-    # What happens by itself
+    # Scheduled events
 
     def _arrive(self, letter: Letter) -> None:
         if self._links.passes(letter) and self._session.sites[letter.to].up:
@@ -206,7 +206,7 @@ class World:
         self._restarting.discard(site)
         self._take(site, Restart(site))
 
-    # What goes wrong
+    # Faults
 
     def _disturb(self) -> None:
         """Maybe a site crashes; maybe some links are severed, in both directions or in one."""
@@ -350,7 +350,7 @@ class World:
 
 @contextmanager
 def _without_collection() -> Iterator[None]:
-    """Without looking for cycles: the longer a run, the longer that takes, and it makes none."""
+    """Pause the cycle collector: a run creates no cycles, and scans get slower as it grows."""
     enabled = gc.isenabled()
     gc.disable()
     try:

@@ -112,7 +112,7 @@ class SqliteLog:
 
     def _open(self) -> None:
         run = self._connection.execute
-        # SQLite takes for zeros what is missing of the last page, unless the log behind it has it.
+        # SQLite pads a truncated last page with zeros, unless the write-ahead log has the page.
         behind = self._path.with_name(f"{self._path.name}-wal")
         alone = 0 if behind.exists() and behind.stat().st_size else self._path.stat().st_size
         # Two processes appending to one log would each recover the other's transactions.

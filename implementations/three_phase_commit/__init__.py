@@ -56,7 +56,7 @@ from .participant import (
 from .records import load, persist
 
 __all__ = [
-    # the cores, what they know of a transaction, and its states
+    # cores and their states
     "Coordinator",
     "Coordination",
     "Participant",

@@ -60,8 +60,8 @@ _Step = tuple[Coordination, tuple[Effect, ...]]
 class Coordinator:
     """The coordinating side of a site. One event at a time goes in, the effects come out.
 
-    `handle` raises LocalError or RemoteError for an event that cannot be, and has then changed
-    nothing. Without `total_recovery`, a transaction blocks if all sites fail before one decides.
+    `handle` raises LocalError or RemoteError for an impossible event, and leaves the state
+    unchanged. Without `total_recovery`, a transaction blocks if all sites fail before one decides.
     """
 
     def __init__(

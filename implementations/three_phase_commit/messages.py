@@ -221,7 +221,7 @@ FLAWS = {
 
 
 def check_flaws(flaws: frozenset[str], known: Mapping[str, str] = FLAWS) -> frozenset[str]:
-    """The flaws themselves; LocalError where one has no such name."""
+    """Return the flaws, or raise LocalError for an unknown name."""
     unknown = sorted(flaws - known.keys())
     if unknown:
         raise LocalError(f"unknown flaws {unknown}, the known ones are {sorted(known)}")

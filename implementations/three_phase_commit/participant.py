@@ -99,8 +99,8 @@ _UNKNOWN = Participation("", (), State.INITIAL, Following(""), False)
 class Participant:
     """The participating side of a site. One event at a time goes in, the effects come out.
 
-    `handle` raises LocalError or RemoteError for an event that cannot be, and has then changed
-    nothing.
+    `handle` raises LocalError or RemoteError for an impossible event, and leaves the state
+    unchanged.
     """
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
@@ -296,7 +296,7 @@ class Participant:
         return known, (*effects, Send(sender, StateReport(name, known.state)))
 
     def _heeds(self, known: Participation, sender: str) -> bool:
-        """Only the one it follows, and those after it. Itself recovering: nobody."""
+        """True for the current leader and its successors; never during recovery."""
         line = (known.coordinator, *known.participants)
         match known.role:
             case Following(leader):

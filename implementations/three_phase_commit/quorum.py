@@ -122,8 +122,8 @@ DECIDED = {
 class QuorumSite:
     """A site of E3PC. One event at a time goes in, the effects come out.
 
-    `handle` raises LocalError or RemoteError for an event that cannot be, and has then changed
-    nothing.
+    `handle` raises LocalError or RemoteError for an impossible event, and leaves the state
+    unchanged.
     """
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:

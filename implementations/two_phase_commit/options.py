@@ -1,4 +1,4 @@
-"""Variants of the protocol, and its known mistakes as switches."""
+"""Variants of the protocol, and the names of the mistakes in `flaws.py`."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Termination(Enum):
     """The protocol by which an uncertain participant reaches a decision.
 
     COOPERATIVE: it asks coordinator and peers, and blocks while nobody knows (BHG 7.4).
-    FORWARDING: who learns a decision forwards it to all others before deciding, so a time-out
+    FORWARDING: each site forwards the decision to all others before deciding, so a time-out
     means that nobody decided: Abort. Needs a synchronous network that loses nothing between
     running processes, and time-outs longer than the forwarding takes (Babaoglu and Toueg 1993).
     The coordinator logs its start and its decision under every presumption.

@@ -277,7 +277,7 @@ class Participant:
     def _time_out_uncertain(self, transaction: str, state: ParticipantTransaction) -> _Step:
         """Waiting for the decision: start the termination protocol, never decide alone."""
         if self._options.termination is Termination.FORWARDING and not state.recovered:
-            # Whoever decided has told everybody first, and nothing has come: nobody decided.
+            # Sites forward before they decide, so silence means that none has decided.
             return self._decided(transaction, state, Decision.ABORT)
         return state, self._inquiries(transaction, state)
 

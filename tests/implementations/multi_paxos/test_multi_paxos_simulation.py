@@ -2,6 +2,7 @@
 
 import json
 from collections import defaultdict
+from dataclasses import replace
 
 import pytest
 
@@ -10,6 +11,7 @@ from quorate.implementations import sessions
 from quorate.implementations.multi_paxos import Flaw, Options
 from quorate.implementations.storage import MemoryLog
 from quorate.tests.implementations.simulation.deployment import (
+    ROUGH,
     Deployment,
     first_failure,
     vocabulary,
@@ -94,6 +96,12 @@ class MultiPaxos(Deployment):
         return "" if finished else "a replica has not executed every command"
 
 
+def simulated(seed, replicas, **settings):
+    """Odd seeds lose more messages, which leaves gaps in the log."""
+    faults = replace(ROUGH, loss=0.3, crash=1) if seed % 2 else ROUGH
+    return MultiPaxos.run(seed, replicas, faults, **settings)
+
+
 @pytest.mark.parametrize(
     ("replicas", "settings"),
     [
@@ -105,12 +113,12 @@ class MultiPaxos(Deployment):
     ],
 )
 def test_agreement_order_and_progress(replicas, settings):
-    lost = [len(MultiPaxos.run(seed, replicas, **settings).lost) for seed in SEEDS]
+    lost = [len(simulated(seed, replicas, **settings).lost) for seed in SEEDS]
     assert max(lost) == settings.get("disks_to_lose", 0)
 
 
 def test_three_replicas_agree_through_gaps_snapshots_and_leader_changes():
-    runs = [MultiPaxos.run(seed, 3) for seed in SEEDS]
+    runs = [simulated(seed, 3) for seed in SEEDS]
     assert any(core.Noop() in run.chosen.values() for run in runs)
     assert any(site.core.ledger.checkpoint for run in runs for site in run.running())
     assert any("Snapshot(" in run.result.log() for run in runs)
@@ -118,11 +126,11 @@ def test_three_replicas_agree_through_gaps_snapshots_and_leader_changes():
 
 
 def test_same_seed_same_events():
-    assert MultiPaxos.run(7, 3).result.log() == MultiPaxos.run(7, 3).result.log()
+    assert simulated(7, 3).result.log() == simulated(7, 3).result.log()
 
 
 @pytest.mark.parametrize("flaw", [one for one in Flaw if one is not Flaw.MARK_NONVOTING_REJOIN])
 def test_the_simulation_finds_flaws(flaw):
     """The remaining flaw needs an order of events that random runs rarely take."""
     options = Options(flaws=frozenset({flaw}))
-    assert first_failure(lambda seed: MultiPaxos.run(seed, 3, options=options), range(200))
+    assert first_failure(lambda seed: simulated(seed, 3, options=options), range(200))

@@ -27,6 +27,7 @@ from quorate.tests.implementations.simulation.deployment import (
 from quorate.traces.adapter import StepRefused
 
 SEEDS = range(100)
+CRASH_STOP = {"stay_down": True, "no_votes": 0, "faults": replace(ROUGH, crash=1, within=1)}
 
 
 class Commit(Deployment):
@@ -148,7 +149,7 @@ def run(seed, participants, options, faults=ROUGH, **settings):
             {"application_remembers": False, "faults": replace(ROUGH, duplicate=0.5, crash=8)},
         ),
         (3, Termination.FORWARDING, {}),
-        (3, Termination.FORWARDING, {"stay_down": True}),
+        (3, Termination.FORWARDING, CRASH_STOP),
     ],
 )
 def test_agreement_and_termination(presumption, participants, termination, settings):
@@ -182,6 +183,6 @@ NOT_DRIVEN = {Flaw.BACKUP_TM_READS_STATE, Flaw.FORGET_DROPS_OUTCOME, Flaw.FORGET
 @pytest.mark.parametrize("flaw", [flaw for flaw in Flaw if flaw not in NOT_DRIVEN])
 def test_the_simulation_finds_every_flaw(flaw):
     options = replace(VARIANTS.get(flaw, Options()), flaws=frozenset({flaw}))
-    down = flaw is Flaw.DELIVER_BEFORE_FORWARD
-    reason = first_failure(lambda seed: run(seed, 2, options, stay_down=down), range(400))
+    settings = CRASH_STOP if flaw is Flaw.DELIVER_BEFORE_FORWARD else {}
+    reason = first_failure(lambda seed: run(seed, 2, options, **settings), range(400))
     assert reason.startswith(("AssertionError: AC", "RemoteError"))
