@@ -36,7 +36,7 @@ LAYERS: dict[str, set[str] | None] = {
     "checkers": {"language", "traces"},
     "implementations": SHARED,
     "implementations.contract": SHARED,
-    "implementations.storage": set(),
+    "implementations.storage": {"implementations.contract"},
     # Sessions and simulation know the spec language, but neither models nor cores.
     "implementations.sessions": {"traces", "language", *SHARED},
     "implementations.simulation": {"traces", "language", "implementations.sessions", *SHARED},

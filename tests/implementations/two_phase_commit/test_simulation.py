@@ -100,7 +100,8 @@ class Commit(Deployment):
         coordinator, *participants = (site.core for site in self.sites.values())
         phases = {state.phase for one in participants for state in one.transactions.values()}
         unfinished = coordinator.transactions or phases - {ParticipantPhase.DECIDED}
-        return "AC5" if self.stay_down or unfinished or len(self.outcomes) < 3 else ""
+        down = len(self.running()) < len(self.sites)
+        return "AC5" if down or unfinished or len(self.outcomes) < 3 else ""
 
 
 class Forwarding(Commit):
