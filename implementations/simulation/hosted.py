@@ -124,7 +124,9 @@ class Hosted(CoreSession[Any]):
                 self.taken[Kind.RESTART] += 1
                 self.restart(site)
             case Tick(site, shows):
-                self.clocks.now = max(self.clocks.now, shows)
+                if (ahead := shows - self.clocks.now) > 0:  # the other clocks stay as they are
+                    self.clocks.now = shows
+                    self.clocks.missed.update(dict.fromkeys(self.sites, ahead))
                 self.clocks.missed[site] = self.clocks.now - shows
                 if self.vocabulary.clock is not None and self.sites[site].up:
                     self.feed(site, self.vocabulary.clock(shows))

@@ -8,7 +8,8 @@ import pytest
 
 from quorate.checkers.mutation.trials import implementation_modules
 from quorate.implementations import contract, paxos, sessions, three_phase_commit, two_phase_commit
-from quorate.implementations.simulation import simulate
+from quorate.implementations.simulation import Faults, simulate
+from quorate.implementations.simulation.steps import RunOut, Tick
 from quorate.language import Nodes, Spec, UsageError, instantiate, timeout
 
 
@@ -50,24 +51,35 @@ class Alarm(Spec):
         self.rung = True
 
 
-def run(*effects):
+def run(*effects, nodes=1, events=3, **words):
     class Core:
         def handle(self, event):
-            return effects
+            return () if isinstance(event, contract.Clock) else effects
 
     class Session(sessions.CoreSession):
-        vocabulary = sessions.Vocabulary(spec=Alarm, begin="start")
+        vocabulary = sessions.Vocabulary(spec=Alarm, begin="start", **words)
 
         def create(self, name):
             return Core()
 
-    return simulate(instantiate(Alarm, {"nodes": 1}), sessions.InProcess(Session), seed=0, events=3)
+    return simulate(
+        instantiate(Alarm, {"nodes": nodes}),
+        sessions.InProcess(Session),
+        seed=0,
+        events=events,
+        faults=Faults(skew=0.3),
+    )
 
 
 def test_time_outs_are_reported_as_never_taken_unless_a_core_sets_a_timer():
     assert run().never == {"ring"}
     timed = run(contract.SetTimer("bell"))
     assert (timed.never, timed.happened["time-outs"]) == (set(), 3)
+
+
+def test_slow_and_fast_sites_read_their_clocks_before_each_event():
+    steps = run(contract.SetTimer("bell"), nodes=3, events=100, clock=contract.Clock).steps
+    assert [type(step) for _, step in steps] == 50 * [Tick, RunOut]
 
 
 def test_records_are_not_dropped_for_lack_of_a_codec():

@@ -102,7 +102,7 @@ class Deployment(sessions.CoreSession[Any]):
         adapter = sessions.InProcess(type(cls.__name__, (cls,), {"__init__": init}))
         world = World(_instance(size), adapter, seed, faults, None)
         run = world.run
-        for events in range(4, cls.events + 1, 4):
+        for events in range(4, made[0].events + 1, 4):
             delivered = run.happened["messages delivered"]
             world.go_on(events)
             if delivered == run.happened["messages delivered"] and not made[0].open_work():
