@@ -39,7 +39,7 @@ types: install
 
 # After a change of checkers/explorer/kernels/ or control.py: the bitcode that the package carries.
 kernels: install
-	$(BIN)/python -m quorate.checkers.explorer.kernels.build
+	$(BIN)/python -c "from quorate.checkers.explorer.carried import renew; renew()"
 
 # The page of `quorate report` in Chromium, which the system has to have (apt-get install chromium).
 browser-test: install

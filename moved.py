@@ -16,6 +16,7 @@ from typing import Any
 #   old.module > one.module other    names that it no longer has are in these modules
 #   old.module:Name = module:Name    a single name has moved or changed
 TABLE = """
+checkers.explorer.carried > checkers.explorer.control
 checkers.explorer.codegen:Code = checkers.explorer.codegen:LinkedCode
 checkers.explorer.lowering.access:Place = checkers.explorer.lowering.access:Location
 checkers.explorer.lowering.functions:chooses = language.ir.walk:has_choice

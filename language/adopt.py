@@ -35,7 +35,7 @@ from .values import FrozenBag, FrozenMap, Node, Universe, Value, order_key
 
 @dataclasses.dataclass(frozen=True)
 class Destination:
-    """Where a value is stored: its declared type, the name messages use, the instance's world."""
+    """The target of a store: its declared type, its name in messages, and the instance's world."""
 
     type: Type
     subject: str

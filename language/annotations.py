@@ -354,11 +354,11 @@ _OURS = (
     (list, "Annotated[Seq[...], at_most(3)]"),
     (tuple, "Annotated[Seq[...], at_most(3)], or a @record"),
 )
-"""What to write instead of Python's collections."""
+"""Our replacements for Python's collections."""
 
 
 def _are_apart(enumeration: type[Enum]) -> bool:
-    """Whether no two members are equal, as those of an Enum with an `__eq__` of its own may be."""
+    """True if all members are distinct. An Enum with its own `__eq__` may break that."""
     try:
         return len(set(enumeration)) == len(enumeration)
     except TypeError:  # they have no hash

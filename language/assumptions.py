@@ -1,4 +1,4 @@
-"""Assumptions: what the parameters of an instance have to satisfy, as TLA+'s ASSUME says it."""
+"""Assumptions: conditions on the parameters of an instance, like ASSUME in TLA+."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a type checker takes the collections for: Python's own.
+"""Aliases that present our collections to a type checker as Python's own.
 
 A spec stores displays and comprehensions (`self.sent = {m for m in self.sent if ...}`), which at
 run time are copied into the collections of `collections.py`. Only this view makes such a store

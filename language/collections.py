@@ -416,7 +416,7 @@ class Bag(Live, Generic[T]):
         self._items.clear()
 
     def count(self, item: T) -> int:
-        """How many copies there are."""
+        """The number of copies of an element."""
         return self._items.get(self._element(item), 0)
 
     def _element(self, item: T) -> Value:

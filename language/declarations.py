@@ -1,4 +1,4 @@
-"""What a spec is declared with: parameters, flaws, initial values, bounds, kinds of methods.
+"""Declarations of a spec: parameters, flaws, initial values, bounds and method decorators.
 
 The functions return what they are given, or a marker typed as `Any`, so that a spec is clean under
 a type checker and its methods stay ordinary functions.
@@ -64,7 +64,7 @@ class AtMost:
 
 @dataclasses.dataclass(frozen=True)
 class Mark:
-    """What a decorator says about a method (or, for a property, a function)."""
+    """The role that a decorator gives to a method or to a property function."""
 
     role: str  # "action", "property", "refinement", "constraint", "assumption" or "start"
     kind: Kind | PropertyKind | None = None
@@ -233,13 +233,13 @@ def given_name(function: object) -> str | None:
 
 
 def mark_of(function: object) -> Mark | None:
-    """What a decorator said about a function, None where none did."""
+    """The mark of a decorated function, or None."""
     mark = getattr(function, "__quorate__", None)
     return mark if isinstance(mark, Mark) else None
 
 
 class Run:
-    """What is going on while the interpreter runs a method: how to choose, which records fit."""
+    """The context of a method under the interpreter: its choices and record checks."""
 
     def __init__(
         self, choose: Callable[[list[Any]], Any], records: Callable[[str], Destination | None]
@@ -270,8 +270,8 @@ def require(condition: bool) -> None:
 def within(condition: bool, beyond: str = "") -> None:
     """A bound of the model: a guard that is there to keep the number of states small.
 
-    Steps beyond it are left out, and said to be: `beyond` tells what they are ("more crashes"). It
-    comes after the guards of the protocol, so that only steps count which these allow.
+    Steps beyond it are omitted and reported; `beyond` describes them ("more crashes"). Put it after
+    the protocol's guards, so that only enabled steps are counted.
     """
     if not condition:
         raise LeftOut
@@ -307,7 +307,7 @@ def choosing(*values: Any) -> Iterator[None]:
 
 
 def is_quorum(subset: Collection[Any], nodes: Collection[Any]) -> bool:
-    """Whether `subset` holds a majority of `nodes`: any two quorums share a node."""
+    """True if `subset` holds a majority of `nodes`, so that any two quorums share a node."""
     return 2 * len(subset) > len(nodes)
 
 
@@ -355,5 +355,5 @@ def record(cls: type[T]) -> type[T]:
 
 
 def is_record(cls: type) -> bool:
-    """Whether a class was declared with @record."""
+    """True for a class declared with @record."""
     return "__quorate_record__" in cls.__dict__

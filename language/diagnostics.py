@@ -32,7 +32,7 @@ class Code(Enum):
 
 @dataclass(frozen=True)
 class Diagnostic:
-    """One error: what is wrong, where, and what to write instead."""
+    """One error in a spec, with its position and a suggested fix."""
 
     code: Code
     message: str

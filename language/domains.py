@@ -73,7 +73,7 @@ def _rows(kinds: Sequence[Type], universe: Universe) -> Iterator[tuple[Value, ..
 
 
 def is_value(value: object, kind: Type, universe: Universe) -> bool:
-    """Whether something is a value of a type: one of `values_of`, which may be too many to list."""
+    """Test membership in a type without enumerating `values_of`."""
     match kind:
         case BoolType():
             return isinstance(value, bool)

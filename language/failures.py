@@ -1,4 +1,4 @@
-"""What the language raises while a spec runs, and the errors of its users.
+"""Exceptions raised by running specs, and for misuse of the language.
 
 Three families: misuse by the caller (`UsageError`), a bad spec (`SpecErrors` in `diagnostics`, and
 `Trapped` for what only shows in a state), our own bug (anything else).

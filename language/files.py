@@ -23,15 +23,15 @@ _MARKS = (
 
 
 LARGEST = 100_000_000
-"""Bytes of a file that is read as a whole: what is made of it takes up to twenty times as much."""
+"""Size limit in bytes for a file that is read whole. Parsing takes up to twenty times as much."""
 LARGEST_WRITTEN = 10_000_000
-"""Bytes of a file that somebody wrote by hand: a spec, a manifest."""
+"""Size limit in bytes for a source file, such as a spec or a manifest."""
 LONGEST_LINE = 20_000_000
 """Characters of a line in a file that is read line by line."""
 
 
 def from_here(file: str) -> str:
-    """The path of a file as people are told it: from the folder that we are in, if it is below."""
+    """A path for display: relative to the working directory if it is below it."""
     here = os.getcwd()
     return os.path.relpath(file, here) if Path(file).is_relative_to(here) else file
 

@@ -28,8 +28,8 @@ def explained(found: Dependence) -> Diagnostic:
     written = None if found.loop is None else _written(found.loop.span, trouble.span)
     if not trouble.kept or written is None:
         name = re.sub(r"_\d+$", "", trouble.name)  # a second local of that name has a number
-        message = f"what {name} becomes may depend on the order of the {nodes}, who have none"
-        advice = "say it at once, with any(...), all(...), sum(...), min(...), max(...) or a set"
+        message = f"{name} may depend on the order of the {nodes}, which are unordered"
+        advice = "compute it with any(...), all(...), sum(...), min(...), max(...) or a set"
         return Diagnostic(Code.ORDER, message, found.span, advice)
     message = f"{written.place} gets one of the {nodes} by their order, and they have none"
     if written.appended:
@@ -50,7 +50,7 @@ class _Written:
 
 
 def _instead(written: _Written, of_step: bool) -> str:
-    """What to write for `the first one such that`."""
+    """Advice for a loop that picks the first matching element."""
     test = " and ".join(written.tests)
     some = f"{written.element} for {written.element} in {written.source} if {test}"
     if of_step:

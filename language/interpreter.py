@@ -73,7 +73,7 @@ class Reference:
         return found
 
     def taken(self, state: State, label: Label) -> list[Transition]:
-        """Those of the successors that come of the label's action and parameters."""
+        """The successors with the label's action and parameters."""
         parameters = self._actions.get(label.action)
         if parameters is None or [n for n, _ in parameters] != [n for n, _ in label.parameters]:
             return []
@@ -142,7 +142,7 @@ class Reference:
         return bool(self._evaluated(lambda: function(*map(self._live, states))))
 
     def demands(self, property_name: str, state: State) -> bool:
-        """Whether a property has to stay in reach from a state."""
+        """True if a property must remain reachable from a state."""
         when = property_mark(self._properties[property_name]).when
         if when is None:
             return True

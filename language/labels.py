@@ -18,7 +18,7 @@ class Label:
     choices: tuple[Value, ...] = ()
 
     def is_told_as(self, told: Label) -> bool:
-        """Whether a trace can mean this step by the label `told`.
+        """True if the label `told`, from a trace, can denote this step.
 
         It may lack choices: the spec may have chosen less when the trace was written. The next
         state then says which step it is.

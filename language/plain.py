@@ -1,4 +1,4 @@
-"""Text of users on a terminal: what would move the cursor, colour or hide is shown as a sign."""
+"""Escapes terminal control characters in user-supplied text."""
 
 from __future__ import annotations
 

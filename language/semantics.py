@@ -29,7 +29,7 @@ class Semantics(Protocol):
         ...
 
     def taken(self, state: State, label: Label) -> Sequence[Transition]:
-        """Those of the successors that come of the label's action and parameters."""
+        """The successors with the label's action and parameters."""
         ...
 
     def holds(self, property_name: str, state: State, after: State | None = None) -> bool:
@@ -40,7 +40,7 @@ class Semantics(Protocol):
         ...
 
     def demands(self, property_name: str, state: State) -> bool:
-        """Whether an always-possible property has to stay in reach from a state: its `when`.
+        """Evaluate the `when` condition of an always-possible property in a state.
 
         Raises `Trapped` where that has no value.
         """

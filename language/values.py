@@ -93,7 +93,7 @@ class Node:
 
 @functools.lru_cache(maxsize=1024)  # every diagram, and every replayed step, asks for names
 def singular(name: str) -> str:
-    """What one of several is called: `rms` -> `rm`, `processes` -> `process`."""
+    """The singular of a name: `rms` -> `rm`, `processes` -> `process`."""
     if name.endswith(("sses", "shes", "ches", "xes")):
         return name[:-2]
     return name[:-1] if len(name) > 1 and name.endswith("s") else name
@@ -112,7 +112,7 @@ class FrozenMap(Mapping[K, V]):
         return self._items[key]
 
     def with_item(self, key: K, value: Any) -> FrozenMap[K, V]:
-        """The same mapping with one value changed, or with a key more."""
+        """A copy with one key set."""
         return type(self)({**self._items, key: value})
 
     def __iter__(self) -> Iterator[K]:

@@ -152,7 +152,7 @@ def _parse_json(text: str, path: str) -> Json:
     except TraceError:
         raise
     except RecursionError:
-        raise TraceError(f"{path}: objects and arrays stand in each other too deep") from None
+        raise TraceError(f"{path}: objects and arrays are nested too deeply") from None
     except ValueError as error:
         raise TraceError(f"{path}: not a trace: {error}") from None
 

@@ -1,7 +1,7 @@
 """Work done in a process of its own, which can be waited for or given up.
 
-LLVM holds a lock of its own while it compiles, cannot be stopped, and does not hear of interrupts.
-Another process leaves this one free to search, and to answer when somebody interrupts.
+LLVM holds a lock while it compiles, cannot be stopped, and ignores interrupts. A second process
+leaves this one free to search and to handle Ctrl-C.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Errand:
     def __init__(self, function: str, given: bytes) -> None:
         """Start. Raises OSError where no process can be started."""
         if not sys.executable:
-            raise OSError("which Python this is, is not known")
+            raise OSError("the path of this Python is unknown")
         self._answer = tempfile.TemporaryFile()  # noqa: SIM115 - a pipe could fill up
         (end,) = lifeline.passed()
         command = [sys.executable, "-P", "-c", _START, json.dumps(sys.path), str(end), function]
@@ -57,7 +57,7 @@ class Errand:
         self.give_up()
 
     def done(self) -> bool:
-        """Whether it has ended."""
+        """True once the process has ended."""
         return self._process is None or self._process.poll() is not None
 
     def answer(self) -> bytes | None:

@@ -57,7 +57,7 @@ def _say(folder: Path, error: OSError) -> None:
     if folder in _said:
         return
     _said.add(folder)
-    import logging  # nobody else needs it
+    import logging  # only needed here, and slow to import
 
     homeless = folder == _NO_HOME / "quorate"
     where = "there is no home folder" if homeless else f"{folder}: {error.strerror}"
@@ -104,7 +104,7 @@ def write(path: Path, content: bytes) -> None:
 def _shrink(folder: Path) -> None:
     """Remove what was not used for longest until the rest is within the limit.
 
-    Only files that are named as entries are counted and removed: the folder may be anybody's.
+    Evict entries. Files with other names are left alone: the folder may be shared.
     """
     entries = sorted(_entries(folder))
     total = sum(size for _, size, _ in entries)
@@ -118,7 +118,7 @@ def _shrink(folder: Path) -> None:
 
 
 def _entries(folder: Path) -> Iterator[tuple[float, int, str]]:
-    """When each entry was used last, its size, its path. Files left unfinished are removed."""
+    """The last use, size and path of each entry. Removes abandoned partial files."""
     try:
         files = list(os.scandir(folder))
     except OSError:

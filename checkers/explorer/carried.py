@@ -1,4 +1,4 @@
-"""The kernels as they come with the package: LLVM bitcode, so that nobody needs Numba for a check.
+"""The kernels shipped with the package as LLVM bitcode, so that a check does not need Numba.
 
 `make kernels` (`kernels/build.py`) makes it anew where a kernel was
 changed. Its name has a digest of the sources, so bitcode that is out of date is not found, and two
@@ -18,9 +18,6 @@ from llvmlite import binding as llvm
 
 from .apart import Errand
 
-PREFIX = "quorate_kernel_"
-"""What the names of kernels begin with in the bitcode."""
-
 _FOLDER = Path(__file__).parent / "kernels"
 _HEAD = b"quorate kernels "
 
@@ -35,7 +32,7 @@ def sources() -> str:
 
 
 def path_of(width: str) -> Path:
-    """Where the bitcode of today's sources is, if the package has it."""
+    """The path of the bitcode for the current sources. It may not exist."""
     return _FOLDER / f"{width}-{sources()[:16]}.bc"
 
 
@@ -55,7 +52,7 @@ def carried(width: str) -> bytes | None:
 
 
 def versions() -> dict[str, object]:
-    """What the bitcode depends on beside the sources."""
+    """The tool versions that the bitcode depends on."""
     import numba
 
     return {

@@ -170,7 +170,7 @@ class Check:
                     raise
 
     def _renamed(self, finding: SearchHit) -> Iterator[SearchHit]:
-        """What a finding about an invariant may be in a renamed state."""
+        """The forms that an invariant's failure may take in a renamed state."""
         compiled = self.compiled
         invariants = {
             Found.STATE_TRAP: (Found.PREDICATE, compiled.mask(PropertyKind.ALWAYS)),

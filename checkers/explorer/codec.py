@@ -262,7 +262,7 @@ class Values:
 
 
 def _slot(array: Array, index: int) -> Part:
-    """Where an item of an array is, from the array's first word or bit on."""
+    """The offset of an item from the first word or bit of its array."""
     if array.small:
         return Part(array.item, 0, array.origin + index * array.step)
     if array.stride:

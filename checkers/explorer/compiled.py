@@ -69,7 +69,7 @@ class Compiled:
         return cls(instance, ir.properties, ir.refinements, native, abstract, symmetric, reduction)
 
     def functions(self) -> Functions:
-        """What the search needs."""
+        """The entry points and sizes that the search needs."""
         native = self.native
         addresses = native.addresses
         return Functions(
@@ -127,11 +127,11 @@ class Compiled:
         return self.native.unpack(words)
 
     def form(self, state: State) -> Words:
-        """What stands for a state in the search: its words, in canonical form if that is used."""
+        """Pack a state as the search stores it: in canonical form under symmetry."""
         return self.canonical(tuple(self.native.pack(state)))
 
     def canonical(self, words: Words) -> Words:
-        """What stands for a packed state in the search."""
+        """The representative of a packed state in the search."""
         if not self.symmetric:
             return words
         source = (ctypes.c_uint64 * len(words))(*words)

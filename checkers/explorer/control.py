@@ -6,7 +6,7 @@ Kernels read settings, and write counters back, here; nothing is passed any othe
 
 from __future__ import annotations
 
-# Who works, and on states of how many words.
+# This worker's number, the number of workers, and the words in a state.
 WORKER = 0
 WORKERS = 1
 WORDS = 2
@@ -145,7 +145,7 @@ REFINEMENT_BEFORE = 3  # address of a packed abstract state
 REFINEMENT_AFTER = 4
 REFINEMENT_RAW = 5
 REFINEMENT_RAW_LIMIT = 6
-REFINEMENT_COVERAGE = 7  # where the abstract spec's coverage goes; nobody reads it
+REFINEMENT_COVERAGE = 7  # scratch space for the abstract spec's coverage
 REFINEMENT_FULL = 8  # set where the abstract state had more successors than that
 
 # Shared lines, of LINE words each: LINES for each worker, then one for all.
@@ -172,7 +172,7 @@ TABLES_CROWDED = 4  # an entry lies far from its place: the table has to grow
 TABLES_ARENA = 5
 
 SHARED_STOP = 0  # of the line for all: non-zero stops all
-SHARED_PAUSE = 1  # the number of the meeting that somebody waits in
+SHARED_PAUSE = 1  # the number of the meeting in which a worker is waiting
 
 
 def finding_words(words: int) -> int:
@@ -182,3 +182,7 @@ def finding_words(words: int) -> int:
 
 LEAVE_OUT = 1 << 62
 """Added to the limit of `expand`: successors equal to the state are counted, not written."""
+
+
+PREFIX = "quorate_kernel_"
+"""The prefix of kernel symbols in the bitcode."""

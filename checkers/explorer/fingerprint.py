@@ -1,4 +1,4 @@
-"""A text that is equal for equal IR, spans included: what cached code is keyed by.
+"""The cache key for compiled code: a text that is equal for equal IR, spans included.
 
 `repr` would do, but writes each type out wherever it occurs. Here a type is written once and
 numbered; which objects happen to be shared makes no difference.
@@ -68,7 +68,7 @@ class Writer:
         self.out.append(f"{span.line}:{span.column}")
 
     def definition(self, kind: Any) -> str:
-        """What a type is, where it comes first."""
+        """The text of a type at its first occurrence."""
         return repr(kind)
 
     def type(self, kind: object) -> str:

@@ -1,4 +1,4 @@
-"""What the search needs to know of a compiled spec."""
+"""The interface between a compiled spec and the search."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """The state graph of an instance: every reachable state, and every step out of it.
 
-The search keeps states only, so they are expanded once more here. Compiled code gives successors in
-the order of the evaluator, and counts them by action: so the action of an edge is known at once.
-Whole labels are made when somebody asks for those of a state.
+The search stores only states, so they are expanded again here. Compiled code yields successors in
+the evaluator's order and counts them by action, which gives the action of each edge. Full labels
+are computed on demand.
 """
 
 from __future__ import annotations
@@ -52,12 +52,12 @@ class Graph:
 
     @property
     def states(self) -> int:
-        """How many states there are."""
+        """The number of states."""
         return len(self._rows)
 
     @property
     def edges(self) -> int:
-        """How many edges there are."""
+        """The number of edges."""
         return len(self.target)
 
     @cached_property
@@ -70,7 +70,7 @@ class Graph:
         return self._expansion.compiled.unpack(self._rows[number].tolist())
 
     def targets(self, number: int) -> list[int]:
-        """Where the edges out of a state lead, in order."""
+        """The targets of a state's outgoing edges, in order."""
         found: list[int] = self.target[self.first[number] : self.first[number + 1]].tolist()
         return found
 

@@ -45,7 +45,7 @@ class _Notes:
     action: Action
     parameters: list[Variable] = field(default_factory=list)
     choices: list[tuple[Variable, Variable]] = field(default_factory=list)
-    """Of each choice in the body, in order: whether it was made, and what was chosen."""
+    """For each choice in the body, in order: a flag that it was made, and the chosen value."""
 
     def noted(self) -> Action:
         """The action, noting its steps."""
@@ -91,7 +91,7 @@ def _store(variable: Variable, value: Expr) -> Assign:
 
 
 def _no_value(kind: Type) -> Expr:
-    """An initial value, which nobody asks for: such a spec is never started."""
+    """A placeholder initial value. This spec's initial states are never computed."""
     if isinstance(kind, OptionType):
         return Const(kind, None)
     return Apply(kind, Op.NARROW, (Const(OptionType(kind), None),))
@@ -106,7 +106,7 @@ class Labelled:
 
     @classmethod
     def of(cls, instance: Instance) -> Labelled | None:
-        """None where actions have choices in loops, which only the evaluator can tell."""
+        """Returns None if an action chooses in a loop, which only the evaluator can label."""
         ir = instance.ir
         notes = tuple(_Notes(action) for action in ir.actions)
         try:

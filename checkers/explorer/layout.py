@@ -1,4 +1,4 @@
-"""How values and states are laid out in 64-bit words.
+"""The layout of values and states in 64-bit words.
 
 A type of at most 64 bits is *small*: its value is one bit field, the `code`. Codes are canonical
 (one code a value) and, but for sparse sets and bags, ordered as the values are. A larger type is
@@ -70,7 +70,7 @@ class Layout:
 
     @property
     def small(self) -> bool:
-        """Whether a value is a single bit field."""
+        """True if a value is a single bit field."""
         return self.words == 0
 
     @property
@@ -96,7 +96,7 @@ class Nullable(Layout):
 
 @dataclass(frozen=True)
 class Part:
-    """Where a field is: in the word `word`, from bit `shift` on (0 where the field is wide)."""
+    """The position of a field: word `word`, from bit `shift` (0 for a wide field)."""
 
     layout: Layout
     word: int
@@ -278,7 +278,7 @@ def _array(
 
 @cache
 def enumerable(kind: Type) -> bool:
-    """Whether values of the type have ordinals in compiled code (`0 .. cardinality - 1`)."""
+    """True if values of the type have ordinals in compiled code (`0 .. cardinality - 1`)."""
     if cardinality(kind) >= 2**62:
         return False
     match kind:
@@ -337,7 +337,7 @@ def place(
 
 @dataclass(frozen=True)
 class StateLayout:
-    """Where each variable of a state is.
+    """The position of each variable in a packed state.
 
     1. Small variables share words; a wide one has words of its own.
     2. A state of one word uses at most 63 bits, so that an all-ones word is never a state.

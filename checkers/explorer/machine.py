@@ -20,6 +20,7 @@ from . import carried
 from .apart import Errand
 from .cache import cache_directory, read, write
 from .codegen import FAST, QUICK, LinkedCode, linked, target_machine
+from .control import PREFIX
 
 Kernel = Callable[[int, int, int], int]
 """A kernel: address of a control block, and two numbers. Runs without the interpreter's lock."""
@@ -66,12 +67,12 @@ class FasterKernels:
 
     @staticmethod
     def wanted(wide: bool) -> bool:
-        """Whether those that are there can be improved on."""
+        """True if the loaded kernels can be replaced by faster ones."""
         load_kernels(wide)
         return _ready[_width(wide)].level < FAST
 
     def done(self) -> bool:
-        """Whether there is nothing to wait for."""
+        """True if no compilation is pending."""
         return self._errand is None or self._errand.done()
 
     def finish(self) -> None:
@@ -102,11 +103,11 @@ def _bitcode(width: str) -> bytes:
     path = cache_directory() / f"kernels-{width}-{_digest(str(carried.versions()))}.bc"
     known = _checked(read(path))
     if known is None:
-        import logging  # nobody else needs it
+        import logging  # only needed here, and slow to import
 
         logging.getLogger("quorate").warning(
             "note: compiling the search itself, once, which takes some ten seconds: "
-            "what comes with Quorate does not fit its sources, or llvmlite %s",
+            "the shipped bitcode does not match its sources, or llvmlite %s",
             llvmlite.__version__,
         )
         known = carried.made(width)
@@ -130,7 +131,7 @@ def _new(width: str, level: int, code: bytes) -> _Kernels:
 
 
 def _linked(level: int, code: bytes) -> _Kernels | None:
-    symbols = {name: carried.PREFIX + name for name in NAMES}
+    symbols = {name: PREFIX + name for name in NAMES}
     made = linked(code, tuple(symbols.values()), "kernels")
     if made is None:
         return None

@@ -1,4 +1,4 @@
-"""What a spec means, whatever things are called in it and wherever they stand.
+"""The structure of a spec, independent of its names and source positions.
 
 Two specs of equal structure have the same states, steps and verdicts, up to names. So a verdict
 outlives comments, renamed variables, and declarations in another order; a counterexample, which
@@ -46,7 +46,7 @@ class Meaning:
 
 
 def meaning(spec: SpecIR) -> Meaning:
-    """What a spec means."""
+    """Separate a spec into its structure, names and positions."""
     writer = _Structure()
     writer.spec(spec)
     return Meaning(_digest(writer.out), _digest(writer.names), _digest(writer.places))
@@ -144,7 +144,7 @@ class _Structure(Writer):
         self.places.append(f"{span.file}:{span.line}:{span.column}")
 
     def definition(self, kind: Any) -> str:
-        """What a type is, without its names."""
+        """The text of a type without its names."""
         match kind:
             case EnumType(name, members):
                 self.names += [name, *members]

@@ -172,11 +172,11 @@ class Faster:
             return cls(spec, text, None)
 
     def done(self) -> bool:
-        """Whether there is nothing to wait for."""
+        """True if no compilation is pending."""
         return self.errand is None or self.errand.done()
 
     def finish(self) -> NativeSpec:
-        """The same spec with fast code, which the cache has from now on."""
+        """Wait for the fast code, cache it, and return the spec that uses it."""
         code = None if self.errand is None else self.errand.answer()
         if code is None:
             code = object_code(self.text.text, FAST)
@@ -225,7 +225,7 @@ def module_text(
 
 @dataclass(frozen=True)
 class _Source:
-    """What is compiled, and where the code is kept."""
+    """The input of a compilation, and its cache location."""
 
     ir: SpecIR
     layout: StateLayout
@@ -318,7 +318,7 @@ class _Source:
 
 @functools.cache
 def _compiler() -> str:
-    """What compiled code depends on besides the IR: this compiler, told by its own sources.
+    """A digest of this compiler's sources, for the cache key.
 
     A number to be raised by hand is forgotten, and code that is out of date gives wrong counts.
     """

@@ -14,7 +14,7 @@ from .memory import Region
 from .search import Search
 from .workers import Words
 
-_SLICE = 1 << 18  # states that a worker looks at before somebody looks at the clock
+_SLICE = 1 << 18  # states for each worker between two checks of the deadline
 
 
 def out_of_reach(

@@ -1,4 +1,4 @@
-"""Whether states are reachable, and how: asked of the explorer's visited set."""
+"""Looks states up in the explorer's visited set, and finds paths to them."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def reached(
     max_states: int | None = None,
     time_limit: float | None = None,
 ) -> list[Reach]:
-    """Which of the states are reachable inside the constraint, as far as the limits allow to know.
+    """Find the given states that are reachable within the constraint and the limits.
 
     Runs are those of the reference. No property is checked on the way.
     """
@@ -74,7 +74,7 @@ def _level(search: Search, words: Words) -> int | None:
 
 
 def _position(worker: Worker, words: Words) -> int | None:
-    """Where a state is in a worker's arena: its states have no index but by hash."""
+    """The position of a state in a worker's arena, which is indexed by hash only."""
     size = 8 * len(words)
     wanted = bytes((ctypes.c_uint64 * len(words))(*words))
     for first in range(0, worker[c.COUNT], _PART):

@@ -88,7 +88,7 @@ class Reduction:
             raise Doubt(self.watched[trap.subject])
 
     def notes(self) -> tuple[str, ...]:
-        """Why nodes are not taken for interchangeable, a line each."""
+        """One line for each reason that nodes are not treated as interchangeable."""
         return tuple(f"{_place(one.span)}{one.message}; {one.advice}" for one in self.open)
 
 

@@ -1,8 +1,8 @@
 """Another version of a spec's actions, tried on the states that the spec reaches.
 
-Whoever changes an action wants to know whether that makes a difference at all. Where the changed
-actions have the same steps out of every state, and the start is the same, so is the whole graph:
-nothing has to be searched again, and only the changed actions are compiled.
+A changed action often makes no difference. If the initial states are the same, and the changed
+actions have the same successors in every state, the whole graph is the same. No new search is
+needed then, and only the changed actions are compiled.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Ground:
     instance: Instance
     states: Rows
     _known: dict[str, list[bytes]] = field(default_factory=dict, repr=False, compare=False)
-    """What the steps of an action come to, by its name: a digest for each part of the states."""
+    """Digests of each action's steps by action name, one for each chunk of states."""
 
     @classmethod
     def of(cls, instance: Instance, symmetry: bool = False) -> Ground:
@@ -49,9 +49,7 @@ class Ground:
             search.crew.close()
 
     def alike(self, other: SpecIR) -> bool:
-        """Whether a spec with the same variables has the same start, and the same steps out of
-        every one of the states.
-        """
+        """True if a spec with the same variables has the same start and the same steps."""
         ours = self.instance.ir
         if other.start != ours.start and self._starts(other) != self._starts(ours):
             return False

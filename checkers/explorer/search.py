@@ -21,7 +21,7 @@ _DEFAULT_SHARE = 0.7  # of the machine's memory
 
 
 class Reason(Enum):
-    """Why a search ended."""
+    """The reason that a search ended."""
 
     COMPLETE = "complete"
     FOUND = "found"
@@ -51,7 +51,7 @@ class Progress:
 
 @dataclass(frozen=True)
 class Goals:
-    """What to look for. Masks are over the predicates and step properties of the compiled spec.
+    """The targets of a search, as masks over the compiled predicates and step properties.
 
     `steps` has the `step_witnesses` too: compiled code gives the opposite of these.
     """
@@ -66,7 +66,7 @@ class Goals:
 
 @dataclass(frozen=True)
 class Limits:
-    """Where to stop; None: nowhere. `memory_bytes` is for the engine's own data."""
+    """Limits of a search; None is unlimited. `memory_bytes` covers the engine's own data."""
 
     max_states: int | None = None
     max_depth: int | None = None
@@ -93,7 +93,7 @@ TRAPS = frozenset({Found.TRAP, Found.STATE_TRAP, Found.STEP_TRAP, Found.INITIAL_
 
 @dataclass(frozen=True)
 class SearchHit:
-    """What was found on a level. `level` is that of the last state concerned, the first being 1.
+    """A state or step that meets a goal. `level` is that of its last state, counted from 1.
 
     `before` is a stored state; `after` need not be one. For what concerns one state both are it.
     """
@@ -107,7 +107,7 @@ class SearchHit:
 
 @dataclass
 class Figures:
-    """What a search has seen."""
+    """The statistics of a search."""
 
     distinct: int = 0
     generated: int = 0
@@ -238,7 +238,7 @@ class Search:
         return self._stopped(status)
 
     def _look_back(self, reason: Reason) -> Reason:
-        """What was found on a level that a limit has cut short."""
+        """Collect the findings of a level that a limit cut short."""
         self.crew.run_alike("check")
         self._gather_findings(self.figures.depth + 1)
         if any(worker[c.COUNT] > worker[c.LEVEL_END] for worker in self.crew.workers):
@@ -246,7 +246,7 @@ class Search:
         return Reason.FOUND if self.findings else reason
 
     def _levels_left(self) -> int:
-        """How many levels may begin before Python has to look: that of a limit, or of a finding."""
+        """The number of levels that the kernels may run before a limit or a finding is due."""
         if self.findings:
             return 1
         limit = self.limits.max_depth
@@ -331,7 +331,7 @@ class Search:
         return None
 
     def report(self, stage: str = "") -> None:
-        """Tell how far the search is, or what is done after it, unless that was told just now."""
+        """Report progress or the current phase, at a limited rate."""
         now = time.perf_counter()
         if self._progress is None or now - self._reported <= _EVERY:
             return
@@ -407,7 +407,7 @@ class Search:
         return min((f for f in found if f is not None), key=lambda f: f[1:], default=None)
 
     def _levels(self) -> list[int]:
-        """How many states were found on each level; a last one without any is none."""
+        """The number of states on each level, without an empty last level."""
         workers = self.crew.workers
         ranges = [[w.range(level + 1) for w in workers] for level in range(len(workers[0].levels))]
         counts = [sum(end - start for start, end in level) for level in ranges]

@@ -187,7 +187,7 @@ def _canonical(native: NativeSpec, words: Words) -> Words:
 
 
 def _expanded(native: NativeSpec, state: Words, function: int | None = None) -> list[Words] | None:
-    """What follows a state; None where a step has no next state. `function`: of some actions."""
+    """A state's successors, or None if a step traps. `function` expands only some actions."""
     call = EXPAND(function or native.addresses["expand"])
     words = native.words
     source = (ctypes.c_uint64 * words)(*state)

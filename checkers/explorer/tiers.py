@@ -22,8 +22,9 @@ takes, so that no check costs more than twice what it had to. On a machine that 
 things the clock would say so too early.
 """
 LONGER = 0.25
-"""How much longer an answer waits for fast code that is nearly there, and serves the next check: so
-many times what it has taken by then.
+"""Extra time to wait for nearly finished fast code, which the next check can reuse.
+
+A multiple of the time taken so far.
 """
 _LOOK = 0.01
 
@@ -43,7 +44,7 @@ class Upgrade:
         self._since = 0.0  # when what is under way was begun
 
     def __call__(self) -> Functions | None:
-        """What the search is to call from now on; None: as before."""
+        """New functions for the search to switch to, or None to keep the current ones."""
         used = time.process_time()
         if self._started is None:
             self._started = used

@@ -121,7 +121,7 @@ class Worker:
             table[base + c.REFINEMENT_WORDS] = item.words
 
     def refinement_overflowed(self, number: int) -> bool:
-        """Whether an abstract state had more successors than there is room for."""
+        """True if an abstract state's successors overflowed their buffer."""
         address = self[c.REFINEMENT_TABLE] + 8 * c.REFINEMENT_FIELDS * number
         return self._at(address, c.REFINEMENT_FULL) != 0
 
@@ -175,7 +175,7 @@ class Worker:
         return self.words_at(self[c.ARENA] + 8 * self._words * position)
 
     def range(self, level: int) -> tuple[int, int]:
-        """Where the states of a level (the first being 1) are in the arena."""
+        """The arena range of a level's states. Levels count from 1."""
         end = self.levels[level] if level < len(self.levels) else self[c.COUNT]
         return self.levels[level - 1], end
 
@@ -258,7 +258,7 @@ class Crew:
                 worker.gather_levels()
 
     def stop(self) -> None:
-        """Tell workers that wait for each other to return."""
+        """Make waiting workers return."""
         common = self.workers[0][c.SHARED] + 8 * c.LINE * c.LINES * len(self.workers)
         ctypes.c_int64.from_address(common + 8 * c.SHARED_STOP).value = 1
 

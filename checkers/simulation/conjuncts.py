@@ -29,7 +29,7 @@ from .stable import is_idle, is_symmetric, outlasts, sequences, stays_true
 
 State: TypeAlias = Mapping[str, Any]
 Judging: TypeAlias = Callable[[State, State, Any], bool]
-"""Whether a part of a predicate is true, of the state now and before; of one node, or of all."""
+"""Evaluates a conjunct on the current and previous state, for one node or for all."""
 
 
 @dataclass(frozen=True)
@@ -44,14 +44,14 @@ class Conjunct:
     variables: frozenset[str]
     by_node: tuple[tuple[frozenset[str], Judging], ...] = ()
     idle: bool = False
-    """Whether it is true of every step that changes nothing it reads."""
+    """True if it holds on every step that changes nothing it reads."""
     outlasts: bool = False
-    """Whether it stays true where sequences only grow."""
+    """True if appending to sequences preserves it."""
 
 
 @dataclass
 class Checked:
-    """What was found true of sequences up to a position, by the nodes whose sequences those are."""
+    """The verified prefix lengths of sequences, keyed by the nodes that own them."""
 
     variables: frozenset[str]
     length: dict[tuple[Any, ...], int] = field(default_factory=dict)
@@ -194,7 +194,7 @@ def _read_once(lines: list[str], node: str) -> None:
 
 
 def _is_mutual(binders: tuple[Binder, ...], body: Expr) -> bool:
-    """Whether the first two binders, of two, run over the same nodes and can be exchanged."""
+    """True if the first two binders range over the same nodes and can be exchanged."""
     if len(binders) < 2 or binders[0].type != binders[1].type:
         return False
     said = tuple(part for one in binders for part in (one.source, one.condition))

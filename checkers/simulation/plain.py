@@ -33,5 +33,5 @@ def _changed(node: Any, values: Mapping[str, Expr]) -> Any:
 
 
 def _is_short(value: Expr) -> bool:
-    """Whether it is as well computed again wherever it is read."""
+    """True if the value is cheap to inline."""
     return not any(find(value, Comprehension))

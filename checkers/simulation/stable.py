@@ -1,4 +1,4 @@
-"""What stays true of positions in sequences, however much is appended behind them."""
+"""Recognises predicates that stay true when sequences are appended to."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from ...language.ir.walk import find, parts_of, rewritten, state_read
 
 
 def stays_true(expr: Expr, position: str) -> bool:
-    """Whether an expression that is true of a position stays so as long as no sequence that it
-    reads changes up to there, and the other locals are the same.
+    """True if an expression that holds at a position keeps holding while the sequences up to that
+    position, and the other locals, are unchanged.
 
     Not where this says no: it knows the forms that invariants of logs have.
     """
@@ -21,7 +21,7 @@ def stays_true(expr: Expr, position: str) -> bool:
 
 
 def outlasts(expr: Expr) -> bool:
-    """Whether a predicate that is true stays so while sequences only grow."""
+    """True if appending to sequences preserves a predicate."""
     match expr:
         case Apply(_, Op.AND | Op.OR, args):
             return all(map(outlasts, args))
@@ -45,12 +45,12 @@ def _reads_sequences(expr: Expr) -> bool:
 
 
 def is_symmetric(node: Any, one: str, other: str) -> bool:
-    """Whether an expression, or a tuple of them, says the same with two locals exchanged."""
+    """True if an expression, or a tuple of them, is unchanged by exchanging two locals."""
     return _alike(node, node, {one: other, other: one})
 
 
 def _alike(left: Any, right: Any, names: Mapping[str, str]) -> bool:
-    """Whether the left with other names for its locals is the right; operands may be exchanged."""
+    """Compare two trees up to a renaming of locals and the order of commutative operands."""
     match left, right:
         case Local(_, one), Local(_, other):
             return names.get(one, one) == other
@@ -69,7 +69,7 @@ def _alike(left: Any, right: Any, names: Mapping[str, str]) -> bool:
 
 
 def is_idle(expr: Expr) -> bool:
-    """Whether a predicate of steps is certainly true of a step that changes nothing it reads."""
+    """True if a step predicate certainly holds when nothing that it reads changes."""
     match expr:
         case Apply(_, Op.EQ | Op.LE, (left, right)):
             return bool(_now(left) == _now(right))
@@ -103,7 +103,7 @@ def _stays(expr: Expr, position: str, below: frozenset[str]) -> bool:
 
 
 def _is_fixed(expr: Expr, below: frozenset[str]) -> bool:
-    """Whether the value is that of elements at the position or before, and of nothing else."""
+    """True if the value depends only on elements up to the position."""
     match expr:
         case Apply(_, Op.AT, (sequence, Local(_, name))):
             return name in below and _is_sequence(sequence)
@@ -122,7 +122,7 @@ def _is_sequence(expr: Expr) -> bool:
 
 
 def _grows(expr: Expr) -> bool:
-    """Whether this is the length of a sequence, or the least of several."""
+    """True for the length of a sequence, or the minimum of several lengths."""
     match expr:
         case Apply(_, Op.SIZE, (sequence,)):
             return _is_sequence(sequence)
@@ -132,7 +132,7 @@ def _grows(expr: Expr) -> bool:
 
 
 def _is_reached(expr: Expr, position: str) -> bool:
-    """Whether this is at most the number of elements up to the position, that included."""
+    """True if the expression is at most the position plus one."""
     match expr:
         case Local(_, name):
             return name == position

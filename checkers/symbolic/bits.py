@@ -95,7 +95,7 @@ def chosen(condition: Bit, then: Bit, otherwise: Bit) -> Bit:
 
 
 def parts(bit: Bit) -> list[Bit]:
-    """What a bit joins by `and`, negated disjunctions included."""
+    """The conjuncts of a bit, including those of negated disjunctions."""
     if isinstance(bit, bool):
         return [bit]
     if z3.is_and(bit):

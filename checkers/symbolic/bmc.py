@@ -92,7 +92,7 @@ class _Goal:
     literal: z3.BoolRef
     shown: Bit
     length: int
-    """Of the run to it, in states."""
+    """The length of the run that reaches it, in states."""
 
 
 class _Search:
@@ -187,7 +187,7 @@ class _Search:
             self.covered = True
 
     def _goes_on(self, what: str, assumptions: tuple[z3.BoolRef, ...]) -> bool:
-        """Whether there is a run of states, all different, as far as asserted.
+        """Ask if a loop-free run of the asserted length exists.
 
         That two are different is asserted where a run had them the same.
         """
@@ -213,7 +213,7 @@ class _Search:
     # -- goals -------------------------------------------------------------------------------------
 
     def _goals_of_states(self, level: int, given: tuple[z3.BoolRef, ...]) -> Iterator[_Goal]:
-        """What may be wrong, or shown, in a state of a level that is reached as `given`."""
+        """The violations and witnesses to look for in a level's state, assuming `given`."""
         wanted = [(item, p) for item, p in self.judged if not item.kind.of_steps]
         constraint = (None, self.formulas.constraint)
         for item, predicate in (*wanted, constraint):
@@ -225,7 +225,7 @@ class _Search:
             yield from self._goal(item, True, level, traps, given, level)
 
     def _goals_of_steps(self, level: int, steps: z3.BoolRef) -> Iterator[_Goal]:
-        """What may be wrong with a step out of a level, or shown by one."""
+        """The violations and witnesses to look for in a step out of a level."""
         failing = bits.some(condition for condition, _ in self.formulas.endings)
         yield from self._goal(None, False, level, failing, (), level)
         for item, predicate in self.judged:
@@ -367,7 +367,7 @@ class _Search:
             elif self.covered and item.kind not in _WITNESSES:
                 verdict = PropertyVerdict.HOLDS
             elif self.trapped:
-                pass  # what a state would have been, nobody can say
+                pass  # the state after a trap is unknown
             elif self.covered and self.instance.ir.constraint is None:
                 verdict = PropertyVerdict.UNREACHED
                 where = "step" if item.kind.of_steps else "state"

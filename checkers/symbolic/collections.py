@@ -1,4 +1,4 @@
-"""Sets and bags of formulas: what their operators mean, however they are written down.
+"""Operators on symbolic sets and bags, for both representations.
 
 Sparse ones stay sorted: equal sets then have equal slots, and loops meet elements in canonical
 order.
@@ -31,7 +31,7 @@ Item = tuple[Bit, Symbolic]
 
 
 def items(collection: Collection) -> list[Item]:
-    """What a collection may hold, in the order of iteration; certain absences are left out.
+    """The possible elements of a collection in iteration order, without certainly absent ones.
 
     Distinct elements of sets and bags in canonical order; of a sequence, position by position.
     """
@@ -55,12 +55,12 @@ def _any_of(count: Num) -> Bit:
 
 
 def contains(collection: Collection, element: Symbolic) -> Bit:
-    """Whether an element is in a collection."""
+    """The formula for membership in a collection."""
     return bits.some(bits.both(there, equal(value, element)) for there, value in items(collection))
 
 
 def count(bag: Symbolic, element: Symbolic) -> Num:
-    """How many copies of an element a bag has."""
+    """The number of copies of an element in a bag."""
     found = numbers.known(0)
     match bag:
         case DenseBag(domain, copies):
@@ -76,7 +76,7 @@ def count(bag: Symbolic, element: Symbolic) -> Num:
 
 
 def size(collection: Collection) -> Num:
-    """How many elements, of a bag with multiplicity."""
+    """The number of elements, counting a bag's copies."""
     match collection:
         case DenseBag(_, copies):
             return numbers.total(list(copies))
@@ -89,7 +89,7 @@ def size(collection: Collection) -> Num:
 
 
 def distinct(collection: Collection) -> Num:
-    """How many different elements a set or bag has."""
+    """The number of distinct elements in a set or bag."""
     return numbers.total([numbers.of_bit(there) for there, _ in items(collection)])
 
 
@@ -307,7 +307,7 @@ def _membership(other: Collection, value: Symbolic, inside: bool, place: int) ->
 
 
 def subset(first: Collection, second: Collection) -> Bit:
-    """Whether every element of the first set is in the second."""
+    """The formula that the first set is a subset of the second."""
     if isinstance(first, Dense) and isinstance(second, Dense):
         pairs = zip(first.members, second.members, strict=True)
         return bits.every(bits.implies(a, b) for a, b in pairs)

@@ -25,7 +25,7 @@ from .shapes import (
 
 
 def equal(first: Symbolic, second: Symbolic) -> Bit:
-    """Whether two values of one type are the same."""
+    """The formula that two values of one type are equal."""
     if first is second:
         return True
     match first, second:
@@ -94,7 +94,7 @@ def _equal_slots(first: tuple[Slot, ...], second: tuple[Slot, ...]) -> Bit:
 
 
 def less(first: Symbolic, second: Symbolic) -> Bit:
-    """Whether the first comes before the second in the canonical order (`values.order_key`)."""
+    """The formula for `<` in the canonical order (`values.order_key`)."""
     match first, second:
         case Num(), Num():
             return numbers.less(first, second)
@@ -131,7 +131,7 @@ def _less_in_order(first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
 
 
 def _less_items(length: Num, first: Items[Symbolic], second: Items[Symbolic]) -> Bit:
-    """The same for sequences of one length: past it, nothing is less."""
+    """Compare sequences of equal length, ignoring the items past that length."""
     found: Bit = False
     for position, (one, other) in reversed(list(enumerate(zip(first, second, strict=False)))):
         there = numbers.less(numbers.known(position), length)

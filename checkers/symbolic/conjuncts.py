@@ -1,4 +1,4 @@
-"""A property, taken apart: what it says that can be proved, and broken, by itself."""
+"""Splits a property into conjuncts that are proved and reported separately."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ class Conjunct:
 
     @property
     def place(self) -> str:
-        """Where it is written: see `place_of`."""
+        """Its source position, as `place_of` formats it."""
         return place_of(self.span)
 
     @property
     def text(self) -> str:
-        """What its source says, on one line; the name of the property where that is not known."""
+        """Its source text on one line, or the property's name if there is no source."""
         text = "" if self.span is None else _text(self.span)
         if not text:
             return self.item.name

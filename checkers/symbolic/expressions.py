@@ -1,4 +1,4 @@
-"""What expressions of the IR mean in formulas: `language.ir.expressions`, with unknowns.
+"""Evaluates IR expressions symbolically; the counterpart of `language.ir.expressions`.
 
 An expression may have no value (a trap). Where that can be, the condition for it is noted, together
 with what has to hold for the expression to be evaluated at all: the short-circuits of `and`, `or`,
@@ -45,14 +45,14 @@ from .types import Types
 
 @dataclass
 class Frame:
-    """What names stand for. `variables` is shared with inner frames."""
+    """The symbolic environment. `variables` is shared with inner frames."""
 
     variables: dict[str, Symbolic]
     after: dict[str, Symbolic] | None
     locals: dict[str, Symbolic]
 
     def inner(self) -> Frame:
-        """A scope inside this one: what is bound there is not seen outside."""
+        """A nested scope, whose bindings are not visible outside."""
         return Frame(self.variables, self.after, dict(self.locals))
 
 
@@ -66,7 +66,7 @@ class Trouble:
 
 @dataclass
 class Path:
-    """What has to hold for the place at hand to be reached."""
+    """The path condition of the current program point."""
 
     conditions: list[Bit] = field(default_factory=list)
 
@@ -129,11 +129,11 @@ class Expressions:
         return as_bit(self.value(expr, frame))
 
     def elements(self, source: Expr, frame: Frame) -> list[Item]:
-        """What a loop or a comprehension over a collection meets, in order."""
+        """The elements that a loop or comprehension visits, in order."""
         return items(as_collection(self.value(source, frame)))
 
     def admitted(self, binder: Binder, element: Symbolic, frame: Frame) -> Bit:
-        """Whether a binder's condition lets an element through."""
+        """The formula that an element satisfies a binder's condition."""
         if binder.condition is None:
             return True
         inner = frame.inner()
@@ -320,7 +320,7 @@ class Expressions:
 def merged(
     condition: Bit, then: dict[str, Symbolic], otherwise: dict[str, Symbolic]
 ) -> dict[str, Symbolic]:
-    """Names after two ways: what only one of them knows cannot be read after the other."""
+    """Merge the names of two branches. A name bound in only one is never read after the other."""
     found = {**otherwise, **then}
     for name in then.keys() & otherwise.keys():
         found[name] = compare.chosen(condition, then[name], otherwise[name])

@@ -148,7 +148,7 @@ class _Proof:
         )
 
     def _judge(self, broken: Sequence[Broken]) -> None:
-        """Which of the steps that break something come out of reachable states."""
+        """Find the counterexamples to induction that start in reachable states."""
         if broken:
             self._say("asking the explorer")
         for found in judged(broken, self.confirmed, self.clock):
@@ -209,7 +209,7 @@ class _Proof:
         )
 
     def _why_not(self, failed: Sequence[Obligation]) -> str:
-        """What keeps the conjuncts from being proved, where it is no run."""
+        """The reason that the conjuncts are unproved, when no run violates them."""
         broken = [one for one in failed if one.answer == "failed"]
         names = ", ".join(dict.fromkeys(one.property for one in broken or failed))
         if not broken:
@@ -226,7 +226,7 @@ class _Proof:
         }
 
     def _not_checked(self) -> Iterator[str]:
-        yield from self.selection.not_checked("what is no invariant")
+        yield from self.selection.not_checked("properties other than invariants")
         if self.instance.ir.constraint is not None:
             yield BEYOND_CONSTRAINT
         if self.open_bounds:

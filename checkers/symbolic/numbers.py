@@ -51,7 +51,7 @@ def fresh(name: str, low: int, high: int) -> tuple[Num, Bit]:
 
 
 def within(number: Num, low: int, high: int, at_most: tuple[int, int] | None = None) -> Bit:
-    """Whether a number is in an interval. `at_most`: what its bits could be, where not known."""
+    """The formula that a number is in an interval. `at_most` bounds its unconstrained bits."""
     least, most = at_most or (number.low, number.high)
     whole = Num(least, most, number.term)
     above = True if least >= low else no_more(known(low), whole)
@@ -92,7 +92,7 @@ def _compared(
 
 
 def equal(first: Num, second: Num) -> Bit:
-    """Whether two numbers are the same."""
+    """The formula that two numbers are equal."""
     if isinstance(first.term, int) and isinstance(second.term, int):
         return first.term == second.term
     if first.high < second.low or second.high < first.low:
@@ -101,7 +101,7 @@ def equal(first: Num, second: Num) -> Bit:
 
 
 def less(first: Num, second: Num) -> Bit:
-    """Whether the first is below the second."""
+    """The formula for `<`."""
     if first.high < second.low:
         return True
     if first.low >= second.high:
@@ -111,7 +111,7 @@ def less(first: Num, second: Num) -> Bit:
 
 
 def no_more(first: Num, second: Num) -> Bit:
-    """Whether the first is at most the second."""
+    """The formula for `<=`."""
     return bits.negation(less(second, first))
 
 

@@ -21,14 +21,14 @@ from .interrupts import at_once, hear
 
 SEED = 20240229
 _LET_GO = 0.1
-"""Seconds that Z3 gets to give up what it is doing, before it is told again.
+"""Seconds to wait for Z3 to stop before interrupting it again.
 
 That does it no harm: it was interrupted some thousand times in a row.
 """
 
 
 class Answer(Enum):
-    """What the solver says of its assertions and the assumptions together."""
+    """The solver's answer for its assertions together with the assumptions."""
 
     SAT = "sat"
     UNSAT = "unsat"
@@ -36,7 +36,7 @@ class Answer(Enum):
 
     @property
     def of_a_proof(self) -> str:
-        """What it says of a proof, of which it was asked whether something can go against it."""
+        """The answer in terms of a proof, when the query asked for a counterexample."""
         return {"sat": "failed", "unsat": "proved"}.get(self.value, self.value)
 
 
@@ -45,12 +45,12 @@ class OutOfTime(Exception):
 
 
 class GaveUp(Exception):
-    """Z3 stopped without an answer although there was time: what it says of that."""
+    """Z3 gave up before the deadline. The message has its reason."""
 
 
 @dataclass
 class Clock:
-    """When an engine has to be done; None: never."""
+    """An engine's deadline; None for no limit."""
 
     seconds: float | None
     started: float = field(default_factory=time.perf_counter)
@@ -99,7 +99,7 @@ class Solver:
             self._solver.add(bits.term(bit))
 
     def ask(self, purpose: str, *assumptions: z3.BoolRef, seconds: float | None = None) -> Answer:
-        """Whether the assertions can be true together with some literals.
+        """Check satisfiability of the assertions together with some literals.
 
         `seconds` is how much work this question may take, at most; None: as long as there is time.
         Raises OutOfTime, and KeyboardInterrupt once Z3 has let go.
@@ -164,7 +164,7 @@ class Solver:
                 done.wait(left)
 
     def model(self) -> z3.ModelRef:
-        """What the last question's answer SAT rests on."""
+        """The model of the last satisfiable query."""
         return self._solver.model()
 
     def why_unknown(self) -> str:

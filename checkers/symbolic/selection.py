@@ -1,4 +1,4 @@
-"""Which of the properties that are asked for an engine can check, and what it leaves out."""
+"""Splits the requested properties into those that an engine can and cannot check."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class Selection:
     left: tuple[str, ...]
 
     def not_checked(self, what: str) -> Iterator[str]:
-        """What a run says nothing about; `what` the properties are that were left."""
+        """List the things that were not checked. `what` describes the skipped properties."""
         if self.left:
             yield f"{what}: {', '.join(self.left)}"
         here = {*self.left, *(p.name for p in self.chosen)}

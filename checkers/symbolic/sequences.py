@@ -45,7 +45,7 @@ def with_item(sequence: Sequence, position: Num, new: Symbolic) -> Sequence:
 
 
 def _clamped(sequence: Sequence, count: Num) -> Num:
-    """How many items a slice bound means: from 0 to the length."""
+    """Convert a slice bound to a number of items, between 0 and the length."""
     position = from_start(sequence, count)
     zero = numbers.known(0)
     above = numbers.chosen(numbers.less(position, zero), zero, position)

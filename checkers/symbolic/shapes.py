@@ -131,7 +131,7 @@ class Domain:
 
 
 def is_dense(kind: SetType | BagType) -> bool:
-    """Whether a set or bag is written out by the values that may be in it, or by its elements."""
+    """True if a set or bag is encoded by possible value, rather than as a list of elements."""
     count = cardinality(kind.element)
     if kind.capacity is None:
         return count <= LARGEST

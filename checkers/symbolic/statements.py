@@ -1,4 +1,4 @@
-"""What statements of the IR do to a state of formulas: `language.ir.evaluator`, with unknowns.
+"""Executes IR statements symbolically; the counterpart of `language.ir.evaluator`.
 
 A body is run once, whatever its choices: an element that `choose` takes is an unknown of which the
 formula says that it is in the collection. Both arms of an `if` are run and merged, the body of a
@@ -55,7 +55,7 @@ class Ending:
 
 @dataclass
 class Body:
-    """A body that has been run: what it leaves, and what has to hold for that.
+    """The result of executing a body: the new state and its preconditions.
 
     `enabled` says that no `require` was in the way, `fits` that the unknowns are values of their
     types (they have no meaning otherwise), `endings` where a trap was run into instead. `enabled`
@@ -261,7 +261,7 @@ class Statements:
 
 
 def _held(holder: Symbolic, where: Symbolic) -> Symbolic | None:
-    """What is at a place; None where there can be nothing."""
+    """The value at a place, or None if the place cannot exist."""
     if isinstance(holder, Table):
         return looked_up(holder, where)
     assert isinstance(holder, Sequence)

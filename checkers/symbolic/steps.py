@@ -30,7 +30,7 @@ from .unrolling import Unrolling
 
 REACH_STATES = 2_000_000
 REACH_SECONDS = 30.0
-"""What the explorer may spend to find out whether a state is reachable."""
+"""The explorer's time budget for deciding if a state is reachable."""
 
 
 @dataclass(frozen=True)
@@ -86,7 +86,7 @@ class Steps:
         return self.confirmed.instance.ir.actions[place].name
 
     def breaks(self, action: int, part: int) -> Answer:
-        """Whether an action can break a conjunct, both by their places."""
+        """Check if an action can break a conjunct. Both are given by index."""
         name = self._action(action)
         purpose = f"{name}: {self.parts[part].text}"
         return self._solver.ask(purpose, self._taken[action], self._fails[part])
@@ -112,7 +112,7 @@ class Steps:
         return Broken(conjunct, self._action(action), self._run(states, conjunct))
 
     def _likenesses(self) -> list[Bit]:
-        """What makes the first state equal to an initial one, part by part."""
+        """Equalities between the parts of the first state and those of an initial state."""
         starts = [s for s in self.confirmed.evaluator.initial_states() if not isinstance(s, Trap)]
         if not starts:
             return []
@@ -163,7 +163,7 @@ def _any(traps: Sequence[tuple[Bit, Trap]]) -> Bit:
 
 
 def left_bounds(instance: Instance, clock: Clock) -> list[Violation] | None:
-    """Where a run leaves a bound: nowhere, there, or None: that is not known."""
+    """Look for a run that leaves a declared bound. None means unknown."""
     from ..explorer import explore
 
     try:
@@ -189,7 +189,7 @@ def _seconds(clock: Clock) -> float:
 
 
 def judged(found: Sequence[Broken], confirmed: Confirmation, clock: Clock) -> list[Violation]:
-    """What steps that break something come to.
+    """Turn counterexamples to induction into results.
 
     Out of a reachable state one is a violation, with the run that leads there. Others say only that
     a proof fails: they are of the kind `inductive`.
@@ -220,11 +220,11 @@ def _violation(found: Broken, confirmed: Confirmation, run: Run) -> Violation:
 
 
 def unproved(found: Broken, confirmed: Confirmation, *, unreachable: bool) -> Violation:
-    """What a step comes to that breaks something, but is not known to be part of any run."""
+    """The result for a counterexample to induction that is not known to be reachable."""
     name = found.conjunct.item.name
-    known = "the first state is no reachable state of this instance"
+    known = "the first state is not reachable in this instance"
     if not unreachable:
-        known = "whether the first state is reachable is not known"
+        known = "the reachability of the first state is not known"
     note = f"{found.action} breaks {found.conjunct.text} ({found.conjunct.place}); {known}"
     trace = confirmed.trace(found.run, name, "inductive")
     trace = replace(trace, meta=replace(trace.meta, note=note))

@@ -115,7 +115,7 @@ class System:
         return Predicate(holds, traps)
 
     def is_state(self, target: Mapping[str, Symbolic], state: Snapshot) -> Bit:
-        """Whether two states are the same."""
+        """The formula that two states are equal."""
         return bits.every(
             compare.equal(target[v.name], state.variables[v.name]) for v in self.ir.variables
         )
@@ -140,7 +140,7 @@ class System:
 
 
 def holds(bit: Bit, model: z3.ModelRef) -> bool:
-    """Whether a bit holds in a model."""
+    """Evaluate a bit in a model."""
     return (
         bit if isinstance(bit, bool) else bool(z3.is_true(model.eval(bit, model_completion=True)))
     )

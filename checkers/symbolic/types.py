@@ -46,7 +46,7 @@ from .shapes import (
 
 
 class Types:
-    """What depends on a type and on the names of an instance: domains, constants, unknowns.
+    """Domains, constants and fresh unknowns for the types of an instance.
 
     Formulas can take long to build: the `clock` is looked at while they are.
     """

@@ -76,7 +76,7 @@ class Unrolling:
 
     @cached_property
     def endings(self) -> tuple[tuple[Bit, Trap], ...]:
-        """Where a step out of `x` has no next state."""
+        """The conditions under which a step out of `x` traps."""
         return tuple(
             (bits.both(self.constraint.holds, condition), trap)
             for step in self.steps

@@ -1,9 +1,8 @@
 """Looks for one run, a state at a time, where too many states are possible to keep them abreast.
 
-A way is followed as far as it leads, then the last choice is taken back. From where a log could not
-go on, it is not tried again: nor from states that differ from such a one only in names which the
-rest of the log does not tell apart (`renaming.py`). So a log that tells no names is judged as fast
-as one that tells all of them.
+The search backtracks, and remembers dead ends. It also skips states that equal a dead end up to a
+renaming that the rest of the log cannot observe (`renaming.py`). A log without node names is
+therefore checked as fast as one with them.
 """
 
 from __future__ import annotations
@@ -50,7 +49,7 @@ class DepthFirst:
         self._next: dict[Cut, tuple[tuple[tuple[Event, Cut], ...], frozenset[Node]]] = {}
 
     def run(self) -> bool:
-        """Whether there is a way to the end of the log. Raises LimitReachedError."""
+        """True if some run reaches the end of the log. Raises LimitReachedError."""
         begin = self.cut, self.count
         return any(self._from(self._place(begin[0], s, begin[1])) for s in tuple(self.states))
 
@@ -89,7 +88,7 @@ class DepthFirst:
         return place
 
     def _known(self, cut: Cut, state: State) -> Blocks | None:
-        """How a state may be renamed from which the log cannot go on; None if it perhaps can."""
+        """The renamings under which a state is a known dead end, or None if it is not one."""
         for blocks, forms in self._dead.get(cut, {}).items():
             if self.renaming.form(state, blocks) in forms:
                 return blocks
@@ -104,7 +103,7 @@ class DepthFirst:
             place.last = common(place.last, blocks)
 
     def _ways(self, place: _Visit) -> Iterator[tuple[Cut, State]]:
-        """Where the next event may lead: first without unlogged steps before it."""
+        """The successors under the next event, first those that need no unlogged step."""
         search = self.search
         if place.cut not in self._next:
             near = tuple(search.near(place.cut))

@@ -122,7 +122,7 @@ def _settled(text: str, kind: Type) -> str:
 
 
 def may_be_large(kind: Type) -> bool:
-    """Whether a collection of this type can have more than `MANY` elements."""
+    """True if a collection of this type can have more than `MANY` elements."""
     match kind:
         case SetType() | SeqType() | BagType():
             return max_size(kind) > sharing.MANY
@@ -132,6 +132,6 @@ def may_be_large(kind: Type) -> bool:
 
 
 def is_listed(kind: Type) -> bool:
-    """Whether the elements of a set type are few enough to be listed once."""
+    """True if a set's element type is small enough to list once."""
     assert isinstance(kind, SetType)
     return cardinality(kind.element) <= LISTED

@@ -1,8 +1,8 @@
 """Events whose order does not matter: they touch different parts of the state.
 
-Of two orders that differ in such events only, one is enough. So all orders that clocks or times
-allow can be tried, in long logs too: an event that is possible, and touches nothing that any event
-touches which may come before it or after it, may as well come first.
+Orders that differ only in independent events are equivalent, so one of them is enough. An enabled
+event may go first if it is independent of every concurrent event. This makes it feasible to cover
+all orders that clocks or times allow, even in long logs.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _PUTS = (Change.ADD, Change.UNITE)
 
 
 class _Use(Enum):
-    """What a step does with a part of the state.
+    """The kind of a step's access to a part of the state.
 
     The last four are about sets that never keep anything from happening by having more elements
     (`unlogged.rooms`). DRAWS: which elements are there decides which steps an event may be.
@@ -73,7 +73,7 @@ class _Touch:
     where: tuple[Pattern | None, ...] = ()
 
     def allows(self, other: _Touch) -> bool:
-        """Whether an event with this use may come before one that uses the same variable so."""
+        """True if an event with this use may be moved before another use of the same variable."""
         return (self.use, other.use) in _FREE or any(map(_differ, self.where, other.where))
 
 
@@ -83,7 +83,7 @@ _Found = tuple[str, _Use, tuple[Expr, ...]]
 
 
 class Independence:
-    """Tells which events may as well come first."""
+    """Finds events that can go first without loss of generality."""
 
     def __init__(
         self,
@@ -106,11 +106,11 @@ class Independence:
         self._next: dict[tuple[Touches, int], tuple[int, int]] = {}
 
     def waits(self, event: Event) -> bool:
-        """Whether an event may become possible by what others put into a set."""
+        """True if other events may enable this one by adding to a set."""
         return any(touch.use in (_Use.HAS, _Use.DRAWS) for touch in self._of(event))
 
     def may_be_first(self, event: Event, cut: Cut) -> bool:
-        """Whether no order is lost if an event that is possible at a cut comes next."""
+        """True if no behaviour is lost when an enabled event goes next at a cut."""
         touches = self._of(event)
         if not self._allows(touches, self._unlogged):
             return False
@@ -159,7 +159,7 @@ class Independence:
         return not step.is_whole or self._uses[step.action.name].chooses
 
     def _of_step(self, step: Candidate, is_open: bool) -> Iterator[_Touch]:
-        """What a step touches; `is_open`: the event may also be another step."""
+        """The accesses of a step. `is_open`: the event may also be another step."""
         name = step.action.name
         if name not in self._uses:
             self._uses[name] = _Uses(self._actions[name], self._universe, self._growing)
@@ -183,7 +183,7 @@ def _taken_from(actions: Iterable[Action]) -> Iterator[str]:
 
 
 class _Uses:
-    """What an action does with the state, whatever its parameters are."""
+    """The accesses of an action to the state, for arbitrary parameters."""
 
     def __init__(self, action: Action, universe: Universe, growing: Collection[str]) -> None:
         parts = list(parts_of(action.body))
@@ -200,7 +200,7 @@ class _Uses:
         self._found = tuple(dict.fromkeys(self._in(action.body)))
 
     def touches(self, told: Iterable[Pattern | None]) -> Iterator[_Touch]:
-        """The same where something is known of the parameters."""
+        """The accesses, refined by the logged parameters."""
         given = {n: one for n, one in zip(self._names, told, strict=True) if n in self._once}
         for variable, use, where in self._found:
             yield _Touch(variable, use, tuple(self._known(one, given) for one in where))
@@ -233,7 +233,7 @@ class _Uses:
             yield from self._in(child)
 
     def _place(self, expr: Expr) -> Iterator[_Found]:
-        """Of a value in a map, and in the maps that this is in."""
+        """The accesses of a lookup in a map, or in nested maps."""
         keys: list[Expr] = []
         while isinstance(expr, Apply) and expr.op is Op.GET:
             expr, key = expr.args
@@ -245,7 +245,7 @@ class _Uses:
         yield from self._in(tuple(keys))
 
     def _known(self, expr: Expr, given: Mapping[str, Pattern | None]) -> Pattern | None:
-        """What is known of a value, whatever the state is."""
+        """The state-independent knowledge about a value."""
         match expr:
             case Local(name=name) if name in self._bound:
                 return self._known(self._bound[name], given)
@@ -282,7 +282,7 @@ def _field(told: Pattern | None, name: str) -> Pattern | None:
 
 
 def _differ(one: Pattern | None, other: Pattern | None) -> bool:
-    """Whether two values are certainly not the same."""
+    """True if two values certainly differ."""
     match one, other:
         case Exact(value), Exact(another):
             return bool(value != another)

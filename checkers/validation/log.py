@@ -34,7 +34,7 @@ from ..memory import machine_memory, peak_memory, without_collector
 from .patterns import Exact, Fields, Includes, Pattern, Reader, addressed, hides_adds
 
 UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
-"""What the network does: no node could log it."""
+"""Steps of the network, which no node could log."""
 
 NAMED = 8
 """Nodes that a message lists, at most."""
@@ -42,20 +42,20 @@ NAMED = 8
 
 @dataclass(frozen=True)
 class Candidate:
-    """An action that an event may stand for, with what the log tells of its parameters."""
+    """An action that an event may stand for, with its logged parameters."""
 
     action: Action
     parameters: tuple[Pattern | None, ...]
 
     @cached_property
     def is_whole(self) -> bool:
-        """Whether the log tells all parameters."""
+        """True if all parameters are logged in full."""
         return all(isinstance(one, Exact) for one in self.parameters)
 
 
 @dataclass(frozen=True)
 class Told:
-    """What the log tells of a variable after an event; `at`: of its value at these keys only."""
+    """The logged value of a variable after an event, or of its entry at the keys `at`."""
 
     variable: str
     position: int
@@ -63,11 +63,11 @@ class Told:
     pattern: Pattern
 
     def admits(self, state: tuple[Value, ...]) -> bool:
-        """Whether the log may speak of this state."""
+        """True if the state matches the logged value."""
         return self.pattern.admits(self.value(state))
 
     def value(self, state: tuple[Value, ...]) -> Value:
-        """What the log speaks of."""
+        """The part of a state that was logged."""
         value = state[self.position]
         for key in self.at:
             value = value[key]
@@ -83,9 +83,9 @@ class Told:
 
 @dataclass(frozen=True)
 class Event:
-    """A line of the log, read: `candidates` is empty where it only tells the state.
+    """A parsed log line. `candidates` is empty if it only reports state.
 
-    `before`: what may have happened right before it without a line.
+    `before`: the unlogged steps that may directly precede it.
     """
 
     line: int
@@ -98,18 +98,18 @@ class Event:
     time: tuple[float, float] | None = None
 
     def admits(self, state: tuple[Value, ...]) -> bool:
-        """Whether a state is as the log tells it after the event."""
+        """True if a state matches the values logged after the event."""
         return all(one.admits(state) for one in self.told)
 
     def shows(self, state: tuple[Value, ...]) -> bool:
-        """Whether the event is no step, and tells of this state: it adds nothing."""
+        """True if the event only reports state, adds nothing, and matches this state."""
         if self.candidates or any(one.elements for _, one in self.added):
             return False
         return self.admits(state)
 
     @cached_property
     def added(self) -> tuple[tuple[Told, Includes], ...]:
-        """What the event has put into a set or a bag, and where."""
+        """The elements that the event added to sets or bags, with their places."""
         return tuple(
             (one, one.pattern)
             for one in self.told
@@ -118,7 +118,7 @@ class Event:
 
 
 _SHARE, _EVERY = 0.8, 10_000
-"""Of the machine's memory, what the events of a log may take; lines between two looks at that."""
+"""The share of memory that a log's events may take, and the lines between two checks of it."""
 
 
 @without_collector()
@@ -144,7 +144,7 @@ def _objects(lines: Iterable[str], name: str) -> Iterator[tuple[tuple[str, int],
             place = f"{name}:{number}:{error.colno}"
             raise TraceError(f"{place}: not a JSON object: {error.msg}") from None
         except RecursionError:
-            deep = "objects and arrays stand in each other too deep"
+            deep = "objects and arrays are nested too deeply"
             raise TraceError(f"{name}:{number}: {deep}") from None
         except ValueError as error:  # a number beyond all measure
             raise TraceError(f"{name}:{number}: not a JSON object: {error}") from None
@@ -232,7 +232,7 @@ class _EventReader:
         node: str,
         where: str,
     ) -> None:
-        """What `node` says of the parameters, unless one of them says it already."""
+        """Fill in the parameter that `node` implies, unless it is already logged."""
         asked: list[str] = []
         for number, one in enumerate(action.parameters):
             kind = one.type if isinstance(one.type, NodeType) else self._values.receiver(one.type)
@@ -283,7 +283,7 @@ class _EventReader:
 
 
 def _by_key(told: Told, where: str) -> Iterator[Told]:
-    """Split a map that is told in part into its entries, at any depth."""
+    """Split a partly logged map into its entries, at any depth."""
     if isinstance(told.pattern, Fields) and told.pattern.kind is None:
         for key, part in told.pattern.parts:
             yield from _by_key(replace(told, at=(*told.at, key), pattern=part), where)
@@ -295,7 +295,7 @@ def _by_key(told: Told, where: str) -> Iterator[Told]:
 
 
 def is_declared(instance: Instance, action: str) -> bool:
-    """Whether the spec has this action; one that the parameters rule out is not in the IR."""
+    """True if the spec declares this action, even if the instance's IR omits it as disabled."""
     declared = any(one.name == action for one in instance.ir.actions)
     spec = None if instance.spec is None else with_flaws(instance.spec)
     return declared or callable(getattr(spec, action, None))

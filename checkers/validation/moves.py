@@ -31,7 +31,7 @@ FEW = 1000
 
 @dataclass(frozen=True)
 class Limits:
-    """How far to look. Where one ends a search, its answer is "inconclusive".
+    """Limits of a search. Reaching one makes the verdict "inconclusive".
 
     `states`: that unlogged steps lead to; `unlogged`: steps in a row without a line; `effort`:
     steps tried to get past one event; `window`: places that an event may be moved by against the
@@ -120,7 +120,7 @@ class Moves:
     def targets(
         self, event: Event, state: State, candidate: Candidate, binding: tuple[Value, ...]
     ) -> Iterator[State]:
-        """Where one step leads to, if the event may be that step."""
+        """The targets of one step that match the event."""
         self.effort += 1
         for way, target in self.steps.ways(state, candidate.action.name, binding):
             self._look(target)
@@ -155,11 +155,11 @@ class Moves:
         ends: tuple[State, State],
         step: tuple[str, tuple[Value, ...]],
     ) -> bool:
-        """Whether a step puts into a variable what the log says that the event has put there.
+        """True if a step adds the elements that the event is logged to have added.
 
-        Where it stores the variable as a whole, and that was there before, nobody can tell from the
-        next state: but from what the same step does without it, whatever its guards say. So it is
-        for one value of a map.
+        If the step assigns the whole variable, or a map entry, and the element was already there,
+        the next state does not show it. The step is then repeated without the element, ignoring
+        guards.
         """
         place, told = added
         held, new = map(place.value, ends)
@@ -217,7 +217,7 @@ class Moves:
             if number == LISTED:
                 size = cardinality(parameter.type)
                 raise LimitReachedError(
-                    f"{action.name}: {parameter.name} has {size} values: log which"
+                    f"{action.name}: {parameter.name} has {size} values: log its value"
                 )
             if told is None or told.admits(value):
                 yield from self._bound(candidate, {**bound, parameter.name: value}, variables)

@@ -1,4 +1,4 @@
-"""In which order events may have happened: what a log leaves open.
+"""The orders of events that a log allows.
 
 Events of one node are in the order of the log. Those of different nodes are too, unless clocks or
 times say more: then one comes before the other only where they say so.
@@ -16,11 +16,11 @@ from ...language.failures import UsageError
 from .log import Event
 
 Cut = tuple[int, ...]
-"""How many events of each node have happened."""
+"""The number of past events of each node."""
 
 
 class Order(Enum):
-    """What orders events of different nodes."""
+    """The source of order between events of different nodes."""
 
     LOG = "log"
     CLOCK = "clock"
@@ -64,12 +64,12 @@ class Runs:
                 yield event, (*cut[:number], cut[number] + 1, *cut[number + 1 :])
 
     def is_behind(self, cut: Cut, event: Event) -> bool:
-        """Whether an event has happened, and all that are sorted before it."""
+        """True if a cut includes an event and all that sort before it."""
         heads = (row[done] for row, done in zip(self.rows, cut, strict=True) if done < len(row))
         return all(self.places[head.line] > self.places[event.line] for head in heads)
 
     def contradiction(self) -> tuple[Event, str] | None:
-        """An event at which the order that the log tells contradicts itself, and how."""
+        """An event at which the logged order is inconsistent, with an explanation."""
         for row in self.rows if self.order is Order.CLOCK else ():
             for earlier, event in pairwise(row):
                 if not _heard(earlier, event):
@@ -107,7 +107,7 @@ def chosen(events: Sequence[Event], wanted: Order | None) -> Order:
 
 
 def unused(events: Sequence[Event], order: Order) -> tuple[Order, ...]:
-    """The other orders that some events tell."""
+    """The other orders for which some events have data."""
     others = (one for one in (Order.CLOCK, Order.TIME) if one is not order)
     return tuple(one for one in others if any(getattr(e, one.value) is not None for e in events))
 
@@ -160,7 +160,7 @@ def _as_times_allow(row: list[Event]) -> Iterator[Event]:
 
 
 def _is_causal(events: Sequence[Event]) -> bool:
-    """Whether no event stands behind one that has heard of it."""
+    """True if no event sorts after one that causally depends on it."""
     heard: dict[str, int] = {}
     causal = True
     for event in events:
@@ -174,7 +174,7 @@ def _is_causal(events: Sequence[Event]) -> bool:
 
 
 def _heard(first: Event, second: Event) -> bool:
-    """Whether the second event's clock counts the first one."""
+    """True if the second event's vector clock includes the first event."""
     assert first.clock is not None
     assert second.clock is not None
     return second.clock.get(first.node, 0) >= first.clock[first.node]

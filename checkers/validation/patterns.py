@@ -1,4 +1,4 @@
-"""What a line of a log tells of a value: all of it, or a part.
+"""Patterns: values that a log line gives in full or in part.
 
 | type | as JSON |
 | --- | --- |
@@ -51,19 +51,19 @@ class Exact:
     value: Value
 
     def admits(self, value: Value) -> bool:
-        """Whether the log may speak of this value."""
+        """True if the value equals the logged one."""
         return bool(self.value == value)
 
 
 @dataclass(frozen=True)
 class Fields:
-    """Some fields of a record, or values of a map: name or key, and what is told of it."""
+    """Patterns for some fields of a record or entries of a map, by name or key."""
 
     parts: tuple[tuple[Value, Pattern], ...]
     kind: type | None  # of a record
 
     def admits(self, value: Value) -> bool:
-        """Whether the log may speak of this value."""
+        """True if all logged fields match."""
         if self.kind is None:
             return all(part.admits(value[key]) for key, part in self.parts)
         if type(value) is not self.kind:
@@ -73,13 +73,13 @@ class Fields:
 
 @dataclass(frozen=True)
 class Ends:
-    """The length of a sequence and its last element, as far as they are told."""
+    """The length of a sequence, its last element, or both."""
 
     length: int | None
     last: Pattern | None
 
     def admits(self, value: Value) -> bool:
-        """Whether the log may speak of this value."""
+        """True if the logged length and last element match."""
         if self.length is not None and len(value) != self.length:
             return False
         return self.last is None or (len(value) > 0 and self.last.admits(value[-1]))
@@ -96,7 +96,7 @@ class Includes:
     added: bool = False
 
     def admits(self, value: Value) -> bool:
-        """Whether the log may speak of this value."""
+        """True if the value matches the pattern."""
         if isinstance(value, FrozenBag | LargeBag) and len(self.elements) > 1:
             most = len(self.elements)
             return self.matches([one for one, n in value.items() for _ in range(min(n, most))])
@@ -106,7 +106,7 @@ class Includes:
         )
 
     def matches(self, copies: Sequence[Value]) -> bool:
-        """True where each told element can have one of the copies to itself."""
+        """True if each logged element can be matched with a copy of its own."""
         owners: dict[int, Pattern] = {}
 
         def seat(told: Pattern, tried: set[int]) -> bool:
@@ -128,18 +128,18 @@ class OneOf:
     patterns: tuple[Pattern, ...]
 
     def admits(self, value: Value) -> bool:
-        """Whether the log may speak of this value."""
+        """True if the value matches the pattern."""
         return any(one.admits(value) for one in self.patterns)
 
 
 @dataclass(frozen=True)
 class Present:
-    """Of an option: a value that is told in part."""
+    """A partly logged value inside an option."""
 
     inner: Pattern
 
     def admits(self, value: Value) -> bool:
-        """Whether the log may speak of this value."""
+        """True if the option has a value that matches."""
         return value is not None and self.inner.admits(value)
 
 
@@ -166,7 +166,7 @@ def hides_adds(told: Pattern) -> bool:
 
 
 def addressed(message: Pattern, node: Exact) -> Pattern:
-    """A message whose `to` is told, as far as that can be this node."""
+    """Restrict a message pattern to those whose `to` can be this node."""
     match message:
         case Exact(value) if value.to == node.value:
             return message
@@ -178,7 +178,7 @@ def addressed(message: Pattern, node: Exact) -> Pattern:
 
 
 class Reader:
-    """Reads what is told, directed by types. Raises TraceError, which names the place."""
+    """Parses JSON into patterns, directed by types. Raises TraceError with the position."""
 
     def __init__(self, universe: Universe) -> None:
         self.universe = universe
@@ -195,8 +195,8 @@ class Reader:
             self._numbers[name] = numbers
 
     def read(self, item: Json, kind: Type, where: str) -> Pattern:
-        """What an item tells of a value of this type."""
-        if type(item) in (int, str):  # A log tells the same few names and numbers again and again.
+        """Parse an item as a pattern for this type."""
+        if type(item) in (int, str):  # A log repeats the same few names and numbers.
             key = id(kind), item
             if key not in self._plain:
                 self._plain[key] = self._read(item, kind, where), kind  # kept, so the id stays
@@ -251,7 +251,7 @@ class Reader:
         return None
 
     def received(self, kind: Type, node: Exact, told: Pattern | None) -> Pattern:
-        """What is told of a message, and that it went to a node, unless that is told already."""
+        """The pattern of a received message. Its destination defaults to the node."""
         match told, kind:
             case Fields(parts, record), _ if record is not None:
                 names = [name for name, _ in parts]
@@ -343,7 +343,7 @@ class Reader:
                 item = item.get("#set", item.get("#tup", item))
         elements = list(self._elements(item, kind.element, where))
         if not all(isinstance(one, Exact) for one in elements):
-            raise fail(where, 'whole elements; some are told by {"includes": [...]}', item)
+            raise fail(where, 'complete elements; for a subset write {"includes": [...]}', item)
         values = [_value(one) for one in elements]
         if isinstance(kind, SeqType):
             return Exact(settled(tuple(values)))
@@ -353,7 +353,7 @@ class Reader:
     def _part(
         self, item: dict[str, Json], kind: SetType | SeqType | BagType, where: str
     ) -> Pattern | None:
-        """What is told of a collection that is not told whole; None if it is."""
+        """The pattern of a partly logged collection, or None if it is logged in full."""
         if isinstance(kind, SeqType) and item.keys() <= {"length", "last"}:
             length = integer(item["length"], f"{where}, length") if "length" in item else None
             last = None
@@ -374,7 +374,7 @@ class Reader:
 
 
 def _copies(counted: list[tuple[Json, Json]], kind: BagType, where: str) -> Iterator[Json]:
-    """The elements of a bag, each as often as it is told to be there."""
+    """The elements of a bag, repeated by their logged counts."""
     for one, copies in counted:
         if not 1 <= integer(copies, where) <= kind.copies:
             raise fail(where, f"1 to {kind.copies} copies", copies)

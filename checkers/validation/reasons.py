@@ -1,4 +1,4 @@
-"""Why an event cannot come next: the guard that is false, or where spec and log differ."""
+"""Explains a rejected event: a false guard, or a difference between spec and log."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ LONGEST = 320
 
 @dataclass(frozen=True)
 class Reason:
-    """Why an event is not a step: `guards` that are false, or `differences` after the step."""
+    """A mismatch of event and step: false `guards`, or `differences` in the next state."""
 
     step: str
     guards: tuple[FalseGuard, ...] = ()
@@ -41,7 +41,7 @@ class Reason:
 
     @property
     def distance(self) -> int:
-        """How far the event is from being this step: differences count less than guards."""
+        """A rank for the mismatch. Differences count less than guards."""
         return len(self.differences) or FAR * max(1, len(self.guards))
 
     def lines(self) -> tuple[str, ...]:
@@ -61,8 +61,7 @@ def short(text: str) -> str:
 def reasons(search: Search, states: tuple[State, ...], event: Event) -> tuple[Reason, ...]:
     """For each action that the event may stand for, what stands in its way where it gets furthest.
 
-    A step that leads to another state than the log tells gets further than one that is not
-    enabled.
+    An enabled step with the wrong next state is a closer match than a disabled one.
     """
     if search.after(states[:STATES], event):
         return ()  # a limit ended the search, and not this event
@@ -103,7 +102,7 @@ def _nothing(candidate: Candidate) -> str:
 def _of_step(
     search: Search, state: State, event: Event, candidate: Candidate, binding: tuple[Value, ...]
 ) -> Reason:
-    """Why a step is not possible, or does not lead to what the log tells."""
+    """Explain a step that is disabled, or whose next state differs from the log."""
     action, steps = candidate.action, search.steps
     names = [one.name for one in action.parameters]
     label = Label(action.name, action.kind, tuple(zip(names, binding, strict=True)))
@@ -121,14 +120,14 @@ def _of_step(
 
 
 def _not_added(event: Event) -> tuple[str, ...]:
-    """What the log says that the event adds, where that is there anyway."""
+    """Describe elements logged as added that were present, but which the step did not add."""
     return tuple(
         f"{_name(one)}: the step does not add {short(told_text(told))}" for one, told in event.added
     )
 
 
 def _told(event: Event, before: State, after: State) -> Iterator[str]:
-    """Where the state after an event is not what the log tells."""
+    """The differences between the next state and the logged values."""
     for one in event.told:
         if not one.admits(after):
             yield from _apart(one.pattern, one.value(before), one.value(after), _name(one))
@@ -170,7 +169,7 @@ def _side(lines: tuple[str, ...]) -> str:
 
 
 def told_text(told: Pattern) -> str:
-    """What a log tells, as people read it."""
+    """Format a pattern for display."""
     match told:
         case Exact(value):
             return show(plain(value))

@@ -56,7 +56,7 @@ def common(one: Blocks, other: Blocks) -> Blocks:
 
 
 def without(blocks: Blocks, nodes: Iterable[Node]) -> Blocks:
-    """The same, but these nodes keep their names."""
+    """Remove nodes from the blocks, so that they keep their names."""
     gone = frozenset(nodes)
     return _blocks(block - gone for block in blocks) if gone else blocks
 
@@ -74,7 +74,7 @@ def _blocks(parts: Iterable[frozenset[Node]]) -> Blocks:
 
 
 class Renaming:
-    """Which nodes of a spec are interchangeable, and what that makes of its states."""
+    """The interchangeable nodes of a spec, and its states up to renaming them."""
 
     def __init__(self, ir: SpecIR, universe: Universe) -> None:
         fixed = {sort for one in dependences(ir) if one.of_step for sort in one.sorts}
@@ -91,7 +91,7 @@ class Renaming:
         self.shape = lru_cache(REMEMBERED)(self._shape)
 
     def named(self, root: object) -> frozenset[Node]:
-        """The interchangeable nodes that occur in a value, or in what a log tells."""
+        """The interchangeable nodes in a value or a pattern."""
         return frozenset(node for node in _nodes_in(root) if node in self._places)
 
     def form(self, state: State, blocks: Blocks) -> Hashable:
@@ -160,7 +160,7 @@ class Renaming:
         return self._rows_of[blocks]
 
     def _said(self, state: State) -> list[_Said]:
-        """Of each variable that can name interchangeable nodes."""
+        """Describe each variable that can contain interchangeable nodes."""
         found = []
         for place, named in enumerate(self._kinds):
             if named:
@@ -205,7 +205,7 @@ def _elements(value: Value) -> Iterable[Value]:
 
 
 def _nodes_in(root: Any) -> Iterator[Node]:
-    """The nodes in a value, or in what a log tells; types are not looked into."""
+    """The nodes in a value or a pattern. Types are not searched."""
     match root:
         case Node():
             yield root

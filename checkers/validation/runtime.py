@@ -1,4 +1,4 @@
-"""What translated steps call."""
+"""Run-time support for translated steps."""
 
 from __future__ import annotations
 

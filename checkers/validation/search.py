@@ -25,7 +25,7 @@ from .order import Cut, Order
 from .renaming import Renaming
 
 NEAR = 1000
-"""Events back that are tried step by step; who finds no way from there begins at the start."""
+"""The most events to back up by before the search restarts from the beginning."""
 
 
 ABREAST = 100
@@ -66,12 +66,12 @@ class Search(Moves):
 
     @cached_property
     def independence(self) -> Independence:
-        """Which events need not be tried in every order."""
+        """The analysis of events that commute."""
         steps = self.steps
         return Independence(self.runs, steps.actions, steps.universe, self.growing, self.unlogged)
 
     def _in_depth(self) -> Event | None:
-        """The same, a state at a time, from the earliest position with all its states."""
+        """Search depth-first, from the earliest position whose states are all known."""
         self._afresh()
         if self.runs.order is not Order.LOG:
             self.ways = [self._start()]
@@ -109,7 +109,7 @@ class Search(Moves):
         if len(position.states) > min(ABREAST, self.limits.states):
             raise _TooManyError
         self.ways.append(position)
-        if not self.unlogged:  # nobody goes further back than events may be moved
+        if not self.unlogged:  # the search never backs up beyond the window
             del self.ways[: -1 - self.limits.window]
 
     # What the log does not say
@@ -141,7 +141,7 @@ class Search(Moves):
         return False
 
     def _get_past_in_any_order(self, event: Event) -> bool:
-        """The same from the start: what was possible then may have been ruled out since."""
+        """Retry from the start in every order, since earlier choices may have excluded a match."""
         possible = self.possible
         for window in (self.limits.window, math.inf):
             self.effort, self._cut_short, self._held_back = 0, "", False
@@ -183,7 +183,7 @@ class Search(Moves):
     def _choices(
         self, state: State, cut: Cut, near: Iterable[tuple[Event, Cut]]
     ) -> list[tuple[Cut, States]]:
-        """Where the events that may come next lead to; one of them if the others can wait."""
+        """The successors under each possible next event, or under one that is independent."""
         found = []
         possible = self.closure((state,), self.unlogged)
         for event, behind in near:

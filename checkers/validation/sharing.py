@@ -31,8 +31,8 @@ _FACTOR = 1_000_003
 class LongSeq(Sequence[Value]):
     """A part of a list that only grows at its end: appending and cutting copy nothing.
 
-    Who appends behind the list's end extends it, for all who share it; who appends elsewhere finds
-    the same element there, or takes a copy.
+    Appending at the end of the list extends it for all sharers. Appending elsewhere reuses the list
+    if the same element is there, and copies it otherwise.
     """
 
     __slots__ = ("_items", "_marks", "_start", "_stop")
@@ -132,7 +132,7 @@ class _Trie:
         return cls(HashTrieMap(items), sum(map(_mark, items.items())) & _MASK)
 
     def with_item(self, key: Value, value: Value) -> Any:
-        """The same with a key's value changed, or with a key more."""
+        """A copy with one key set."""
         if self._changed is not None and self._changed[:2] == (key, value):
             return self._changed[2]
         mark = self._mark + _mark((key, value))
@@ -146,7 +146,7 @@ class _Trie:
         return made
 
     def without(self, key: Value) -> Any:
-        """The same without a key that is there."""
+        """A copy without a key, which must be present."""
         if self._changed is not None and self._changed[:2] == (key, _GONE):
             return self._changed[2]
         mark = self._mark - _mark((key, self._items[key]))

@@ -44,12 +44,12 @@ class Steps:
 
     @cached_property
     def evaluator(self) -> Evaluator:
-        """The same, step by step, over plain states."""
+        """The IR evaluator for the same spec, over plain states."""
         return Evaluator(self.ir, self.universe)
 
     @cached_property
     def unguarded(self) -> Steps:
-        """What the actions do, whether they are possible or not."""
+        """The steps with all guards removed."""
         actions = rewritten(self.ir.actions, Require, lambda _: ())
         return Steps(replace(self.ir, actions=actions), self.universe)
 
@@ -75,7 +75,7 @@ class Steps:
     def ways(
         self, state: State, action: str, binding: Sequence[Value]
     ) -> Iterator[tuple[Way, State | Trap]]:
-        """The same, each with what was done on the way."""
+        """The outcomes of an action, each with a record of its choices and stores."""
         function = self._function(action)
         return _ways(lambda way: function(state, way, *binding))
 

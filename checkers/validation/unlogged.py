@@ -49,7 +49,7 @@ def rooms(ir: SpecIR, events: Sequence[Event]) -> dict[str, float]:
 
 
 def needless(action: Action, growing: Collection[str]) -> bool:
-    """Whether a run without this step is possible wherever one with it is.
+    """True if omitting this step never makes a run impossible.
 
     So it is where the step only takes elements out of a set that may keep them.
     """
@@ -102,7 +102,7 @@ def _keeps_its_locals(body: tuple[Stmt, ...], read: Mapping[str, int]) -> bool:
 
 
 def _is_open(condition: Expr, choice: Choose) -> bool:
-    """Whether a condition is that one constant was chosen, and another one could be."""
+    """True if a condition tests for one chosen constant, and another could be chosen."""
     match condition, choice.binder.source:
         case (
             Apply(op=Op.EQ, args=(Local(name=name), Const(value=wanted))),
@@ -114,7 +114,7 @@ def _is_open(condition: Expr, choice: Choose) -> bool:
 
 
 def _may_grow(variable: str, ir: SpecIR, events: Iterable[Event]) -> bool:
-    """Whether whatever is possible stays so if a set has more elements, but for room."""
+    """True if extra elements in a set disable no step, capacity aside."""
     if not isinstance(ir.variable(variable).type, SetType):
         return False
     if any(
@@ -175,7 +175,7 @@ def _taken_from(body: Iterable[Stmt]) -> Iterator[str | None]:
 
 
 def _asks_only(stmt: Stmt, variable: str) -> bool:
-    """Whether a statement allows all that it does now if the set has more elements."""
+    """True if a statement stays enabled when the set has more elements."""
     match stmt:
         case Require(condition):
             return _grows(condition, variable)
@@ -195,7 +195,7 @@ def _asks_only(stmt: Stmt, variable: str) -> bool:
 
 
 def _grows(condition: Expr, variable: str) -> bool:
-    """Whether a condition stays true as the set grows, but for room."""
+    """True if a condition is monotonic in the set, capacity aside."""
     match condition:
         case Apply(_, Op.AND | Op.OR, args):
             return all(_grows(arg, variable) for arg in args)

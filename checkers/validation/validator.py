@@ -30,7 +30,7 @@ FEW = 64
 
 
 class Verdict(Enum):
-    """What a log is.
+    """The verdict on a log.
 
     VALID: the log of a run of the spec. INVALID: of none. INCONCLUSIVE: a limit ended the search.
     """
@@ -44,9 +44,9 @@ class Verdict(Enum):
 class Validation:
     """A verdict and what it rests on.
 
-    `passed` events are the log of a run; `states` are possible behind them. `stuck` is the event
-    that cannot come next, and `reasons` say why not, for each action that it may stand for.
-    `untold` are the variables that no line tells; no event was moved by more than `window` others.
+    The first `passed` events match a run, which can end in any of `states`. `stuck` is the event
+    that cannot come next, with `reasons` for each action that it may stand for. `untold` are the
+    variables that are never logged. No event was moved past more than `window` others.
     """
 
     verdict: Verdict
@@ -61,7 +61,7 @@ class Validation:
     reasons: tuple[Reason, ...] = ()
     limit: str = ""
     unused: tuple[Order, ...] = ()
-    """Orders that the log tells besides `order`."""
+    """The orders, besides `order`, for which the log has data."""
 
 
 def validate(
@@ -74,8 +74,8 @@ def validate(
 ) -> Validation:
     """Look for a run of the spec that the events (`read_log`) are the log of.
 
-    `order`: what orders events of different nodes; None: clocks, else times, else the log, by what
-    all events have. Raises UsageError.
+    `order` orders events of different nodes. The default is the first of clocks, times and line
+    order that all events have. Raises UsageError.
     """
     limits, log_map = limits or Limits(), log_map or LogMap()
     runs = Runs(events, chosen(events, order))

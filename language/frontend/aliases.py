@@ -1,4 +1,4 @@
-"""Which locals share a live collection with a state variable under CPython.
+"""Finds locals that alias a state variable's mutable collection under CPython.
 
 Stores copy, and what is in sets and records is frozen; a local is a second name. Reading it after
 the variable was changed in place would differ between CPython and compiled code, so that is
@@ -25,7 +25,7 @@ _ELEMENTS = (
 
 
 def may_be_live(kind: Type) -> bool:
-    """Whether values of a type can be live collections; what is in a record never is."""
+    """True if values of a type can be mutable collections. Fields of records are always frozen."""
     if isinstance(kind, OptionType):
         return may_be_live(kind.inner)
     return isinstance(kind, SetType | SeqType | BagType | MapType)
@@ -73,7 +73,7 @@ def note_alias(unit: Unit, local: str, value: Expr) -> None:
 
 
 def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
-    """The same for a local that runs over the elements of a collection."""
+    """Record the aliases of a local that iterates over a collection."""
     unit.stale.pop(local, None)
     unit.aliases.pop(local, None)
     if may_be_live(kind):
@@ -83,7 +83,7 @@ def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
 
 
 def is_python_set(body: Body, node: ast.expr) -> bool:
-    """Whether CPython has a set of its own here, which has no order of iteration."""
+    """True if the expression is a built-in set under CPython, with no fixed iteration order."""
     match node:
         case ast.Call(func=ast.Name(id="frozenset")):
             return True
@@ -106,7 +106,7 @@ def require_hashable(body: Body, node: ast.expr) -> None:
 
 
 def is_copy(body: Body, node: ast.expr) -> bool:
-    """Whether an expression copies a collection: `Set(self.sent)`."""
+    """True for an explicit copy of a collection, such as `Set(self.sent)`."""
     match node:
         case ast.Call(func=ast.Name() as function, args=[_]):
             found = body.global_value(function.id)

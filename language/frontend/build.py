@@ -277,7 +277,7 @@ def build_ir(
 ) -> SpecIR:
     """The IR of a shaped spec with these properties (function and, for methods, owner).
 
-    `followed`: its steps will be told, so no engine has to try all parameters.
+    `followed`: steps will be supplied, so no engine has to enumerate the parameters of actions.
     """
     from ..interpreter import property_mark
 
@@ -314,7 +314,7 @@ def build_ir(
 
 
 def _never(action: Action) -> bool:
-    """Whether parameters and switches that are off rule an action out."""
+    """True if the instance's parameters and switches disable an action entirely."""
     return any(
         # Not a bound: what it leaves out is said, so it has to be met.
         isinstance(statement, Require)

@@ -30,7 +30,7 @@ from .typing_rules import describe, most_elements
 
 
 def source_of(body: Body, node: ast.expr) -> Expr:
-    """What a loop runs over: a collection, the keys of a map, or a range."""
+    """Translate the source of a loop: a collection, the keys of a map, or a range."""
     expr = expression(body, node)
     if isinstance(expr.type, MapType):
         return construct.domain(expr.type.key, body.span(node))

@@ -22,7 +22,7 @@ def integer(value: int, span: Span | None = None) -> Const:
 
 
 def opaque(expr: Expr) -> Expr:
-    """The same value in a form that is not folded into the expression around it."""
+    """Wrap a value so that constant folding leaves it in place."""
     return Apply(expr.type, Op.COERCE, (expr,), span=expr.span) if isinstance(expr, Const) else expr
 
 
@@ -32,12 +32,12 @@ def truth(value: bool, span: Span | None = None) -> Const:
 
 
 def is_true(expr: Expr) -> bool:
-    """Whether an expression is the literal True."""
+    """True for the literal True."""
     return isinstance(expr, Const) and expr.value is True
 
 
 def is_false(expr: Expr) -> bool:
-    """Whether an expression is the literal False."""
+    """True for the literal False."""
     return isinstance(expr, Const) and expr.value is False
 
 
@@ -72,7 +72,7 @@ def junction(op: Op, args: Sequence[Expr], span: Span | None = None) -> Expr:
 
 
 def may_trap(expr: Expr) -> bool:
-    """Whether evaluating may trap; True where it is not obvious."""
+    """False only if evaluation obviously cannot trap."""
     if isinstance(expr, Apply):
         checked = expr.op in (Op.AT, Op.FLOORDIV, Op.MOD)  # NARROW follows a test, and never does
         coerced = expr.op is Op.COERCE and not is_subtype(expr.args[0].type, expr.type)
@@ -171,7 +171,7 @@ def domain(element: Type, span: Span | None = None) -> Apply:
 
 
 def is_node_domain(expr: Expr) -> bool:
-    """Whether an expression is a node set."""
+    """True if an expression is a whole node set."""
     return (
         isinstance(expr, Apply)
         and expr.op is Op.DOMAIN

@@ -1,4 +1,4 @@
-"""What the front end knows while it translates one function body."""
+"""The front end's state while it translates a function body."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ class Unit:
         self.types |= self.followed
 
     def type_of(self, local: str, bound: Type) -> Type:
-        """What a local may hold at this point; `bound` where it is no local that is stored to."""
+        """The type of a local at this point, or `bound` if nothing is stored to it."""
         return (self.types if self.flow is None else self.flow).get(local, bound)
 
     def hint(self, local: str, kind: Type) -> None:
@@ -177,7 +177,7 @@ class Body:
         raise Skip
 
     def global_value(self, name: str) -> Constant | None:
-        """What a name means outside the function: closure, module, builtins."""
+        """Look a name up in the closure, the module and the builtins."""
         enclosed = name in self.function.__code__.co_freevars
         closure = inspect.getclosurevars(self.function).nonlocals if enclosed else {}
         for scope in (closure, getattr(self.function, "__globals__", {})):

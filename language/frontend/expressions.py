@@ -129,7 +129,7 @@ def settled(body: Body, expr: Expr, hint: Type, node: ast.expr) -> Expr:
 
 
 def _is_literal(node: ast.expr) -> bool:
-    """Whether an int stands in the source, rather than following from parameters."""
+    """True if an int is written in the source, rather than computed from parameters."""
     inner = node.operand if isinstance(node, ast.UnaryOp) else node
     return isinstance(inner, ast.Constant)
 
@@ -144,7 +144,7 @@ def unify(body: Body, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr, Ex
 
 
 def meaning(body: Body, node: ast.expr) -> Meaning | None:
-    """What a name or dotted name stands for where that is not a value; None for anything else."""
+    """Resolve a name or dotted name. Returns None for any other expression."""
     if isinstance(node, ast.Name):
         if node.id in body.names or node.id in assigned_names(body.node):
             return body.names.get(node.id)  # As in Python, a name stored to is never a global.
@@ -413,7 +413,7 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
 
 
 def label_of(expr: Expr) -> str:
-    """What a trap about a collection names: the variable it is in, `[]` for an entry of a map."""
+    """The name of a collection in trap messages: its variable, plus `[]` for a map entry."""
     match expr:
         case Apply(_, Op.GET | Op.AT as op, (inner, *_)):
             return label_of(inner) + ("[]" if op is Op.GET else "[.]")
@@ -455,7 +455,7 @@ def require_int(body: Body, expr: Expr, node: ast.expr) -> Expr:
 
 
 def is_none(node: ast.expr) -> bool:
-    """Whether the source says None."""
+    """True for the literal None."""
     return isinstance(node, ast.Constant) and node.value is None
 
 

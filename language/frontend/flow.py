@@ -1,4 +1,4 @@
-"""What is known along the arms of a branch, and where they meet."""
+"""Flow analysis across branches."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from .typing_rules import join
 
 
 class Flow:
-    """What is known along the arms of a branch, and what is left where they meet."""
+    """Tracks narrowing, definitions and aliases through the arms of a branch, and merges them."""
 
     def __init__(self, body: Body) -> None:
         self._body = body
@@ -45,7 +45,7 @@ class Flow:
             self._all_stale.update(unit.stale)
 
     def join(self) -> None:
-        """After the branch: what holds at the end of every arm that gets there."""
+        """Keep the facts that hold at the end of every arm that does not return."""
         unit = self._body.unit
         first = self._ends[0] if self._ends else (self._narrowed, self._defined)
         narrowed, defined = dict(first[0]), set(first[1])

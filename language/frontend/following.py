@@ -1,4 +1,4 @@
-"""How often a loop's body is translated: until it is known what locals may hold in every round.
+"""Repeats the translation of a loop body until the types of its locals cover every iteration.
 
 While values are followed (`Unit.follow`), each pass is a round. In a long loop, what is only added
 to grows steadily, and the rest can be calculated: its range is extended by what the last pass
@@ -24,7 +24,7 @@ STEADY = 8
 """Passes through a longer one before its growth is taken to be steady."""
 
 TRIES = 4
-"""How often more growth is allowed for, where one local is added to another."""
+"""Retries with a higher growth rate, needed when one local is added to another."""
 
 MOST_PASSES = 10_000
 """Passes through all loops of one action, at most."""

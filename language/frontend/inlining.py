@@ -160,7 +160,7 @@ def _is_domain(expr: Expr) -> bool:
 
 
 def _is_path(expr: Expr) -> bool:
-    """Whether an expression is cheap enough to be evaluated at each use."""
+    """True if an expression is cheap enough to evaluate at each use."""
     while isinstance(expr, Apply) and expr.op in (Op.GET, Op.FIELD, Op.NARROW, Op.COERCE):
         if any(not isinstance(arg, Const | Local) for arg in expr.args[1:]):
             return False

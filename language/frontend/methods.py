@@ -1,4 +1,4 @@
-"""What only the source of a class shows of its methods: doubles, and decorators that hide them."""
+"""Checks the source of a class for duplicate methods and unsupported decorators."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def _check_decorators(
 
 
 def _value(owner: type, decorator: ast.expr) -> Any:
-    """What a decorator (of a call, its function) is, by the names of the module."""
+    """Resolve a decorator, or the function that it calls, in the class's module."""
     match decorator:
         case ast.Call(func=function):
             return _value(owner, function)

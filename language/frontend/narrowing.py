@@ -1,4 +1,4 @@
-"""Flow typing: what a test shows about the type of a value, for None and for unions."""
+"""Flow typing: narrows options and unions after a test."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from .context import Body, Constant
 from .expressions import expression, key_of, meaning
 
 CONTRADICTION = RecordType("", ())
-"""What is learnt of a value that no test result is left for: the code is never reached."""
+"""The type of a value for which every variant is excluded. It marks unreachable code."""
 
 
 def contradictory(learnt: dict[str, Type]) -> bool:
-    """Whether the code that follows is never reached."""
+    """True if the code that follows is unreachable."""
     return CONTRADICTION in learnt.values()
 
 
 def learn(body: Body, test: ast.expr, outcome: bool) -> dict[str, Type]:
-    """What holds of names and paths where `test` came out as `outcome`."""
+    """The narrowed types of names and paths, given that `test` evaluated to `outcome`."""
     match test:
         case ast.UnaryOp(op=ast.Not(), operand=operand):
             return learn(body, operand, not outcome)

@@ -159,7 +159,7 @@ def _within(body: Body, node: ast.Call) -> list[Stmt]:
 
 
 def _with_parameters(body: Body, beyond: str, limit: ast.expr) -> str:
-    """What lies beyond a bound, with the parameters that it depends on: a name of the IR."""
+    """The description of a bound in the IR, including the parameters that it depends on."""
     read = [inner.attr for inner in ast.walk(limit) if isinstance(inner, ast.Attribute)]
     given = {name: body.shape.parameters.get(name) for name in read}
     shown = {n: v.name if isinstance(v, Enum) else v for n, v in given.items()}

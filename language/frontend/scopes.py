@@ -1,4 +1,4 @@
-"""Which names a function stores to, and which variables statements change."""
+"""Finds the names and attributes that Python statements assign to."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def assigned_names(function: ast.FunctionDef) -> dict[str, int]:
 
 
 def assigned_in(nodes: Sequence[ast.stmt]) -> dict[str, int]:
-    """The same for some of its statements."""
+    """The names that some statements store to, with their counts."""
     return _counted(nodes)
 
 

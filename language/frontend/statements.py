@@ -51,7 +51,7 @@ from .scopes import assigned_in, assigned_names, attributes_changed, attributes_
 from .typing_rules import describe, fits, most_elements
 
 Result = str | None
-"""Where a helper's value goes: the name of a local; None for a procedure or an action."""
+"""The local that receives a helper's return value; None in a procedure or an action."""
 
 
 def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[Stmt], bool]:
@@ -183,7 +183,7 @@ _HELP = {
 
 
 def is_call_of(body: Body, node: ast.expr, function: object) -> bool:
-    """Whether an expression calls that function of the language."""
+    """True if an expression calls the given function of the language."""
     if not isinstance(node, ast.Call):
         return False
     found = meaning(body, node.func)
@@ -218,7 +218,7 @@ def _assign_place(body: Body, target: ast.expr, where: Path, value: Expr, node: 
 
 
 def _note_stored(body: Body, target: ast.expr, kind: Type, value: Expr) -> None:
-    """What a name or path is known to be after a store: not None, and which record of a union."""
+    """Narrow a name or path after a store: to not None, or to one record of a union."""
     key = key_of(target)
     while isinstance(value, Apply) and value.op is Op.COERCE:
         value = value.args[0]
@@ -324,7 +324,7 @@ def _is_parameter(body: Body, name: str) -> bool:
 
 
 def _pop(body: Body, value: ast.expr) -> tuple[list[Stmt], Expr] | None:
-    """`x = self.queue.pop(0)`: what takes the element out, and the local that holds it."""
+    """Translate `self.queue.pop(0)`. Returns the statements, and the local with the element."""
     match value:
         case ast.Call(func=ast.Attribute(value=inner, attr="pop")):
             where = place(body, inner)
@@ -406,7 +406,7 @@ def _if(
 
 
 def _unreached(body: Body, nodes: Sequence[ast.stmt], result: Result) -> list[Stmt]:
-    """What these parameters rule out is translated for its errors, and in one call is enough.
+    """Check dead code for errors, at one call site only, and discard it.
 
     What follows it is reached another way, and translated there.
     """
@@ -465,7 +465,7 @@ def rebindable(body: Body, names: Sequence[str], nodes: Sequence[ast.stmt]) -> l
 
 
 def _stable(body: Body, loop: ast.For) -> dict[str, Type]:
-    """What stays shown in every round: what the loop stores to nowhere."""
+    """The narrowings that survive a loop, because it stores to nothing that they mention."""
     specs = {name for name, found in body.names.items() if isinstance(found, SpecObject)}
     stored = {*assigned_in([loop])}
     written = attributes_changed(loop.body)

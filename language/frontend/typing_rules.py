@@ -1,4 +1,4 @@
-"""How types relate: what fits where, what two types have in common, and how to say a type."""
+"""Relations between types (conversion, least common type), and their names in messages."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from ..ir.types import (
 
 
 def fits(source: Type, target: Type) -> bool:
-    """Whether COERCE converts: the same shape; ints by value, and so checked at run time."""
+    """True if COERCE can convert between the types. Integer ranges are checked at run time."""
     if source is target:
         return True
     match source, target:

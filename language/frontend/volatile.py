@@ -1,4 +1,4 @@
-"""`lose_volatile`: what a crash does to the state."""
+"""Translates `lose_volatile`, the effect of a crash on the state."""
 
 from __future__ import annotations
 

@@ -59,7 +59,7 @@ class Problem:
 
 @dataclass(frozen=True)
 class ProblemSink:
-    """Where problems go, and what is being checked."""
+    """Collects the verifier's problems, and names the item being checked."""
 
     problems: list[Problem]
     where: str

@@ -9,7 +9,7 @@ from .walk import statements_of
 
 
 def bounds(spec: SpecIR) -> tuple[str, ...]:
-    """What lies beyond each bound of a spec: of its actions, then of its start, by first use."""
+    """The descriptions of a spec's bounds in order of first use: actions, then the start."""
     bodies = (*(action.body for action in spec.actions), spec.start)
     return tuple(dict.fromkeys(one for body in bodies for one in bounds_of(body)))
 

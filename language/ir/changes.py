@@ -1,4 +1,4 @@
-"""What in-place changes of collections do to their values."""
+"""Semantics of in-place changes to collections."""
 
 from __future__ import annotations
 

@@ -31,7 +31,7 @@ class Claim:
 
 
 def claim_of(loop: For, carried: frozenset[str], known: Known) -> Claim | None:
-    """What makes the order of a loop's rounds indifferent; None where that is not seen.
+    """A condition under which a loop's iterations commute, or None if none is found.
 
     The loop has to have the form `for x in ...: if condition: ...`, perhaps with locals set before,
     and perhaps without the condition. `carried`: the locals that are read after a round.
@@ -71,7 +71,7 @@ def claim_of(loop: For, carried: frozenset[str], known: Known) -> Claim | None:
 
 
 def _all_defined(claim: Claim, known: Known) -> bool:
-    """Whether the claim can be asked wherever the loop is reached."""
+    """True if the claim can be evaluated in every state that reaches the loop."""
     for test in claim.tests:
         if not defined(test, known):
             return False
@@ -81,8 +81,9 @@ def _all_defined(claim: Claim, known: Known) -> bool:
 
 @dataclass(frozen=True)
 class _Changed:
-    """What the rounds of a loop change for each other: variables, and `names` of locals. `bound`
-    are all locals that are set in a round.
+    """The variables and locals (`names`) that one iteration changes for the next.
+
+    `bound` has all locals that an iteration sets.
     """
 
     variables: frozenset[str]
@@ -90,7 +91,7 @@ class _Changed:
     bound: frozenset[str]
 
     def read_by(self, *exprs: Expr) -> bool:
-        """Whether one of the expressions reads something of it."""
+        """True if any of the expressions reads a changed variable or local."""
         return any(
             (isinstance(part, Var) and part.name in self.variables)
             or (isinstance(part, Local) and part.name in self.names)

@@ -1,4 +1,4 @@
-"""Which expressions certainly have a value, given what is known where they stand.
+"""Definedness analysis: proves that an expression cannot trap in its context.
 
 Conservative: False only says that it is not shown. Knowledge comes from conditions that have been
 passed, from what a binder runs over, and from the values of locals. Of integers it is kept as
@@ -41,7 +41,7 @@ from .types import (
 from .walk import locals_bound, parts_of, state_written
 
 Reads = frozenset[str]
-"""What an expression reads: names of locals, and of state variables behind `self.`."""
+"""The names that an expression reads. State variables have the prefix `self.`."""
 
 _STEPS = 5  # inequalities that a proof may put together
 _LARGE = 400  # nodes of a local's value that is still looked into
@@ -49,7 +49,7 @@ _LARGE = 400  # nodes of a local's value that is still looked into
 
 @dataclass(frozen=True)
 class Known:
-    """What is known at a place.
+    """The facts that hold at a program point.
 
     `kinds`: unions with the name of a record, and whether they are that one; options with '' that
     are not None. `order`: smaller, gap, larger. `values`: those of locals, in terms of what is no
@@ -61,7 +61,7 @@ class Known:
     values: dict[str, tuple[Expr, Reads]] = field(default_factory=dict)
 
     def after(self, test: Expr, truth: bool) -> Known:
-        """What is known where a test has come out so."""
+        """Add the facts that follow from the outcome of a test."""
         match test:
             case Apply(op=Op.NOT, args=(inner,)):
                 return self.after(inner, not truth)
@@ -89,7 +89,7 @@ class Known:
         return replace(self, order=(*self.order, *facts))
 
     def is_of(self, value: Expr, name: str, truth: bool) -> bool:
-        """Whether a plain value is known to be the record of a name, or not to be it."""
+        """True if it is known that a plain value is (`truth`) or is not the named record."""
         return any((value, name, truth) == fact[:3] for fact in self.kinds)
 
     def decides(self, test: Expr) -> bool | None:
@@ -105,7 +105,7 @@ class Known:
         return None
 
     def within(self, binder: Binder) -> Known:
-        """What is known of a binder's name, its condition included."""
+        """Add the facts about a binder's name, including its condition."""
         known = self.without([binder.name])
         name = Local(binder.type, binder.name)
         match binder.source:
@@ -115,7 +115,7 @@ class Known:
         return known if binder.condition is None else known.after(binder.condition, True)
 
     def bound(self, name: str, value: Expr) -> Known:
-        """What is known once a local has a value."""
+        """Record the value of a local."""
         plain = self.plain(value)
         known, read = self.without([name]), reads(plain)
         if name in read or sum(1 for _ in islice(parts_of(plain), _LARGE)) == _LARGE:
@@ -123,7 +123,7 @@ class Known:
         return replace(known, values={**known.values, name: (plain, read)})
 
     def without(self, names: Iterable[str]) -> Known:
-        """What is known whatever these locals have become."""
+        """Drop the facts that mention these locals."""
         gone = frozenset(names)
         return Known(
             tuple(fact for fact in self.kinds if gone.isdisjoint(fact[-1])),
@@ -136,11 +136,11 @@ class Known:
         )
 
     def changed(self, variable: str) -> Known:
-        """What is known once a state variable has another value."""
+        """Drop the facts that mention a state variable."""
         return self.without([f"self.{variable}"])
 
     def behind(self, body: tuple[Stmt, ...]) -> Known:
-        """What is known after statements that may have run any number of times, or not at all."""
+        """Keep the facts that survive any number of runs of some statements."""
         return self.without(
             [*locals_bound(body), *(f"self.{name}" for name in state_written(body))]
         )
@@ -159,7 +159,7 @@ class Known:
         return expr
 
     def at_most(self, smaller: Expr, larger: Expr, gap: int = 0, steps: int = _STEPS) -> bool:
-        """Whether `smaller + gap <= larger`, for plain ints."""
+        """Try to prove `smaller + gap <= larger` for plain ints."""
         (one, more), (two, less) = _offset(smaller), _offset(larger)
         assert isinstance(one.type, IntType)
         assert isinstance(two.type, IntType)
@@ -188,7 +188,7 @@ class Known:
 
 
 def defined(expr: Expr, known: Known) -> bool:
-    """Whether an expression certainly has a value."""
+    """True if an expression provably cannot trap."""
     match expr:
         case Const() | Local() | Var():
             return True
@@ -222,7 +222,7 @@ def defined(expr: Expr, known: Known) -> bool:
 
 
 def binder_defined(binder: Binder, known: Known) -> bool:
-    """Whether what a binder runs over has a value, and its condition too."""
+    """True if neither the source nor the condition of a binder can trap."""
     if not defined(binder.source, known):
         return False
     inner = known.within(replace(binder, condition=None))
@@ -230,7 +230,7 @@ def binder_defined(binder: Binder, known: Known) -> bool:
 
 
 def _run(body: Iterable[Stmt], known: Known) -> Known | None:
-    """What is known after pure statements; None where one may have no value."""
+    """The facts after pure statements, or None if one may trap."""
     for stmt in body:
         match stmt:
             case Bind(name, _, value):
@@ -255,7 +255,7 @@ def _run(body: Iterable[Stmt], known: Known) -> Known | None:
 
 
 def has_value(expr: Apply, known: Known) -> bool:
-    """Whether an operator gives a value for values."""
+    """True if the operator itself cannot trap, given defined operands."""
     match expr.op:
         case Op.NARROW:
             return _is_narrow(known.plain(expr.args[0]), expr.type, known)
@@ -270,7 +270,7 @@ def has_value(expr: Apply, known: Known) -> bool:
 
 
 def _is_narrow(value: Expr, wanted: Type, known: Known) -> bool:
-    """Whether an option is something, or a union the record that is wanted."""
+    """True if an option is known not to be None, or a union to be the wanted record."""
     if isinstance(value, Apply) and value.op is Op.COERCE and value.args[0].type == wanted:
         return True
     if not isinstance(value.type, UnionType):
@@ -292,7 +292,7 @@ def _is_there(sequence: Expr, index: Expr, known: Known) -> bool:
 
 
 def fitting(value: Expr, given: Type, wanted: Type, known: Known) -> bool:
-    """Whether a value, in plain words, is one of a wanted type."""
+    """True if a plain value provably belongs to the wanted type."""
     match value:
         case Apply(op=Op.IF, args=(test, then, orelse)):
             arms = ((then, True), (orelse, False))
@@ -313,7 +313,7 @@ def fitting(value: Expr, given: Type, wanted: Type, known: Known) -> bool:
 
 
 def _ordered(op: Op, left: Expr, right: Expr, truth: bool) -> list[tuple[Expr, int, Expr]]:
-    """What a comparison of ints says, as inequalities."""
+    """The inequalities that follow from an integer comparison."""
     match op, truth:
         case Op.EQ, True:
             return [(left, 0, right), (right, 0, left)]
@@ -352,7 +352,7 @@ def number(value: int) -> Const:
 
 
 def reads(expr: Expr) -> Reads:
-    """What an expression reads."""
+    """The locals and state variables that an expression reads."""
     return frozenset(
         part.name if isinstance(part, Local) else f"self.{part.name}"
         for part in parts_of(expr)

@@ -39,7 +39,7 @@ def required_source(action: Action, depth: int) -> Expr | None:
 
 
 def drawn_from(action: Action, depth: int) -> Expr | None:
-    """The same, of a large type by any of the guards that the action begins with.
+    """Like `required_source`, but for a large type any leading guard may supply the values.
 
     All before that guard have a value. Where the collection has none, one of them is false.
     """
@@ -58,7 +58,7 @@ def drawn_from(action: Action, depth: int) -> Expr | None:
 
 
 def to_try(action: Action) -> int:
-    """How many values of an action's parameters have to be tried, because no guard gives them."""
+    """The number of parameter bindings to enumerate, because no guard supplies them."""
     asked = {
         parameter_of(condition.args[1])
         for condition in guards(action.body)
@@ -124,7 +124,7 @@ def parameter_of(expr: Expr) -> str | None:
 
 
 def _name(expr: Expr) -> str | None:
-    """The same; also of a number that is compared with larger ones."""
+    """Like `parameter_of`, but also for an int that was widened for a comparison."""
     match expr:
         case Apply(IntType(), Op.COERCE, (Local(IntType(), name),)):
             return name
@@ -132,5 +132,5 @@ def _name(expr: Expr) -> str | None:
 
 
 def _is_known(source: Expr, action: Action, depth: int) -> bool:
-    """Whether a collection needs none of the parameters that have no value yet."""
+    """True if a collection reads only parameters that are already bound."""
     return locals_read(source).isdisjoint(later.name for later in action.parameters[depth:])

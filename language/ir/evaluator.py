@@ -1,4 +1,4 @@
-"""The IR evaluator: what a `SpecIR` means, step by step. Implements `language.semantics.Semantics`.
+"""The IR evaluator. Implements `language.semantics.Semantics` for a `SpecIR`.
 
 Statements run in continuation style: `run(body, frame, then)` runs the body and hands the frame to
 `then`, once for each way through the choices. A branch ends without a word where a `Require` is
@@ -41,7 +41,7 @@ from .walk import has_choice
 
 @dataclass(frozen=True)
 class Outcome:
-    """One way through a body: what was chosen, and the variables afterwards or a trap."""
+    """One path through a body: its choices, and the resulting variables or a trap."""
 
     choices: tuple[Value, ...]
     end: dict[str, Value] | Trap
@@ -102,7 +102,7 @@ class Evaluator:
         return [tuple(binding.values()) for binding in found]
 
     def taken(self, state: State, label: Label) -> list[Transition]:
-        """Those of the successors that come of the label's action and parameters."""
+        """The successors with the label's action and parameters."""
         action = next((one for one in self.spec.actions if one.name == label.action), None)
         binding = dict(label.parameters)
         if action is None or [one.name for one in action.parameters] != list(binding):
@@ -118,7 +118,7 @@ class Evaluator:
         return bool(self._value(self._properties[property_name].predicate, frame))
 
     def demands(self, property_name: str, state: State) -> bool:
-        """Whether a property has to stay in reach from a state; raises `Trapped`."""
+        """True if a property must remain reachable from a state. Raises `Trapped`."""
         when = self._properties[property_name].when
         return when is None or bool(self._value(when, Frame(self._variables(state), None, {})))
 

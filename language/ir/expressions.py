@@ -1,4 +1,4 @@
-"""What expressions mean, over frozen values: the dumb twin of every engine, clear before fast."""
+"""Evaluates IR expressions over frozen values. Kept simple: every engine is tested against it."""
 
 from __future__ import annotations
 
@@ -46,14 +46,14 @@ from .types import (
 
 @dataclass(slots=True)
 class Frame:
-    """What names stand for while a body runs. `variables` is shared with inner frames."""
+    """The environment of a running body. `variables` is shared with inner frames."""
 
     variables: dict[str, Value]
     after: dict[str, Value] | None
     locals: dict[str, Value]
 
     def inner(self) -> Frame:
-        """A scope inside this one: what is bound there is not seen outside."""
+        """A nested scope, whose bindings are not visible outside."""
         return Frame(self.variables, self.after, dict(self.locals))
 
 

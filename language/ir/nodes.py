@@ -1,4 +1,4 @@
-"""The IR: what a spec means, as a typed tree with structured control.
+"""The IR: a spec as a typed tree with structured control.
 
 A tree and not a control-flow graph: the same form is walked by the evaluator, lowered to machine
 code and encoded for a solver, and all three need loops over finite collections as such. Positions
@@ -76,7 +76,7 @@ class Op(Enum):
 
 
 class Fold(Enum):
-    """What a comprehension makes of its elements."""
+    """The reduction that a comprehension applies to its elements."""
 
     ANY = "any"  # bool -> bool, stops at the first True
     ALL = "all"  # bool -> bool, stops at the first False
@@ -88,7 +88,7 @@ class Fold(Enum):
 
 
 class TrapKind(Enum):
-    """Why an expression has no value, or a statement no successor. It ends the run with a trace."""
+    """The cause of a run-time failure. A trap ends the run with a trace."""
 
     BOUND = "bound"  # a value outside its declared bound
     INDEX = "index"  # a sequence index that is not there
@@ -291,7 +291,7 @@ Stmt = Assign | Mutate | Bind | Require | If | For | Choose
 
 
 class Kind(Enum):
-    """The one vocabulary of steps: what happened, in spec, replay, log and diagram alike."""
+    """The kinds of steps, shared by specs, replays, logs and diagrams."""
 
     INTERNAL = "internal"
     REQUEST = "request"
@@ -306,7 +306,7 @@ class Kind(Enum):
 
 
 class Durability(Enum):
-    """What a crash leaves of a variable. Plain variables are not part of any process."""
+    """The fate of a variable in a crash. Plain variables belong to no process."""
 
     PLAIN = "plain"
     DURABLE = "durable"
@@ -344,7 +344,7 @@ class Action:
 
 
 class PropertyKind(Enum):
-    """How a predicate is read.
+    """The temporal meaning of a predicate.
 
     ALWAYS: in every reachable state. SOMETIMES: in some reachable state (a witness). STEP: on every
     step (`Var.after` tells the states apart). SOMETIMES_STEP: on some step. ALWAYS_POSSIBLE: from
@@ -359,7 +359,7 @@ class PropertyKind(Enum):
 
     @property
     def of_steps(self) -> bool:
-        """Whether it is read over the two states of a step, not over one."""
+        """True if the predicate takes the two states of a step."""
         return self in (PropertyKind.STEP, PropertyKind.SOMETIMES_STEP)
 
 

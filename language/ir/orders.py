@@ -1,4 +1,4 @@
-"""Where the meaning of a spec depends on the order of nodes that have none.
+"""Finds code whose meaning may depend on the order of interchangeable nodes.
 
 A renaming of interchangeable nodes turns each state into another one. Every operator of the IR
 gives the renamed value for renamed values, so a spec treats both states alike, unless it takes the
@@ -181,7 +181,7 @@ class _Search:
     # --- Expressions ---
 
     def _matters(self, node: object) -> bool:
-        """Whether there is anything below a node that an order may decide."""
+        """True if a tree has a loop or a quantifier over interchangeable nodes."""
         if isinstance(node, _LEAVES):
             return False
         if id(node) not in self._matter:
@@ -244,7 +244,7 @@ def _unordered(binder: Binder) -> frozenset[str]:
 
 
 def _each_defined(expr: Comprehension, known: Known) -> bool:
-    """Whether what is asked of each element certainly has an answer."""
+    """True if the conditions and the body cannot trap for any element."""
     first, *others = expr.binders
     bare = known.without([first.name])
     if first.condition is not None and not defined(first.condition, bare):

@@ -370,4 +370,4 @@ _FOLDS = {
     Fold.MIN: ("None", "if {result} is None or {body} < {result}: {result} = {body}", ""),
     Fold.MAX: ("None", "if {result} is None or {body} > {result}: {result} = {body}", ""),
 }
-"""How a result begins, what an element does to it, and what ends the loops around the last."""
+"""For each fold: the initial value, the update, and the early exit from outer loops."""

@@ -1,8 +1,8 @@
-"""Whether the rounds of a loop may be taken in any order, with the same outcome.
+"""Proves that the iterations (rounds) of a loop commute.
 
-Shown place by place, for each variable or local that a round leaves changed. Either each round has
-an entry of its own in it, or nobody reads it meanwhile and all rounds change it in ways that
-commute: what they add to a set, sum up, or store alike.
+Each variable or local that a round changes is considered separately. Either every round has its own
+entry in it, or no round reads it and all changes commute: adding to a set, summing, or storing the
+same value.
 """
 
 from __future__ import annotations
@@ -77,7 +77,7 @@ class Write:
 
 @dataclass
 class Touched:
-    """What a round does to a variable or local."""
+    """The accesses of a round to one variable or local."""
 
     reads: list[tuple[Keys, Span | None]] = field(default_factory=list)
     writes: list[Write] = field(default_factory=list)
@@ -85,7 +85,7 @@ class Touched:
 
 @dataclass(frozen=True)
 class Trouble:
-    """Why the order of the rounds may matter: what happens to `name`, and where.
+    """An access to `name` that may make the order of rounds matter, with its position.
 
     `kept`: it gets the element of one round, in preference to those of others, or the elements in
     their order. `surely`: in every run of the loop.
@@ -119,7 +119,7 @@ class Rounds:
         self._block(loop.body, start.within(loop.binder))
 
     def trouble(self) -> Trouble | None:
-        """Why the rounds may not be taken in any order; None where they may."""
+        """The obstacle to reordering the rounds, or None if they commute."""
         found = [
             self._named(name, touched)
             for name, touched in self.touched.items()
@@ -135,7 +135,7 @@ class Rounds:
     # --- The verdict ---
 
     def _is_own(self, touched: Touched) -> bool:
-        """Whether every round reads and changes only entries that no other round does."""
+        """True if different rounds access disjoint entries."""
         rooms = {write.room for write in touched.writes}
         if len(rooms) > 1:
             return False
@@ -157,12 +157,12 @@ class Rounds:
         )
 
     def _same(self, one: Write, other: Write) -> bool:
-        """Whether two changes are the same one, in every round, perhaps of different entries."""
+        """True if two changes are identical in every round, except perhaps for their keys."""
         alike = (one.form, one.value, one.steps) == (other.form, other.value, other.steps)
         return alike and (one.value is None or self._is_fixed(one.value))
 
     def _is_fixed(self, expr: Expr) -> bool:
-        """Whether a plain expression has the same value in all rounds."""
+        """True if a plain expression is loop-invariant."""
         changing = self.inner - locals_bound((expr,))
         return not any(
             (isinstance(part, Local) and part.name in changing)
@@ -182,13 +182,13 @@ class Rounds:
         return Trouble(name, write.span, kept=True, surely=True)
 
     def _keeps_one(self, write: Write) -> bool:
-        """Whether a change stores the element itself, but in an entry of its own."""
+        """True if a change stores the element itself, other than in the element's own entry."""
         if self.element in write.keys:
             return False
         return write.form in ("store", "append") and _tells(write.value, self.element)
 
     def _happens(self, write: Write, name: str) -> bool:
-        """Whether a change does not depend on which element it is."""
+        """True if a change happens regardless of the element."""
         others = self.inner - {name}
         return not any(
             isinstance(part, Local) and part.name in others for part in parts_of(write.guards)
@@ -335,7 +335,7 @@ class Rounds:
         self._note(name, write)
 
     def _gathered(self, value: Expr, name: str, keys: Keys, known: Known) -> Expr | None:
-        """What a value adds to what the place has held so far, if it is made like that."""
+        """The operand that a value accumulates onto the place's old value, if it has that form."""
         if not (isinstance(value, Apply) and value.op in _GATHERED):
             return None
         first, *others = value.args
@@ -347,7 +347,7 @@ class Rounds:
         return replace(value, args=tuple(others)) if len(others) > 1 else others[0]
 
     def _is_old(self, expr: Expr, name: str, keys: Keys, known: Known) -> bool:
-        """Whether an expression is what the place has held so far."""
+        """True if an expression is the old value of the place."""
         while isinstance(expr, Apply) and expr.op is Op.COERCE:
             expr = expr.args[0]
         root, found = _entry(expr)
@@ -377,7 +377,7 @@ class Rounds:
         self._look(expr, known)
 
     def _is_sure(self, expr: Expr, known: Known) -> bool:
-        """Whether an expression has a value, or has none in any round."""
+        """True if an expression cannot trap, or traps in all rounds alike."""
         if defined(expr, known):
             return True
         if not self._always or self._cuts:
@@ -507,7 +507,7 @@ def _keys(place: Path) -> list[Expr]:
 
 
 def _tells(value: Expr | None, element: Expr) -> bool:
-    """Whether a value says which element it is of."""
+    """True if a value identifies the element."""
     match value:
         case Apply(op=Op.COERCE | Op.RECORD | Op.SEQ | Op.SET, args=args):
             return any(_tells(arg, element) for arg in args)
@@ -529,14 +529,14 @@ def _step(op: Op, value: Expr, bounded: bool) -> Expr:
 
 
 def _one_way(steps: Iterable[Expr | None]) -> bool:
-    """Whether a sum only grows, or only falls: its end then says whether it left its bound."""
+    """True if a sum is monotonic, so that its final value shows any overflow."""
     kinds = [step.type for step in steps if step is not None]
     ints = [kind for kind in kinds if isinstance(kind, IntType)]
     return all(kind.low >= 0 for kind in ints) or all(kind.high <= 0 for kind in ints)
 
 
 def _asks_for(test: Expr, stmt: Mutate, known: Known) -> bool:
-    """Whether a test is that the element to be put into a set is there."""
+    """True if a test checks membership of the element that is about to be added."""
     match test:
         case Apply(op=Op.CONTAINS, args=(place, element)):
             same = known.plain(element) == known.plain(stmt.args[0])
@@ -552,7 +552,7 @@ def _is_at(expr: Expr, place: Path, known: Known) -> bool:
 
 
 def _counts(measure: Expr, place: Path, known: Known) -> bool:
-    """Whether a number grows by one with each element that is put in at a place."""
+    """True if a number grows by one for each element added to a place."""
     match known.plain(measure):
         case Apply(op=Op.SIZE, args=(inner,)):
             return not place.steps and _is_at(inner, place, known)
@@ -569,7 +569,7 @@ def _counts(measure: Expr, place: Path, known: Known) -> bool:
 
 
 def _has_room(stmt: Mutate, room: Expr | None, known: Known) -> bool:
-    """Whether a change in place certainly has an outcome."""
+    """True if an in-place change cannot trap."""
     limit = _limit(stmt.place.type)
     match stmt.change:
         case Change.DISCARD | Change.CLEAR:

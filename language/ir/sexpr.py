@@ -21,7 +21,7 @@ _HEADED = ("action", "for", "if", "property")
 
 
 LONGEST = 400
-"""Characters of a message: what is wrong with a word does not need all of the word."""
+"""Maximum length of an error message, which may quote an arbitrarily long word."""
 
 
 class IRSyntaxError(Exception):
@@ -145,7 +145,7 @@ def _joined(items: Sequence[Node]) -> str:
 
 
 def _on_first_line(node: Form, indent: int) -> int:
-    """How many items share the line of the opening parenthesis, where not all do."""
+    """The number of items on the opening line of a form that is broken over lines."""
     count = 0
     while count < len(node.items) and isinstance(node.items[count], Atom):
         count += 1

@@ -1,4 +1,4 @@
-"""Type rules: what the arguments of an operator may be, and the type of its result.
+"""Type rules: the operand types and the result type of each operator.
 
 `natural_type` is the most exact type a result has. A node may declare it or, for integers and
 capacities, a wider one; some operators have none, because the result type is a choice
@@ -39,7 +39,7 @@ class IllTypedError(Exception):
 
 
 def fits(source: Type, target: Type) -> bool:
-    """Whether every value of `source` is one of `target` as it is, without COERCE."""
+    """True if a `source` value can be used as a `target` without COERCE."""
     match source, target:
         case (IntType(low, high), IntType(least, most)):
             return least <= low and high <= most
@@ -47,12 +47,12 @@ def fits(source: Type, target: Type) -> bool:
 
 
 def comparable(left: Type, right: Type) -> bool:
-    """Whether EQ applies: equal types, or any two integer types."""
+    """True if EQ applies: to equal types, or to any two integer types."""
     return left == right or (isinstance(left, IntType) and isinstance(right, IntType))
 
 
 def coercible(source: Type, target: Type) -> bool:
-    """Whether COERCE from `source` to `target` is defined (it may trap)."""
+    """True if COERCE from `source` to `target` is well-typed. It may still trap."""
     match source, target:
         case _ if source == target:
             return True

@@ -1,4 +1,4 @@
-"""What a trap says, by the IR node it is raised at. Every engine reports the same `Trap`.
+"""Builds the `Trap` for an IR node, so that every engine reports the same one.
 
 A message names the place and never the values: compiled code does not carry them to the report,
 and the trace shows them anyway.

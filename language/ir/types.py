@@ -135,7 +135,7 @@ ANY_INT = IntType(INT_MIN, INT_MAX)
 
 @lru_cache(maxsize=4096)
 def cardinality(kind: Type) -> int:
-    """How many values a type has. Exact, and so possibly astronomically large."""
+    """The exact number of values of a type, which may be astronomically large."""
     match kind:
         case BoolType():
             return 2

@@ -1,4 +1,4 @@
-"""Statements of the IR in TLA+: what holds before a step, and what each variable becomes.
+"""Translates IR statements to TLA+: a step's preconditions and the next value of each variable.
 
 A body is followed from its first statement to its last with the values that variables have by then,
 as terms over the state before the step. Choices nest what comes after them.
@@ -100,12 +100,12 @@ class Bodies(Expressions):
         return inner.closed(self.predicate(body, inner, owed))
 
     def _apart(self, stmt: If, rest: tuple[Stmt, ...]) -> bool:
-        """Whether the arms of a last statement read better as steps of their own."""
+        """True if the arms of a final branch read better as separate steps."""
         guarded = any(isinstance(inner, Require) for inner in statements_of((stmt,)))
         return not rest and (guarded or len(state_written((stmt,))) > 1)
 
     def values(self, owed: Iterable[str], scope: Scope) -> list[Term]:
-        """What the variables become, those that stay as they are last."""
+        """The next values of the variables, unchanged ones last."""
         changed: list[Term] = []
         same: list[str] = []
         for variable, name in self.words.variables.items():
@@ -250,7 +250,7 @@ class Bodies(Expressions):
 
 
 def _never(required: Term) -> bool:
-    """Whether what an arm requires is FALSE, whatever the state."""
+    """True if an arm's precondition is FALSE in every state."""
     match required:
         case Junction("/\\", items):
             return FALSE in items

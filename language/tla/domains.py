@@ -139,7 +139,7 @@ def _at_most(words: Vocabulary, sets: Term, capacity: int | None) -> Term:
 
 
 def is_value(words: Vocabulary, kind: Type, term: Term) -> Term:
-    """Whether a term is a value of a type, in a way that TLC can evaluate.
+    """A type membership test that TLC can evaluate.
 
     Bags are too many to list, so what has some is taken apart.
     """
@@ -193,7 +193,7 @@ def _numbered(words: Vocabulary, names: Sequence[str]) -> Term:
 
 
 def before(words: Vocabulary, kind: Type, a: Term, b: Term) -> Term:
-    """Whether one value comes before another of its type, as `values.order_key` has it."""
+    """A comparison of two values in the order of `values.order_key`."""
     match kind:
         case BoolType():
             return conjunction(negation(a), b)

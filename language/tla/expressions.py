@@ -181,7 +181,7 @@ class Expressions(ABC):
         raise AssertionError(f"not an operator of collections: {expr.op}")
 
     def contains(self, kind: Type, collection: Term, element: Term) -> Term:
-        """Whether a collection has an element."""
+        """A membership test."""
         match kind:
             case BagType():
                 return Call("BagIn", (element, collection))
@@ -296,7 +296,7 @@ def _one_of(expr: Apply, args: list[Term]) -> Term:
 
 
 def _called(kind: Type) -> str:
-    """What a key of a type is called."""
+    """A name for a bound variable over keys of a type."""
     return singular(kind.sort.name) if isinstance(kind, NodeType) else "key"
 
 
@@ -316,7 +316,7 @@ def _sum(term: Term, number: int) -> Term:
 
 
 def size(kind: Type, collection: Term) -> Term:
-    """How many elements a collection has."""
+    """The number of elements of a collection."""
     match kind:
         case SeqType():
             return Call("Len", (collection,))

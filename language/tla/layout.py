@@ -52,7 +52,7 @@ _BINDS = {
     "SUBSET": (100, 130), "UNION": (100, 130), "DOMAIN": (100, 130),
     "*": (130, 130), "\\div": (130, 130), "\\o": (130, 130),
 }  # fmt: skip
-"""How tightly operators bind, at least and at most, as the parser SANY has it.
+"""The precedence range of each operator in the parser SANY.
 
 An operand without brackets binds more tightly than its operator, whatever is taken of both ranges.
 """
@@ -71,7 +71,7 @@ def lines(term: Term, room: int = WIDTH) -> list[str]:
 
 
 def _listed(term: Term) -> bool:
-    """Whether a list of bullets is easier to read, though a line would do."""
+    """True if a bulleted list reads better, even though the term fits on a line."""
     match term:
         case Junction(_, items):
             return any(isinstance(item, _LONG) for item in items)
@@ -153,12 +153,12 @@ def _bound(bound: Bound) -> str:
 
 
 def _above(operator: str) -> int:
-    """How tightly an operand has to bind to need no brackets."""
+    """The lowest precedence at which an operand needs no parentheses."""
     return _BINDS[operator][1] + 1
 
 
 def _wanted(term: Infix) -> tuple[int, int]:
-    """How tightly both operands have to bind."""
+    """The precedence required of both operands."""
     least = _above(term.operator)
     match term.left:
         case Infix(other) if other == term.operator and other in _CHAINS:
@@ -167,7 +167,7 @@ def _wanted(term: Infix) -> tuple[int, int]:
 
 
 def _level(term: Term) -> int:
-    """How tightly a term holds together."""
+    """The precedence of a term."""
     match term:
         case Prefix("-"):
             return _NEGATIVE
@@ -187,7 +187,7 @@ def _operand(term: Term, least: int, *, last: bool = False) -> str:
 
 
 def _shielded(term: Term) -> Term:
-    """What stands behind `{` or `[`: in brackets where `x \\in S` would begin with a bound `x`."""
+    """Parenthesise a term after `{` or `[` if a leading `x \\in S` would bind `x`."""
     first = term
     while isinstance(first, Infix | Junction):
         if isinstance(first, Infix) and first.operator == "\\in":
@@ -316,7 +316,7 @@ def _operation(term: Infix, room: int) -> list[str]:
 
 
 def _items(term: Term, room: int) -> list[str]:
-    """What stands in brackets, an item a line; names fill theirs."""
+    """Lay out bracketed items, one a line. Plain names share lines."""
     opening, items, closing = _bracketed(term)
     if not items:
         return [opening + closing]

@@ -59,7 +59,7 @@ class Changed:
 
 @dataclass(frozen=True)
 class Rounds:
-    """What a loop runs over, with the type of its elements and the scope of a round."""
+    """A loop's source, with its element type and the scope of one iteration."""
 
     words: Vocabulary
     bound: Bound
@@ -104,7 +104,7 @@ class Rounds:
         return self._fold(one.old, one.first, one.new)
 
     def _united(self, condition: Term, more: Term) -> Term:
-        """What all rounds together add to a set, or take out of it."""
+        """The union of the elements that the iterations add to a set, or remove from it."""
         bound = self.bound
         if condition != TRUE:
             bound = replace(bound, source=Filter(bound, condition))

@@ -50,7 +50,7 @@ _NO_DEADLOCK = (
 
 @dataclass(frozen=True)
 class Checked:
-    """What TLC is to check: properties by name, deadlock, and states up to renaming of nodes."""
+    """The checks for TLC: properties by name, deadlock, and symmetry of nodes."""
 
     properties: Collection[str]
     deadlock: bool = False
@@ -200,7 +200,7 @@ class _Writer:
         return taken
 
     def _candidates(self, action: Action, depth: int, scope: Scope) -> Term:
-        """What a parameter is taken from: a type of messages may have too many values to try."""
+        """The set that a parameter ranges over. Its whole type may be too large to try."""
         parameter = action.parameters[depth]
         source = required_source(action, depth)
         if source is None:
@@ -290,7 +290,7 @@ class _Writer:
         ]
 
     def _configuration(self) -> str:
-        """What TLC is told."""
+        """The configuration file for TLC."""
         constants, called = [], set[str]()
         for sort in self.spec.sorts:
             name = free(identifier(singular(sort.name)), called)  # a model value is one everywhere
@@ -329,7 +329,7 @@ def _is_witness(item: Property) -> bool:
 
 
 def _has_form(item: Property) -> bool:
-    """Whether TLA+ can say it: it speaks of what happens, and not of what could."""
+    """True if TLA+ can express the property. Linear-time logic cannot state possibility."""
     return item.kind is not PropertyKind.ALWAYS_POSSIBLE
 
 

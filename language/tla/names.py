@@ -1,4 +1,4 @@
-"""Names: what Python allows and TLA+ does not, and bound names that never clash."""
+"""Maps Python names to valid TLA+ identifiers, and makes unique bound names."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ _MARK = "@"  # between the name that a variable should have and the number that 
 
 
 class Names:
-    """The names that a module has defined, and bound variables that are nobody else's."""
+    """The names that a module defines, and a supply of fresh bound variables."""
 
     def __init__(self) -> None:
         self.defined = {*KEYWORDS, *_DEFINED.split(), *_CONFIGURATION.split()}
@@ -78,7 +78,7 @@ class Names:
 
 
 def identifier(name: str) -> str:
-    """The same name in the letters that TLA+ has."""
+    """Spell a name with the characters that TLA+ allows."""
     plain = unicodedata.normalize("NFKD", name).encode("ascii", "ignore").decode()
     words = re.sub(r"\W+", "_", plain).strip("_")
     if not re.search("[A-Za-z]", words):
@@ -87,7 +87,7 @@ def identifier(name: str) -> str:
 
 
 def plain(name: str) -> str:
-    """What a bound variable should be called."""
+    """The preferred name of a bound variable."""
     return name.partition(_MARK)[0]
 
 
@@ -101,7 +101,7 @@ def free(name: str, taken: Collection[str]) -> str:
 
 
 def distinct(names: Iterable[str], taken: Collection[str] = ()) -> dict[str, str]:
-    """For each name one in the letters of TLA+: itself where that can be, and nobody else's."""
+    """Give each name a unique TLA+ identifier, unchanged if possible."""
     made = {name: identifier(name) for name in names}
     used = {name for name, found in made.items() if name == found} | set(taken)
     for name, found in made.items():

@@ -1,4 +1,4 @@
-"""What names stand for while a body is translated, and the definitions that it needs."""
+"""The environment of a body under translation, and the definitions that it needs."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ class Scope:
     definitions: list[Definition] = field(default_factory=list)
 
     def branch(self) -> Scope:
-        """The same point, from which a body goes on in another way."""
+        """A copy of the scope for another arm of a branch."""
         return Scope(self.names, dict(self.variables), dict(self.locals), self.definitions)
 
     def inner(self) -> Scope:
-        """The same point below a bound variable: what reads that is defined there."""
+        """A scope under a bound variable, for definitions that read it."""
         return Scope(self.names, dict(self.variables), dict(self.locals))
 
     def become(self, other: Scope) -> None:

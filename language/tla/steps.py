@@ -1,4 +1,4 @@
-"""What keeps TLC from counting a step more than once.
+"""Rewrites actions so that TLC counts each step once.
 
 TLC takes a disjunction, or an existential quantifier, in a step as several steps, also where it is
 a condition that holds in several ways, and also below a universal quantifier, which it takes as a
@@ -93,7 +93,7 @@ def _divides(term: Term) -> bool:
 
 
 def _applied(term: Term) -> Term | None:
-    """What a function that is written out has as its value, for any key."""
+    """The values of an explicitly written function, at any key."""
     match term:
         case At(function):
             found = _applied(function)
@@ -102,7 +102,7 @@ def _applied(term: Term) -> Term | None:
 
 
 def _is_truth(term: Term) -> bool:
-    """Whether a value is TRUE or FALSE, as that of a loop or function need not be."""
+    """True if a value is Boolean. That of a loop or a function need not be."""
     match term:
         case Let(definitions, Name(name)):
             return any(one == name and is_truth(value) for one, value in definitions)

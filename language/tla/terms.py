@@ -1,4 +1,4 @@
-"""TLA+ expressions as a tree: what the translation builds, simplifies and finally lays out."""
+"""TLA+ expressions as trees, which the translation builds, simplifies and lays out."""
 
 from __future__ import annotations
 
@@ -228,7 +228,7 @@ _TRUTHS = {*_OPPOSITES, "\\subseteq", "=>", "<=>"}
 
 
 def is_truth(term: Term) -> bool:
-    """Whether a term is TRUE or FALSE, whatever its names stand for."""
+    """True if a term is Boolean for all values of its names."""
     match term:
         case Name("TRUE" | "FALSE") | Junction() | Prefix("~") | Quantified("\\E" | "\\A"):
             return True
@@ -328,7 +328,7 @@ def names(term: Term) -> set[Term]:
 
 
 def occurrences(term: Term) -> Counter[str]:
-    """How often each name is read."""
+    """Count the reads of each name."""
     return Counter(part.text for part in subterms(term) if isinstance(part, Name))
 
 
@@ -338,7 +338,7 @@ def _binds(term: Term) -> bool:
 
 
 def rebuilt(term: Term, change: Callable[[Term], Term]) -> Term:
-    """The same term with other terms directly below it, simplified again."""
+    """Replace the children of a term, and simplify the result."""
 
     def inside(value: object) -> object:
         if isinstance(value, Term):

@@ -1,4 +1,4 @@
-"""How values of a spec are written in TLA+, and the names that a module has for them.
+"""The TLA+ notation and names for a spec's values.
 
 | type | in TLA+ |
 | --- | --- |
@@ -112,7 +112,7 @@ class Vocabulary:
         return Name(f'"{self.text(name)}"')
 
     def field(self, kind: RecordType, name: str) -> str:
-        """What a field of a record is called."""
+        """The TLA+ name of a record's field."""
         return self._fields[kind.name][name]
 
     def record(self, kind: RecordType, values: Iterable[Term]) -> Term:
@@ -143,7 +143,7 @@ class Vocabulary:
 
 
 def _compare(one: Type, other: Type) -> bool:
-    """Whether TLC can tell values of two types apart."""
+    """True if TLC can compare values of the two types."""
     match one, other:
         case (NodeType(sort), _) | (_, NodeType(sort)) if not sort.ordered:
             return True

@@ -70,7 +70,7 @@ def test_an_invariant_is_proved(quorate: Quorate, lock: str) -> None:
         ("take", "proved"),
         ("release", "proved"),
     ]
-    assert "what is no invariant: held" in found["not_checked"]
+    assert "properties other than invariants: held" in found["not_checked"]
 
 
 # The lock looks at a flag that says what `holds` says; nothing says that it does.
@@ -91,7 +91,7 @@ def test_what_is_not_inductive_is_shown_by_a_step(quorate: Quorate, tmp_path: Pa
     (step,) = found["unproved"]
     assert (step["kind"], step["length"]) == ("inductive", 2)
     assert "take breaks" in step["message"]
-    assert "is no reachable state" in step["message"]
+    assert "is not reachable" in step["message"]
     replayed = quorate("replay", step["trace"])
     assert replayed.status == 0
     assert "whether the first state is reachable is not looked at" in replayed.out
@@ -212,7 +212,7 @@ class Unborn(Spec):
         (
             ["Queue", "--set", "nodes=2", "--engine", "prove"],
             2,
-            "no words for sequences (in waiting)",
+            "cannot express sequences (in waiting)",
         ),
         (
             ["Queue", "--set", "nodes=2", "--engine", "prove"],

@@ -81,7 +81,7 @@ def test_only_its_own_files_are_written_anew(quorate: Quorate) -> None:
     ("words", "said"),
     [
         (("--property", "AC7"), "AC1"),
-        (("--property", "all-commit"), "is no invariant"),
+        (("--property", "all-commit"), "is not an invariant"),
         (("--property", "AC1", "--out", "lemmas.txt"), "*.py"),
         (("--property", "AC1", "--out", "nowhere/lemmas.py"), "does not exist"),
         (("--property", "AC1", "--literals", "0"), "from 1 to 6"),

@@ -133,4 +133,4 @@ def test_too_many_open_values_are_inconclusive(quorate, lease, monkeypatch) -> N
     monkeypatch.setattr("quorate.checkers.validation.moves.LISTED", 2)
     write(Path(), "open.ndjson", '{"event": "lend", "global": {"owner": "client3"}}')
     ran = quorate("validate", "open.ndjson", *lease)
-    assert (ran.status, "client has 3 values: log which" in ran.out) == (3, True)
+    assert (ran.status, "client has 3 values: log its value" in ran.out) == (3, True)

@@ -351,11 +351,11 @@ class CrashStop(Spec, Generic[N]):
         self.on_restart(node)
 
     def on_restart(self, node: N) -> None:
-        """What a node does when it comes back."""
+        """A node recovers after a restart."""
 
 
 class Abstract(Spec):
-    """What `Service` implements: a colour that goes from RED to GREEN, once."""
+    """The abstraction of `Service`: a colour that goes from RED to GREEN, once."""
 
     colour: Colour = Colour.RED
 

@@ -161,7 +161,7 @@ class Scopes(Spec):
 
 
 class Shown(Spec):
-    """What a guard, a store or a branch shows of an option, in loops and after helpers."""
+    """Options narrowed by guards, stores and branches, in loops and after helpers."""
 
     nodes: Nodes
     owner: Node | None = None
@@ -202,7 +202,7 @@ class Shown(Spec):
 
 
 class Folded(Spec):
-    """What is known beforehand still traps where CPython does."""
+    """Folded constants still trap where CPython does."""
 
     nodes: Nodes
     flag: bool = False
@@ -318,7 +318,7 @@ class Graded(Spec):
 
 
 class Ruled(Spec):
-    """What the parameters rule out need not fit."""
+    """Values in dead code need not fit their types."""
 
     size: int = parameter(1)
     x: Annotated[int, between(0, "size - 1")] = 0

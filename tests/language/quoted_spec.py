@@ -35,6 +35,6 @@ class Teller(Node):
 
 @record
 class Note:
-    """What a teller leaves."""
+    """A note left by a teller."""
 
     by: Teller

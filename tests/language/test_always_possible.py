@@ -1,4 +1,4 @@
-"""Which steps an always-possible property may use, when it names them and when it does not."""
+"""The steps that an always-possible property may use, with and without `by`."""
 
 from __future__ import annotations
 

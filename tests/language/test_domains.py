@@ -1,4 +1,4 @@
-"""What is a value of a type, against the values of that type one by one."""
+"""Type membership, checked against enumeration of the type."""
 
 from __future__ import annotations
 

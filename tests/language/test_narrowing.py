@@ -1,4 +1,4 @@
-"""What a test teaches one arm of a branch must not be believed in the other."""
+"""Narrowing in one arm of a branch must not leak into the other."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ class Sent:
 
 
 class Stored(Spec):
-    """What was just stored is known to be there, however it got there."""
+    """An option is narrowed by every kind of store."""
 
     nodes: Nodes
     leader: Node | None = None

@@ -82,7 +82,7 @@ class Grow(Spec):
 
 
 class Hinted(Spec):
-    """What is written beside a local, a parameter and a result: Python does not check it."""
+    """Annotations on locals, parameters and results, which Python does not check."""
 
     x: Digit = 0
 
@@ -120,7 +120,7 @@ class Longer(Spec):
 
 
 class Within(Spec):
-    """What a collection cannot hold is not in it, and can be taken from it."""
+    """A value outside the element type is not a member, and can be discarded."""
 
     maybe: Set[Small | None] = {1}  # noqa: RUF012
     parts: Annotated[Set[Annotated[Seq[Small], at_most(1)]], at_most(2)] = empty()

@@ -82,7 +82,7 @@ def module(body: str = "", predicate: str = "#true") -> Module:
 
 
 def definition(text: str, name: str) -> str:
-    """What a module defines a name as, in one line."""
+    """A name's definition in a module, on one line."""
     (found,) = (part for part in text.split("\n\n") if part.startswith((f"{name} ==", f"{name}(")))
     return " ".join(found.partition("==")[2].split())
 
@@ -300,7 +300,7 @@ def test_what_has_no_form_is_refused_by_name() -> None:
 
 
 def errors(node: Node) -> Iterator[str]:
-    """What a parser did not understand."""
+    """The syntax errors that a parser found."""
     if node.type == "ERROR" or node.is_missing:
         yield f"line {node.start_point[0] + 1}: {(node.text or b'').decode()[:80]}"
     elif node.has_error:

@@ -242,7 +242,7 @@ def computed(tree: Any, values: Mapping[str, Any], module: str) -> Any:
 
 
 def claim(module: str) -> str:
-    """What P says."""
+    """The value of the property P."""
     (found,) = re.findall(r"^P ==(.*?)\n(?:\n|==)", module, re.MULTILINE | re.DOTALL)
     return str(found)
 

@@ -322,7 +322,7 @@ def test_damage_is_told_with_its_place(place: list[Any], value: object, message:
         ("[]", "expected an ITF trace, which is an object"),
         ('{"vars": [], "vars": []}', "the key 'vars' occurs twice"),
         ('{"vars": ["x"], "states": [{"x": NaN}]}', "NaN is not JSON"),
-        ("[" * 100_000, "objects and arrays stand in each other too deep"),
+        ("[" * 100_000, "objects and arrays are nested too deeply"),
         ('{"a": ' + "9" * 5000 + "}", "not a trace"),
     ],
 )

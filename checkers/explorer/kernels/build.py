@@ -13,12 +13,12 @@ from typing import Any
 from llvmlite import binding as llvm
 from numba import cfunc, config, types
 
-from ..carried import PREFIX, renew
+from ..control import PREFIX
 
 _SIGNATURE = types.int64(types.int64, types.int64, types.int64)
 _TARGET = "x86_64-unknown-linux-gnu"
 _PLAIN = {"NUMBA_OPT": "0", "NUMBA_CPU_NAME": "generic", "NUMBA_CPU_FEATURES": ""}
-"""What comes from Numba is optimised once, as a whole, and for no processor in particular."""
+"""Numba's output is optimised once, as a whole, for a generic processor."""
 _SYMBOL = re.compile(r', !"[^"]*"')  # of metadata: which function an assumption comes from
 
 
@@ -75,7 +75,3 @@ def _nameless(module: llvm.ModuleRef, builder: llvm.PassBuilder) -> llvm.ModuleR
     passes.add_strip_symbols_pass()
     passes.run(module, builder)
     return llvm.parse_assembly(_SYMBOL.sub("", str(module)))
-
-
-if __name__ == "__main__":
-    renew()

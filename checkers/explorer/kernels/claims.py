@@ -1,10 +1,9 @@
-"""Who expands what.
+"""Distributes a level's states among workers.
 
-A worker begins a level with the states that it found itself, in the order in which it found them:
-states found one after the other have successors in common, and those that one worker finds again
-soon its filter stops, before they are looked up. Who is done takes from the end of the part of
-whoever has most left, so that all are done at the same time, and most states are still expanded
-beside those they were found with.
+A worker starts a level with the states that it found itself, in discovery order. Neighbouring
+states share successors, so its filter catches many duplicates before they are looked up. An idle
+worker steals from the end of the largest remaining share. All workers then finish together, and
+most states are still expanded next to their neighbours.
 """
 
 from __future__ import annotations
@@ -73,7 +72,7 @@ def _take(ctl, worker, first):  # type: ignore[no-untyped-def]
 
 @njit
 def _richest(ctl):  # type: ignore[no-untyped-def]
-    """The worker with most chunks left; -1 when nobody has any."""
+    """The worker with the most chunks left, or -1 if none has any."""
     richest = -1
     most = 0
     for worker in range(peek(ctl, WORKERS)):

@@ -71,7 +71,7 @@ def record(base, k, words, number, before, after):  # type: ignore[no-untyped-de
 
 @njit
 def any_found(base, count, words):  # type: ignore[no-untyped-def]
-    """Whether any of the `count` findings of a table is there."""
+    """True if any of a table's `count` findings is set."""
     for k in range(count):  # noqa: SIM110 - a kernel has no generators
         if peek(base + 8 * (2 + 2 * words) * k, 0) != 0:
             return True

@@ -4,9 +4,9 @@ A hash points to a bucket by its upper part, so a table is nearly sorted, and do
 every entry up: one sweep from the end, in place. Only entries next to the start could land on one
 not yet moved (as close as they are displaced); they are set aside.
 
-Workers add to tables that they do not own, and count for themselves. So that a table is looked at
-in time, each may add its part of what there is room for; who has used it up asks all to meet, and
-the owner counts together, and makes the table larger or not.
+Workers insert into each other's tables and keep their own counts. Each has a quota of a table's
+free space. A worker that exhausts its quota calls a meeting, where the owner sums the counts and
+grows the table if needed.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ _NEARLY = 5  # a table with less than this power of two's part of its room left 
 
 @njit
 def _entries(ctl):  # type: ignore[no-untyped-def]
-    """How many entries all have added to this worker's table."""
+    """The number of entries that all workers have added to this worker's table."""
     total = 0
     for other in range(peek(ctl, WORKERS)):
         peer = peek(peek(ctl, PEERS), other)
@@ -76,7 +76,7 @@ def _allot(ctl):  # type: ignore[no-untyped-def]
 
 @njit
 def has_places(ctl):  # type: ignore[no-untyped-def]
-    """Whether the tags of a wide table have enough bits to say which bucket (a power of two)."""
+    """True if a wide table's tags have enough bits to select a bucket (a power of two)."""
     return peek(ctl, BUCKETS) <= 1 << (64 - peek(ctl, INDEX_BITS))
 
 

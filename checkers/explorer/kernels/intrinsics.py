@@ -1,5 +1,4 @@
-"""What kernels need and Numba does not have: raw memory, prefetch, 128-bit products, calls through
-an address, and the atomic accesses that workers share.
+"""Intrinsics that Numba lacks: raw memory, prefetch, 128-bit products, indirect calls, atomics.
 
 Addresses, indices and counts are int64; words of states and hashes are uint64. Numba turns a mix of
 the two into floating point, so every crossing is one of these functions.
@@ -251,7 +250,7 @@ def _mask(builder: Any, flags: Any) -> Any:
 
 @intrinsic
 def matches(typing: Any, address: Any, bucket: Any, key: Any) -> Any:
-    """Which of the eight words of a bucket (a cache line) equal a key: a mask."""
+    """A mask of the words in a bucket (eight, one cache line) that equal a key."""
 
     def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
         line = _bucket(builder, args[0], args[1])
@@ -262,7 +261,7 @@ def matches(typing: Any, address: Any, bucket: Any, key: Any) -> Any:
 
 @intrinsic
 def known_and_free(typing: Any, address: Any, bucket: Any, key: Any) -> Any:
-    """Which words of a bucket equal a key, and (from bit 8 on) which are zero, in one reading.
+    """A mask of a bucket's words that equal a key and, from bit 8, of those that are zero.
 
     Read twice, a word that another worker fills in between could be neither.
     """
@@ -279,7 +278,7 @@ def known_and_free(typing: Any, address: Any, bucket: Any, key: Any) -> Any:
 
 @intrinsic
 def matches_above(typing: Any, address: Any, bucket: Any, shift: Any, key: Any) -> Any:
-    """Which of the eight words of a bucket equal a key in the bits from `shift` up: a mask."""
+    """A mask of the words in a bucket that equal a key from bit `shift` up."""
 
     def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
         shifts = _splat(builder, args[2])

@@ -1,9 +1,9 @@
 """Expanding level after level.
 
-Every worker expands the states that it has claimed (`claims.py`), and looks the fresh successors
-up batch by batch; those that are new it keeps. Workers meet (`meeting.py`) when a table is full,
-when the level ends, and when somebody has to return. What a worker has in hand then, the chunk of
-states and the pending batch, stays in its control block, and it goes on with it.
+Each worker expands the states that it has claimed (`claims.py`), looks successors up in batches,
+and keeps the new ones. Workers meet (`meeting.py`) when a table is full, the level ends, or one of
+them must return. The current chunk and the pending batch stay in the worker's control block, so it
+can resume.
 """
 
 from __future__ import annotations
@@ -77,7 +77,7 @@ _FOUND = 2  # and something that Python has to look at
 
 @njit
 def _looked_for(ctl):  # type: ignore[no-untyped-def]
-    """Whether steps have properties, which a step back to the same state has too."""
+    """True if there are step properties, which self-loops must satisfy too."""
     return peek(ctl, STEP_MASK) != 0 or peek(ctl, REFINEMENTS) != 0
 
 

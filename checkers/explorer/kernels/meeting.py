@@ -36,7 +36,7 @@ def line(ctl, worker, kind):  # type: ignore[no-untyped-def]
 
 @njit
 def common(ctl):  # type: ignore[no-untyped-def]
-    """Address of the line that belongs to nobody."""
+    """The address of the cache line that all workers share."""
     return line(ctl, peek(ctl, WORKERS), 0)
 
 
@@ -48,17 +48,17 @@ def pause(ctl):  # type: ignore[no-untyped-def]
 
 @njit
 def paused(ctl):  # type: ignore[no-untyped-def]
-    """Whether somebody waits in the next meeting."""
+    """True if a worker is waiting in the next meeting."""
     return acquire(common(ctl), SHARED_PAUSE) > peek(ctl, ROUND)
 
 
 @njit
 def _arrive(ctl, status):  # type: ignore[no-untyped-def]
-    """Say a status, and wait until all have. False when told to stop."""
+    """Post a status and wait for all workers. Returns False on a stop request."""
     number = peek(ctl, ROUND) + 1
     poke(ctl, ROUND, number)
     mine = line(ctl, peek(ctl, WORKER), MEETING)
-    # Nobody comes to the meeting after the next before all have read what was said in this one.
+    # No worker reaches the meeting after next until all have read the statuses of this one.
     poke(mine, MEETING_STATUS + number % 2, status)
     release(mine, MEETING_ARRIVED, number)
     for other in range(peek(ctl, WORKERS)):
@@ -74,7 +74,7 @@ def _arrive(ctl, status):  # type: ignore[no-untyped-def]
 
 @njit
 def _said(ctl, other):  # type: ignore[no-untyped-def]
-    """What a worker said in the last meeting."""
+    """The status that a worker posted in the last meeting."""
     return peek(line(ctl, other, MEETING), MEETING_STATUS + peek(ctl, ROUND) % 2)
 
 
@@ -91,7 +91,7 @@ def meet(ctl, status):  # type: ignore[no-untyped-def]
 
 @njit
 def gather(ctl, bits):  # type: ignore[no-untyped-def]
-    """Meet, each with some bits: those that anybody has, or -1 when told to stop."""
+    """Meet, and return the OR of all workers' bits, or -1 on a stop request."""
     if not _arrive(ctl, bits):
         return -1
     for other in range(peek(ctl, WORKERS)):

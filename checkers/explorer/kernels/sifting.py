@@ -1,7 +1,7 @@
 """Filters: of the successors of a state, those that this worker has not found a moment ago.
 
-A filter holds recent successors, each at the place its hash gives. It only spares work: what it
-forgets is looked up in the visited set.
+The filter is a direct-mapped cache of recent successors. It only saves work: a miss is looked up in
+the visited set.
 
 A narrow filter holds hashes, of which none is zero, so an empty one has seen nothing. A wide one
 holds states, and zero is a state: `prepare` sees to it that it has not been seen either.
@@ -78,7 +78,7 @@ def sift_wide(  # type: ignore[no-untyped-def]
 def sift(  # type: ignore[no-untyped-def]
     filter_, bits, raw, count, state, hashes, fill, states, words
 ):
-    """`sift_wide`, written out for a few numbers of words: what is known becomes straight code."""
+    """`sift_wide`, specialised for some state widths so that its loops unroll."""
     if words == 2:
         return sift_wide(filter_, bits, raw, count, state, hashes, fill, states, 2)
     if words == 3:

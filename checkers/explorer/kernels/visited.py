@@ -93,7 +93,7 @@ def tag_of(ctl, hashed):  # type: ignore[no-untyped-def]
 
 @njit
 def same(a, b, words):  # type: ignore[no-untyped-def]
-    """Whether two states of several words are equal."""
+    """Compare two multi-word states for equality."""
     for i in range(words):  # noqa: SIM110 - a kernel has no generators
         if load(a, i) != load(b, i):
             return False
@@ -119,7 +119,7 @@ def stored(ctl, entry, words):  # type: ignore[no-untyped-def]
 
 @njit
 def _admitted(ctl, state):  # type: ignore[no-untyped-def]
-    """Whether the constraint lets a state in. One outside is evaluated here: it is not kept."""
+    """Test the constraint. A rejected state is not stored, so its properties are checked here."""
     trap = ctl + 8 * TRAP
     inside = call2(peek(ctl, CONSTRAINT), state, trap)
     if peek(ctl, TRAP) != 0:
@@ -185,7 +185,7 @@ def _note_added(ctl, owner, entries, away):  # type: ignore[no-untyped-def]
 
 @njit
 def _room(ctl, owner):  # type: ignore[no-untyped-def]
-    """How many entries this worker may add to a table until it is to be looked at."""
+    """The number of entries that this worker may add to a table before its load is checked."""
     return peek(peek(ctl, ALLOWED), owner) - peek(peek(ctl, ADDED), owner)
 
 

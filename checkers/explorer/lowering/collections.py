@@ -32,7 +32,7 @@ Refuse = Callable[[], None]
 """Writes the code of a trap, which does not come back."""
 
 FULL = 2
-"""What the helpers that insert give where there is no room; 0 where all went well."""
+"""Returned by the insertion helpers when there is no room. Success is 0."""
 
 
 def element_layout(layout: Layout) -> Layout:
@@ -50,7 +50,7 @@ def element_layout(layout: Layout) -> Layout:
 
 
 def fitted(fn: Function, value: Value, layout: Layout) -> tuple[Bit, Value]:
-    """Whether an int is in the range of the layout, and the int (any, where it is not)."""
+    """Emit a range check. Returns the flag and the int, which is arbitrary if out of range."""
     if value.layout == layout:
         return True, value
     kind, given = layout.kind, value.layout.kind
@@ -68,7 +68,7 @@ def fitted(fn: Function, value: Value, layout: Layout) -> tuple[Bit, Value]:
 
 
 def contains(fn: Function, collection: Value, element: Value) -> Bit:
-    """Whether the element is in the set, bag or sequence."""
+    """Emit a membership test for a set, bag or sequence."""
     inside, item = fitted(fn, element, element_layout(collection.layout))
     match collection.layout:
         case Bits():
@@ -84,7 +84,7 @@ def contains(fn: Function, collection: Value, element: Value) -> Bit:
 
 
 def copies_of(fn: Function, bag: Value, element: Value) -> Word:
-    """How many copies of the element the bag has."""
+    """The number of copies of an element in a bag."""
     inside, item = fitted(fn, element, element_layout(bag.layout))
     layout = bag.layout
     assert isinstance(layout, Array)
@@ -254,7 +254,7 @@ def iterate_counts(fn: Function, bag: Value, body: Callable[[Value, Word, str], 
 
 
 def size(fn: Function, collection: Value) -> Word:
-    """How many elements; of a bag, with their copies."""
+    """The number of elements, counting a bag's copies."""
     match collection.layout:
         case Bits(small=True):
             return fn.ones(collection.raw)
@@ -277,7 +277,7 @@ def size(fn: Function, collection: Value) -> Word:
 
 
 def distinct(fn: Function, collection: Value) -> Word:
-    """How many distinct elements a set or bag has."""
+    """The number of distinct elements in a set or bag."""
     layout = collection.layout
     if not (isinstance(layout, Array) and isinstance(layout.kind, BagType)):
         return size(fn, collection)
@@ -527,7 +527,7 @@ def _combine_bits(fn: Function, how: str, a: Value, b: Value, layout: Bits) -> V
 
 
 def subset(fn: Function, a: Value, b: Value) -> Bit:
-    """Whether each element of the set `a` is in the set `b`."""
+    """Emit the test that the set `a` is a subset of `b`."""
     if isinstance(a.layout, Bits) and isinstance(b.layout, Bits):
         if a.layout.small:
             return fn.compare("eq", fn.without(a.raw, b.raw), 0)

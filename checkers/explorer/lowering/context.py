@@ -1,4 +1,4 @@
-"""What the lowering of a body knows: the function, where variables and locals are, the traps."""
+"""The state of lowering a body: its function, the locations of variables and locals, its traps."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ LOCAL_ROOM = 64
 
 
 NO_ROOM = "more elements at once than the explorer has room for"
-"""What is said where a local set has outgrown that: no bound of the spec is in the way."""
+"""The message for a local set that outgrows this room without violating a declared bound."""
 
 
 class TrapTable:
@@ -56,11 +56,11 @@ class TrapTable:
 class Context:
     """The lowering of one body into one function.
 
-    `variables` and `after` are the places of the state's variables. A local is a value (parameter,
-    bound variable) or a place (`Bind` and `Choose` targets, which change). `on_trap` is the block
-    that deals with the trap whose number is in `trap_slot`. `left_out` has a counter for each
-    bound of the model, where somebody counts. With `goes_on`, a step that runs into a trap is left
-    out, and those after it are taken.
+    `variables` and `after` locate the state variables. A local is a value (parameter, bound
+    variable) or a location (`Bind` and `Choose` targets, which change). `on_trap` is the block that
+    handles the trap numbered in `trap_slot`. `left_out` has a counter for each bound of the model,
+    if they are counted. With `goes_on`, a step that traps is skipped and later steps are still
+    taken.
     """
 
     fn: Function

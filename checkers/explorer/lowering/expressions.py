@@ -61,7 +61,7 @@ ENUMERATION_LIMIT = 2**24
 """Values of a type that compiled code runs through, at most."""
 
 LISTED = 4096
-"""The same for types whose values have no ordinals, such as sets with a capacity."""
+"""The corresponding limit for types without ordinals, such as sets with a capacity."""
 
 
 def lower(cx: Context, expr: Expr) -> Value:
@@ -207,15 +207,16 @@ def _look_for(cx: Context, binder: Binder, body: Expr, hit: str) -> None:
 
 
 def _lazy(source: Expr) -> bool:
-    """Whether the collection is gone through without being made."""
+    """True if the collection can be iterated without building it."""
     return isinstance(source, Apply) and source.op in (Op.DOMAIN, Op.RANGE)
 
 
 def narrowed(
     cx: Context, source: Value, name: str, kind: Type, conditions: list[Expr]
 ) -> tuple[Value, list[Expr]]:
-    """Of a collection the elements `name` that fulfil the first of the conditions, as far as
-    tables know these, and the conditions left to test.
+    """Filter a collection by the leading conditions on `name` that have lookup tables.
+
+    Returns the filtered collection and the remaining conditions.
     """
     if not isinstance(source.layout, Bits) or not conditions:
         return source, conditions
@@ -585,7 +586,7 @@ def each_of_type(cx: Context, kind: Type, body: Callable[[Value], None]) -> None
 
 
 def _each_listed(cx: Context, layout: Layout, body: Callable[[Value], None]) -> None:
-    """The same for a type without ordinals: its values are constants of the module."""
+    """Iterate over a type without ordinals. Its values are constants of the module."""
     fn = cx.fn
     table = fn.module.table(cx.tables.listed(layout))
     size = max(layout.words, 1)

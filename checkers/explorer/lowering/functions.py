@@ -50,7 +50,7 @@ from .symmetry import SymmetryFunctions
 from .text import Function, Module, Pointer, Word
 
 STOPPED = -1
-"""What an action's function gives where the buffer is full; `-2 - n` after a trap."""
+"""Returned by an action's function when the buffer is full. Trap `n` returns `-2 - n`."""
 
 AT_ONCE = 1024
 """An action with at most so many successors asks for room once, not for each of them."""
@@ -76,7 +76,7 @@ class SpecFunctions:
     module: Module
     traps: TrapTable
     abstract: bool = False
-    """Whether another spec refines this one: a step without an outcome then takes no other away."""
+    """True for the abstract spec of a refinement, where a trap skips only its own step."""
     tables: Tables = field(init=False)
     bounds: tuple[str, ...] = field(init=False)
 
@@ -252,7 +252,7 @@ def state_properties(spec: SpecIR) -> list[Property]:
 
 
 def excuses(spec: SpecIR) -> list[Property]:
-    """Where always-possible properties with a `when` ask nothing: bits behind the properties'."""
+    """The negated `when` conditions of always-possible properties, as extra predicates."""
     return [
         Property(item.name, item.kind, Apply(BOOL, Op.NOT, (item.when,)))
         for item in state_properties(spec)
@@ -319,7 +319,7 @@ class _Successors:
 
 
 def most_successors(action: Action) -> int | None:
-    """How many successors an action can have at most; None where choices make that unclear."""
+    """An upper bound on an action's successors, or None if it makes choices."""
     if has_choice(action.body):
         return None
     most = 1
@@ -346,9 +346,9 @@ def _split(action: Action) -> tuple[list[Require], list[Require], tuple[Stmt, ..
 class _Bindings:
     """Loops over the parameters of an action, with each guard as far outside as it can be.
 
-    A guard that may trap is evaluated only after those before it hold; others may overtake each
-    other. A guard that says which values the next parameter has becomes its loop, unless one before
-    it may trap for others. `known` is what the guards that hold by then tell.
+    A guard that may trap is evaluated only after the earlier ones hold; other guards may be
+    reordered. A guard that supplies the next parameter's values becomes its loop, unless an earlier
+    guard may trap for other values. `known` has the facts from the guards passed so far.
     """
 
     cx: Context
@@ -418,7 +418,7 @@ class _Bindings:
         return None
 
     def _too_many(self) -> bool:
-        """Whether there are too many bindings to try them all in each state."""
+        """True if there are too many bindings to enumerate in each state."""
         return math.prod(cardinality(one.type) for one in self.parameters) > MOST_TRIED
 
     def _members(

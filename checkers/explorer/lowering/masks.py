@@ -27,7 +27,7 @@ from .safety import safe
 MOST_ROWS = 1024
 MOST_WORDS = 4096
 MOST_EVALUATIONS = 40_000
-"""Of one table: combinations of keys, words in all, and what it may take to fill it."""
+"""Limits for one table: key combinations, total words, and evaluations to fill it."""
 
 _KEY = "key {}"
 _ELEMENT = "the element"

@@ -189,7 +189,7 @@ def equal(fn: Function, a: Value, b: Value) -> Bit:
 
 
 def monotone(layout: Layout) -> bool:
-    """Whether codes are ordered as the values are."""
+    """True if the encoding preserves the order of values."""
     match layout:
         case Struct(parts=parts):
             return layout.small and all(monotone(part.layout) for part in parts.values())
@@ -200,7 +200,7 @@ def monotone(layout: Layout) -> bool:
 
 
 def less(fn: Function, a: Value, b: Value) -> Bit:
-    """Whether `a` comes before `b` in the canonical order; of one layout."""
+    """Emit `a < b` in the canonical order. Both have the same layout."""
     if monotone(a.layout):
         how = "slt" if isinstance(a.layout, Scalar) else "ult"
         return fn.compare(how, a.raw, b.raw)

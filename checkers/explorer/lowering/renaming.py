@@ -43,7 +43,7 @@ UNROLLED = 128
 
 @cache
 def mentions(kind: Type, sort: Sort | None = None) -> bool:
-    """Whether values of the type can name a node of the sort; of any that permutes, without one."""
+    """True if the type can contain a node of the sort; by default, of any unordered sort."""
     match kind:
         case NodeType(own):
             return own == sort if sort is not None else not own.ordered and own.size > 1
@@ -60,8 +60,9 @@ def mentions(kind: Type, sort: Sort | None = None) -> bool:
 
 @dataclass(frozen=True)
 class Image:
-    """Where the element of an ordinal goes: `base` plus, for each node in it, `factor` times the
-    new number of the node; nodes as positions in the permutation.
+    """An element's ordinal after renaming: `base`, plus `factor` times each node's new number.
+
+    Nodes are given as positions in the permutation.
     """
 
     base: int
@@ -157,7 +158,7 @@ class Renaming:
         return target
 
     def images(self, kind: Type) -> list[Image] | None:
-        """Where each value of a small type goes; None where that is not a sum over its nodes."""
+        """The image of each value of a small type, or None if it is not linear in the nodes."""
         found = [self._image(kind, position) for position in range(cardinality(kind))]
         return None if None in found else [image for image in found if image is not None]
 

@@ -50,7 +50,7 @@ def _row(fn: Function, mask: Mask, words: int, number: Number) -> Pointer:
 
 
 def nonempty(fn: Function, bits: Value) -> Bit:
-    """Whether a dense set has an element."""
+    """Emit the test that a dense set is not empty."""
     if bits.layout.small:
         return fn.compare("ne", bits.raw, 0)
     word: Word = 0

@@ -1,4 +1,4 @@
-"""Which expressions cannot run into a trap, whatever the state: those may be evaluated early.
+"""Finds expressions that cannot trap in any state, and so may be evaluated early.
 
 Conservative: False only says that it is not known. What a condition has established is a *fact*:
 after `isinstance(m, Promise) and`, `m` is a Promise; after `x is not None and`, `x` is something.
@@ -42,7 +42,7 @@ NOTHING: Facts = frozenset()
 
 
 def safe(expr: Expr, facts: Facts = NOTHING) -> bool:
-    """Whether the expression has a value, given the facts."""
+    """True if the expression cannot trap, given the facts."""
     match expr:
         case Const() | Local() | Var():
             return True
@@ -72,7 +72,7 @@ def _in_turn(args: tuple[Expr, ...], facts: Facts, truth: bool) -> bool:
 
 
 def _established(test: Expr, truth: bool) -> Facts:
-    """What is known where a test has come out so."""
+    """The facts that follow from the outcome of a test."""
     match test:
         case Apply(op=Op.NOT, args=(inner,)):
             return _established(inner, not truth)
@@ -86,7 +86,7 @@ def _established(test: Expr, truth: bool) -> Facts:
 
 
 def _defined(expr: Apply, facts: Facts) -> bool:
-    """Whether an operator gives a value for values."""
+    """True if the operator itself cannot trap, given defined operands."""
     match expr.op:
         case Op.NARROW:
             name = expr.type.name if isinstance(expr.type, RecordType) else ""
@@ -108,7 +108,7 @@ def _defined(expr: Apply, facts: Facts) -> bool:
 
 
 def _has_room(kind: Type) -> bool:
-    """Whether a collection of the type is never too full to be made."""
+    """True if building a collection of this type cannot overflow."""
     match kind:
         case SetType(_, capacity):
             return capacity is None and _dense(kind)

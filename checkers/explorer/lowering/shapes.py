@@ -66,7 +66,7 @@ def tagged(fn: Function, layout: Layout, value: Value) -> Value:
 
 
 def has_variant(fn: Function, union: Value, name: str) -> Bit:
-    """Whether a union is the record of that name."""
+    """Emit the test that a union holds the named record."""
     if union.known:
         return name in union.known
     assert isinstance(union.layout.kind, UnionType)
@@ -110,7 +110,7 @@ def present(fn: Function, layout: Layout, value: Value) -> Value:
 
 
 def is_none(fn: Function, option: Value) -> Bit:
-    """Whether an option is None."""
+    """Emit the test that an option is None."""
     if option.known:
         return False
     if isinstance(option.layout, Nullable):

@@ -1,4 +1,4 @@
-"""Statements in continuation style: what follows a choice is the body of the choice's loop.
+"""Lowers statements in continuation style: the code after a choice is the body of its loop.
 
 `run(cx, body, next, then)` writes the statements, then what `then` writes; every path ends with a
 jump to the block `next` (or to the `next` of a choice inside, and from there, when the choices are

@@ -168,7 +168,7 @@ class Function:
 
     @property
     def reachable(self) -> bool:
-        """Whether what is written next is ever reached."""
+        """True if the next instruction is reachable."""
         return not self._ended
 
     def _write(self, line: str) -> None:

@@ -1,1 +1,1 @@
-"""Invariant inference: what else has to be said so that a property can be proved by induction."""
+"""Invariant inference: finds auxiliary invariants that make a property inductive."""

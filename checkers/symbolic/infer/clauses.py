@@ -1,8 +1,7 @@
-"""Candidates: what is true in all states that were seen, as short as it can be said.
+"""Candidate invariants: the shortest clauses that hold in all sampled states.
 
-A candidate is a clause, quantified over a few variables: for all of them, one literal or another
-is true. Of those that hold in every state, only the minimal ones are kept: what has a shorter one
-inside says less.
+A candidate is a disjunction of literals, universally quantified over a few variables. Only minimal
+clauses are kept, since a clause implies every longer one that contains it.
 """
 
 from __future__ import annotations
@@ -36,7 +35,7 @@ class Clause:
 
 @dataclass(frozen=True)
 class Template:
-    """What invariants may look like: how many `variables` and `literals` a clause has, at most."""
+    """The shape of candidates: the maximum number of `variables` and `literals` in a clause."""
 
     variables: int = 3
     literals: int = 3
@@ -63,7 +62,7 @@ def candidates(seen: Sequence[Truth], template: Template, clock: Clock) -> list[
 def weaker(
     truth: Truth, clauses: Iterable[Clause], template: Template, clock: Clock
 ) -> list[Clause]:
-    """What is left of clauses that are false in some state: with more literals, true in all.
+    """Extend refuted clauses with literals until they hold in all states.
 
     So a clause that says too much makes room for what it had kept out of the candidates. Raises
     OutOfTime.
@@ -89,7 +88,7 @@ def weaker(
 
 
 def failing(truth: Truth, clauses: Sequence[Clause]) -> list[bool]:
-    """Which clauses are false in some of the states."""
+    """The clauses that are false in at least one of the states."""
     falses: dict[tuple[tuple[str, ...], Literal], int] = {}
     found = []
     for clause in clauses:
@@ -116,7 +115,7 @@ def _atoms(grammar: Grammar, variables: tuple[str, ...]) -> Iterator[Literal]:
 
 
 def _falses(seen: Sequence[Truth], variables: tuple[str, ...], clock: Clock) -> dict[Literal, int]:
-    """Where each literal over some variables is false; quorums are not said to be missing."""
+    """The bit mask where each literal is false. Quorum literals are never negated."""
     whole = (1 << sum(truth.size(variables) for truth in seen)) - 1
     grammar = seen[0].grammar
     found = {}
@@ -160,7 +159,7 @@ def _covering(
 
 
 def _has_less(chosen: tuple[int, ...], found: set[tuple[int, ...]]) -> bool:
-    """Whether a smaller choice inside it is among those found."""
+    """True if a proper subset of the choice has already been found."""
     return any(
         part in found
         for size in range(1, len(chosen))

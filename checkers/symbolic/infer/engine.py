@@ -48,7 +48,7 @@ LEARNT = 1_000
 SECONDS = 300.0
 """The time limit where none is given."""
 TRIES = 8
-"""How often candidates that hold in small sizes only are dropped, before that is the answer."""
+"""The number of retries after dropping candidates that hold only in small sizes."""
 
 
 @dataclass(frozen=True)
@@ -156,7 +156,7 @@ class _Search:
             self.seen.append(Truth(Grammar(instance, kinds), there.states))
 
     def _purpose(self, *, proved: bool) -> str:
-        """What the invariants are good for, and how they were found."""
+        """Describe the purpose of the invariants and the method that found them."""
         goals = ", ".join(self.goals)
         what = f"Invariants with which every step keeps {goals}."
         if not proved:
@@ -234,7 +234,7 @@ def infer(
     if wrong:
         known = [name for name, kind in kinds.items() if kind is PropertyKind.ALWAYS]
         raise UsageError(
-            f"{wrong[0]} is no invariant of {instance.name} (invariants: {', '.join(known)})"
+            f"{wrong[0]} is not an invariant of {instance.name} (invariants: {', '.join(known)})"
         )
     clock = Clock(time_limit or SECONDS)
     with at_once():

@@ -1,4 +1,4 @@
-"""Which few of the candidates a property needs so that every step keeps them all.
+"""Selects a small set of candidates that is inductive together with the property.
 
 In one instance, where formulas are exact and answers quick. What is dropped, and why, is as in
 Houdini (Flanagan and Leino, 'Houdini, an Annotation Assistant for ESC/Java', FME 2001): a candidate
@@ -61,7 +61,7 @@ class Filter:
     queries: list[Query] = field(default_factory=list)
     progress: Callable[[str], None] | None = None
     best: tuple[Clause, ...] = ()
-    """The clauses chosen so far, for those who cannot wait."""
+    """The clauses chosen so far, as a partial result."""
 
     def __post_init__(self) -> None:
         self._semantics = self.grammar.instance.evaluator()
@@ -138,7 +138,7 @@ class Filter:
             chosen = [clause for clause in chosen if clause not in broken]
 
     def _weaker(self, state: State, clauses: Iterable[Clause]) -> list[Clause]:
-        """What clauses that are false in a state leave when they say less."""
+        """Weaken the clauses that are false in a state."""
         return weaker(Truth(self.grammar, (state,)), clauses, self.template, self.clock)
 
     def _false(self, state: State, clauses: Sequence[Clause]) -> list[Clause]:

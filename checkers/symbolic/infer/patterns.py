@@ -1,4 +1,4 @@
-"""What can be said of a state in one literal: statements with holes, made from variables' types.
+"""The grammar of literals: patterns with holes, derived from the types of the variables.
 
 A hole is filled by a variable that runs over nodes of a set or over the values of an ordered
 parameter. `Lease(token, client) in messages` is one with two holes; `newest < token` one with one.
@@ -44,7 +44,7 @@ from ....language.values import Value
 from ..prove.lifting import Ordered
 
 MEMBER = "member"
-"""What runs over the nodes that may be a quorum."""
+"""The bound variable over the members of a possible quorum."""
 
 MOST_FORMS = 24
 """Forms of the elements of one set that are looked at; the simplest come first."""
@@ -56,7 +56,7 @@ Filling = tuple[Value, ...]
 
 @dataclass(frozen=True)
 class Range:
-    """What a variable runs over: the values of `type`, written `source` in a spec.
+    """The range of a variable: the values of `type`, written `source` in a spec.
 
     These are the nodes of a set, or the values of an ordered parameter that all its types have.
     """
@@ -105,7 +105,7 @@ class _Term:
     holes: tuple[str, ...] = ()
 
     def moved(self, by: int) -> _Term:
-        """The same, with its holes numbered from `by`."""
+        """A copy with its holes numbered from `by`."""
         if not by or not self.holes:
             return self
         text = self.text.format(*(f"{{{n + by}}}" for n in range(len(self.holes))))
@@ -166,7 +166,7 @@ class Grammar:
     # --- Ranges ---
 
     def _ranges(self, instance: Instance) -> dict[str, Range]:
-        """For each node set and each ordered parameter: what a variable runs over."""
+        """The range for each node set and each ordered parameter."""
         found: dict[str, Range] = {}
         for sort in instance.ir.sorts:
             found[sort.name] = Range(NodeType(sort), f"spec.{sort.name}")
@@ -235,7 +235,7 @@ class Grammar:
     # --- Statements ---
 
     def _alike(self) -> Iterator[Pattern]:
-        """Of variables alone: that two are the same, that one comes before the other."""
+        """Patterns that compare two variables for equality or order."""
         for name, run in self.ranges.items():
             first, second = (Local(run.type, hole(number)) for number in (0, 1))
             same = Apply(BOOL, Op.EQ, (first, second))

@@ -1,4 +1,4 @@
-"""Clauses as invariants in Python, as somebody would write them beside a spec."""
+"""Formats clauses as readable Python invariants, to keep beside a spec."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def _imports(known: Mapping[str, type]) -> Iterator[str]:
 
 
 def _body(grammar: Grammar, clause: Clause) -> str:
-    """The clause as an implication: what is negated in it are the conditions."""
+    """Format a clause as an implication, with its negated literals as the premises."""
     names = _names(grammar, clause.variables)
     conditions: list[str] = []
     conclusions: list[str] = []

@@ -1,4 +1,4 @@
-"""Which statements are true where: patterns, filled with all values, over many states at once.
+"""Truth tables of patterns, for all bindings and many states at once.
 
 The truth of a statement over n states is an integer of n bits, so that "in every state" is one
 operation.
@@ -41,11 +41,11 @@ class Truth:
         self._known: dict[tuple[int, Filling], int] = {}
 
     def size(self, variables: Sequence[str]) -> int:
-        """How many bits say where something about variables is true: states times bindings."""
+        """The number of bits in a truth table: states times bindings."""
         return self.states * len(self.grammar.fillings(variables))
 
     def over(self, literal: Literal, variables: Sequence[str]) -> int:
-        """Where a literal's pattern is true: in the states of the first binding, the second, ..."""
+        """The truth table of a literal's pattern, ordered by binding and then by state."""
         found = 0
         for binding in reversed(self.grammar.fillings(variables)):
             bits = self._bits(literal.pattern, tuple(binding[place] for place in literal.at))
@@ -53,14 +53,14 @@ class Truth:
         return found
 
     def _bits(self, number: int, filling: Filling) -> int:
-        """In which states a filled pattern is true: looked at when somebody asks."""
+        """The states in which a filled pattern is true, computed on demand."""
         key = number, filling
         if key not in self._known:
             self._known[key] = self._over(self.grammar.patterns[number], filling)
         return self._known[key]
 
     def _over(self, pattern: Pattern, filling: Filling) -> int:
-        """What a statement does not read cannot change it: it is evaluated once a reading."""
+        """Evaluate a statement once for each distinct value of the variables that it reads."""
         read = sorted({self._names.index(name) for name in _variables(pattern.expr)})
         bound = {hole(number): value for number, value in enumerate(filling)}
         known: dict[tuple[Value, ...], bool] = {}

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 import z3
 
 MOST = 64
-"""Clauses that one `or` may become: what would make it more stays inside."""
+"""The most clauses that one `or` is distributed into. The rest stays nested."""
 
 
 @dataclass(frozen=True)
@@ -55,8 +55,8 @@ def opened(
 ) -> tuple[tuple[z3.ExprRef, ...], z3.BoolRef]:
     """The body of a quantifier, with variables that no other has: side by side, two are never one.
 
-    NOTE(names): what comes before a `!` is the name in the spec, which has none. What follows names
-    the stage that made the constant: no stage can bind what another one left free.
+    NOTE(names): the part before a `!` is the name in the spec, which cannot contain one. The rest
+    names the stage that made the constant, so that no stage captures another's free constants.
     """
     variables = tuple(
         z3.Const(

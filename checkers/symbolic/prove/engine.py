@@ -59,9 +59,9 @@ def prove(
 ) -> CheckResult:
     """Prove that invariants hold in instances of any size.
 
-    `properties` are conjuncts: all that do not follow from others have to be inductive together.
-    `build` makes the instance with other values of some parameters. `progress` is told what is
-    being done; `announce`, before anything is proved, whether Z3 can decide all of it.
+    `properties` are conjuncts: those not implied by others must be inductive together. `build`
+    makes the instance with other parameter values. `progress` receives the current activity;
+    `announce` learns before any proof if all queries are decidable.
 
     The verdict is HOLDS where all is proved, VIOLATED where an instance breaks a conjunct, else
     INCONCLUSIVE: the reason names conjunct and action. Raises UsageError for properties that are no
@@ -80,9 +80,9 @@ def prove(
     except Outside as outside:
         where = place_of(outside.span)
         raise UsageError(
-            f"{instance.name} cannot be proved for any number: first-order logic has no words for"
+            f"{instance.name} cannot be proved for any number: first-order logic cannot express"
             f" {outside}" + (f" ({where})" if where else "") + "; --engine induction may prove it"
-            " for the numbers at hand"
+            " for the given sizes"
             + "".join(f"; {name} is a fixed number: {why}" for name, why in found.reasons.items())
         ) from None
 
@@ -95,7 +95,7 @@ def _invariants(instance: Instance, names: Sequence[str]) -> tuple[Property, ...
         if name not in by_name or by_name[name].kind is not PropertyKind.ALWAYS:
             known = [p.name for p in instance.ir.properties if p.kind is PropertyKind.ALWAYS]
             raise UsageError(
-                f"--engine {ENGINE} proves invariants, and {name} is none of them"
+                f"--engine {ENGINE} proves invariants, and {name} is not one"
                 f" (invariants: {', '.join(known) or 'none'})"
             )
     return tuple(by_name[name] for name in names)
@@ -154,7 +154,7 @@ class _Proof:
         """Build the conditions, and say whether Z3 can decide them all."""
         items = self.claims.items
         for item in items:
-            self._say(f"what is to be proved of {item.item.name}")
+            self._say(f"proof obligations of {item.item.name}")
             self.clock.left()
             initial = Question(self.claims.initial(item), "the initial states")
             kept = [Question(one, one.action) for one in self.claims.kept(item, items)]
@@ -165,7 +165,7 @@ class _Proof:
                 self.announce(line)
 
     def _fragment(self) -> list[str]:
-        """Whether the conditions are in the decidable fragment, and what keeps some out of it."""
+        """Report if the conditions are in the decidable fragment, with a reason for any outside."""
         asked = [q for questions in self.conditions for q in questions if q.form is not None]
         outside: dict[frozenset[tuple[str, str]], list[Question]] = {}
         for question in asked:
@@ -190,7 +190,7 @@ class _Proof:
         for place in sorted(self.left):
             for question in self.conditions[place]:
                 self._ask(question, QUICK)
-        # Whoever looks for one thing that goes wrong need not wait for an answer about all others.
+        # One failure is enough: do not wait for the answers to all other queries.
         self._exemplify()
         for number in PATIENT:
             open_ = self._open()
@@ -202,7 +202,7 @@ class _Proof:
                     self._ask(question, [number])
 
     def _follows(self, place: int, rounds: Iterable[int]) -> bool:
-        """Whether a conjunct follows from the others that do not; then it needs no more."""
+        """Check if the remaining conjuncts imply this one, which then needs no induction."""
         item = self.claims.items[place]
         others = [one for at, one in enumerate(self.claims.items) if at in self.left - {place}]
         question = Question(self.claims.following(item, others), f"{item.item.name} follows")
@@ -226,7 +226,7 @@ class _Proof:
         """Look for what goes wrong, where that is not known from the instance at hand."""
         claims = {question.claim: question for question in self._open()}
         if claims and not self.evidence.violations:
-            self._say("looking for a small instance that shows what goes wrong")
+            self._say("looking for a small counterexample")
             self.examples.look(list(claims))
         for claim in self.examples.shown:
             self.answers[claims[claim]] = Answer.SAT
@@ -281,7 +281,7 @@ class _Proof:
                 "deadlock",
                 *bounds(self.instance.ir),
                 "liveness: that something happens in the end",
-                "that values keep to their bounds, and expressions have values, in other sizes",
+                "that values stay in their bounds, and expressions are defined, in other sizes",
             ),
             witnesses=self.evidence.witnesses,
             covered="proved"
@@ -322,7 +322,7 @@ class _Proof:
         return "; ".join([*dict.fromkeys(failed), *self.evidence.empty])
 
     def _assumptions(self) -> Iterator[str]:
-        """What the proof rests on, and how it was found."""
+        """Describe the proof's assumptions and method."""
         for axiom in self.claims.theory.logic.axioms():
             yield f"axiom: {axiom.sentence}"
         for name, value in self.found.fixed.items():

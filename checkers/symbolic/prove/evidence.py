@@ -18,7 +18,7 @@ STATES = 1_000_000
 
 @dataclass(frozen=True)
 class Evidence:
-    """What exploring the instance to a `depth` showed: `empty` has what makes a proof worthless."""
+    """The result of exploring the instance to `depth`. `empty` lists signs of a vacuous proof."""
 
     depth: int = 0
     violations: tuple[Violation, ...] = ()
@@ -30,7 +30,7 @@ class Evidence:
 def explored(
     instance: Instance, properties: Sequence[str], time_limit: float | None
 ) -> CheckResult:
-    """What the explorer says of an instance; raises KeyboardInterrupt."""
+    """Explore an instance. Raises KeyboardInterrupt."""
     with at_once():
         result = explore(instance, properties=properties, max_states=STATES, time_limit=time_limit)
     return result.ended()
@@ -59,12 +59,12 @@ def evidence(instance: Instance, items: tuple[Property, ...], time_limit: float 
     if idle and not broken:
         names = ", ".join(idle)
         if not result.depth:
-            empty.append("there is no initial state: what is proved says nothing")
+            empty.append("there is no initial state: the proof is vacuous")
         elif result.verdict is Verdict.INCONCLUSIVE:
             empty.append(
                 f"{names}: not among the steps of {result.distinct_states:,} states with {shown},"
-                " so that it is not known that what is proved says something: try a smaller size"
+                " so the proof may be vacuous: try a smaller size"
             )
         else:
-            empty.append(f"with {shown}, there is never a {names}: what is proved says little")
+            empty.append(f"with {shown}, there is never a {names}: the proof may be vacuous")
     return Evidence(result.depth, broken, dict(result.witnesses), tuple(lines), tuple(empty))

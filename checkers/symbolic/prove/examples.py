@@ -1,4 +1,4 @@
-"""What goes wrong where a proof fails, in the smallest instance that shows it.
+"""Finds the smallest concrete counterexample to a failed proof.
 
 Where Z3 says that something can go against a claim, it has a structure that no state of the spec
 need be like: functions may lack values there, and guards may have been left out. So the same is
@@ -29,7 +29,7 @@ from .obligations import Claim
 SECONDS = 30.0
 """For all instances together."""
 MOST = 4
-"""Nodes of a kind, and values of a parameter: what goes wrong mostly does so with few."""
+"""The largest node set or parameter tried. Most failures show in small sizes."""
 
 
 @dataclass
@@ -69,12 +69,12 @@ class Examples:
             self.seen.append(sizes)
 
     def lines(self) -> Iterator[str]:
-        """What there is to say of claims that no instance speaks against."""
+        """Describe the failed claims for which no small counterexample was found."""
         if self.seen and not self.found:
             shown = ", ".join(f"{name}={value}" for name, value in self.seen[-1].items())
             yield (
-                f"what is not proved is kept in {len(self.seen)} small instances (up to {shown}):"
-                " only larger ones can break it, or more can happen in the logic than in the spec"
+                f"unproved conjuncts are kept in {len(self.seen)} small instances (up to {shown}):"
+                " only larger ones can break them, or the logic over-approximates the spec"
             )
 
     def _smallest_first(self) -> Iterator[Mapping[str, int]]:
@@ -83,7 +83,7 @@ class Examples:
             yield dict(zip(self.sizes, sizes, strict=True))
 
     def _look(self, instance: Instance, claims: Sequence[Claim], clock: Clock) -> None:
-        """What goes against claims in one instance."""
+        """Look for counterexamples to the claims in one instance."""
         by_name = {item.name: item for item in instance.ir.properties}
         items = tuple(by_name[name] for name in dict.fromkeys(i.item.name for i in self.items))
         confirmed = Confirmation(instance, self.engine, items)
@@ -100,7 +100,7 @@ class Examples:
             self._judge(broken, confirmed, clock)
 
     def _judge(self, broken: Sequence[Broken], confirmed: Confirmation, clock: Clock) -> None:
-        """Whether the instance itself breaks something: it is small enough to explore."""
+        """Explore the small instance to see if a violation is reachable."""
         names = [item.name for item in confirmed.properties]
         result = explored(confirmed.instance, names, clock.left())
         self.found |= {v.property: v for v in result.violations if v.property in names}

@@ -1,4 +1,4 @@
-"""What expressions of a spec without sizes mean in first-order logic."""
+"""Translates the expressions of a size-independent spec to first-order logic."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ from .values import (
 
 @dataclass(frozen=True)
 class Frame:
-    """What names stand for.
+    """The environment of locals and state variables.
 
     It never changes: sets and maps read it when they are asked, which may be after later steps.
     """
@@ -71,16 +71,16 @@ class Frame:
     locals: Mapping[str, Meaning] = field(default_factory=dict)
 
     def binding(self, name: str, value: Meaning) -> Frame:
-        """The same with a local that has this value."""
+        """A copy with one local bound."""
         return replace(self, locals={**self.locals, name: value})
 
     def storing(self, name: str, value: Meaning) -> Frame:
-        """The same with a variable that has this value."""
+        """A copy with one state variable set."""
         return replace(self, variables={**self.variables, name: value})
 
 
 class Expressions:
-    """Gives expressions their meaning; raises `Outside` where the logic has no words for one."""
+    """Translates expressions. Raises `Outside` for one that the logic cannot express."""
 
     def __init__(self, meanings: Meanings) -> None:
         self.meanings = meanings
@@ -126,7 +126,7 @@ class Expressions:
             case OptionType():
                 return Optional(False, None)
             case Unsteady():
-                raise Outside("a number that depends on how many there are")
+                raise Outside("a number that depends on the instance's sizes")
             case Ordered(parameter, _, above) if value == LIMIT:
                 is_number = parameter in self.meanings.extents
                 return End(parameter, above) if is_number else HowMany(parameter, above)
@@ -135,7 +135,7 @@ class Expressions:
         raise Outside("a literal of this type")
 
     def _run(self, body: tuple[Stmt, ...], frame: Frame) -> Frame:
-        """What names stand for after the statements of a `Do`, which change locals only."""
+        """The frame after the statements of a `Do`, which change only locals."""
         for stmt in body:
             match stmt:
                 case Bind(name, _, value):
@@ -157,7 +157,7 @@ class Expressions:
     def merged(
         self, condition: Bit, then: Mapping[str, Meaning], otherwise: Mapping[str, Meaning]
     ) -> Mapping[str, Meaning]:
-        """Names after two ways: what only one of them knows cannot be read after the other."""
+        """Merge two branches. A name bound in only one is never read after the other."""
         found = {**otherwise, **then}
         for name in then.keys() & otherwise.keys():
             found[name] = self.meanings.chosen(condition, then[name], otherwise[name])
@@ -211,7 +211,7 @@ class Expressions:
         return less if expr.op is Op.LT else bits.negation(less)
 
     def _earlier(self, kind: EnumType, first: Meaning, second: Meaning) -> Bit:
-        """Whether a member is defined before another."""
+        """The formula that one member is defined before another."""
         members = [self._literal(kind, name) for name in kind.members]
         is_first = [self.meanings.equal(first, member) for member in members]
         is_second = [self.meanings.equal(second, member) for member in members]
@@ -344,7 +344,7 @@ class Expressions:
         if expr.op is Op.RANGE:
             return self._range(expr, args)
         if not isinstance(first, SetOf):
-            raise Outside(f"the operator {expr.op.value} of what is no set")
+            raise Outside(f"the operator {expr.op.value} of something other than a set")
         match expr.op:
             case Op.CONTAINS:
                 return first.contains(args[1])
@@ -458,7 +458,7 @@ class Expressions:
     def _source(self, binder: Binder, frame: Frame) -> SetOf:
         source = self.value(binder.source, frame)
         if not isinstance(source, SetOf):
-            raise Outside("a collection that is no set")
+            raise Outside("a collection that is not a set")
         return source
 
     def _condition(self, binder: Binder, frame: Frame, element: Meaning) -> Bit:
@@ -467,7 +467,7 @@ class Expressions:
         return self.bit(binder.condition, frame.binding(binder.name, element))
 
     def _some(self, binders: tuple[Binder, ...], frame: Frame, body: Callable[[Frame], Bit]) -> Bit:
-        """Whether the body holds for some binding."""
+        """Quantify the body existentially over the binders."""
         if not binders:
             return body(frame)
         first, rest = binders[0], binders[1:]
@@ -503,7 +503,7 @@ def united(first: SetOf, second: SetOf) -> SetOf:
 def element_of(kind: Any) -> Any:
     """The element type of a set type."""
     if not isinstance(kind, SetType):
-        raise Outside("a collection that is no set")
+        raise Outside("a collection that is not a set")
     return kind.element
 
 

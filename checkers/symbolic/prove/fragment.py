@@ -1,4 +1,4 @@
-"""Whether a question to Z3 is in a fragment for which it always finds an answer.
+"""Checks that a query is in a fragment that Z3 can decide.
 
 Formulas in which sorts can be put in an order, such that whatever depends on universally quantified
 variables is of a later sort than they are, have finite models if they have any: the stratified
@@ -44,10 +44,10 @@ def obstacle(formulas: Iterable[z3.BoolRef]) -> list[Dependence]:
 def _dependences(
     formula: z3.BoolRef, universal: tuple[z3.ExprRef, ...], names: Iterator[int]
 ) -> Iterator[Dependence]:
-    """What depends on the universally quantified variables around a formula.
+    """The dependences of a formula on the enclosing universal variables.
 
-    There are no functions in it but those to enumerations (`Relational`): what is finite can be
-    written out, and is no obstacle.
+    After `Relational`, the only functions left map to enumerations. These are finite, and do not
+    affect decidability.
     """
     if z3.is_quantifier(formula):
         variables, inside = opened(formula, names)
@@ -66,7 +66,7 @@ def _dependences(
 
 
 def _is_open(variable: z3.ExprRef) -> bool:
-    """Whether its sort may have any number of values."""
+    """True if its sort is unbounded."""
     return bool(variable.sort().kind() == z3.Z3_UNINTERPRETED_SORT)
 
 

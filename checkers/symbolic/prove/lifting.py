@@ -1,4 +1,4 @@
-"""A spec without its sizes: what the IRs of instances of different sizes have in common.
+"""Generalises a spec over its sizes, by comparing the IRs of instances of different sizes.
 
 Sizes are literals in the IR, so the IR is taken at several sizes and compared: the smallest, the
 next larger one, and a much larger one. A type of integers whose upper end moves with a parameter
@@ -89,7 +89,7 @@ class _Sample:
 def lifted(instance: Instance, build: Build, properties: Sequence[str] | None = None) -> Lifted:
     """Forget the sizes of an instance; raises NotGeneric where the spec depends on them.
 
-    Of the properties, those of these names are looked at; None: all.
+    Only the named properties are considered; None selects all.
     """
     nodes = tuple(sort.name for sort in instance.ir.sorts)
     sizes = {name: value for name, value in instance.parameters.items() if type(value) is int}
@@ -162,7 +162,7 @@ def _at(span: Span | None) -> str:
 
 
 def _why_fixed(ours: SpecIR, samples: Sequence[_Sample], name: str, size: int) -> str | None:
-    """Why a number is more than the upper end of types and ranges; None where it is just that.
+    """The reason that a parameter is more than an upper bound of types and ranges, or None.
 
     Empty where it is none at all.
     """
@@ -236,7 +236,7 @@ class _Lift:
         return self._same(ir, others, None)
 
     def _same(self, one: Any, others: Sequence[Any], span: Span | None) -> Any:
-        """What an object has in common with the objects in its place."""
+        """Generalise an object and its counterparts in the samples."""
         if isinstance(one, Apply) or any(isinstance(other, Apply) for other in others):
             one, others = _plain(one), [_plain(other) for other in others]
         match one:

@@ -66,8 +66,8 @@ class Logic:
     def formula(self) -> Iterator[None]:
         """Within it, a formula is made that shares no variable with others.
 
-        Their names begin anew: what says the same of two states is then the same formula, and what
-        a step leaves alone needs no solver.
+        Variable names restart for each formula. A conjunct that a step does not affect is then the
+        same formula in both states, and needs no solver.
         """
         before, self._variables = self._variables, 0
         try:
@@ -78,7 +78,7 @@ class Logic:
     # --- Orders ---
 
     def less(self, sort: str, first: z3.ExprRef, second: z3.ExprRef) -> Bit:
-        """Whether the first comes before the second in the order of a sort."""
+        """The formula for `<` in the order of a sort."""
         if first.eq(second):
             return False
         return self.order(sort)(first, second)
@@ -95,7 +95,7 @@ class Logic:
         self._certain[sort] = max(value, self._certain.get(sort, value))
 
     def there(self, sort: str, value: int) -> Bit:
-        """Whether a small number is among the values of an ordered parameter."""
+        """The formula that a small number is among the values of an ordered parameter."""
         if value <= self._certain[sort]:
             return True
         return z3.Bool(f"{sort} has {value}")
@@ -119,7 +119,7 @@ class Logic:
     # --- Quorums ---
 
     def member(self, sort: str, quorum: z3.ExprRef, node: z3.ExprRef) -> z3.BoolRef:
-        """Whether a node is in a quorum."""
+        """The formula that a node is in a quorum."""
         if sort not in self._quorums:
             quorums = self.quorums(sort)
             self._quorums[sort] = z3.Function(
@@ -134,7 +134,7 @@ class Logic:
     # --- Axioms ---
 
     def axioms(self) -> list[Axiom]:
-        """What is assumed of all that has been used so far."""
+        """The axioms for all symbols used so far."""
         found = []
         for sort, order in self.orders.items():
             found.append(Axiom(f"{sort} are totally ordered", self._total_order(sort, order)))
@@ -199,7 +199,7 @@ _names: list[str] = []
 
 
 def exists(variables: Sequence[z3.ExprRef], body: Bit) -> Bit:
-    """Whether the body holds for some values of the variables; every sort has a value."""
+    """Quantify a body existentially. Every sort is non-empty."""
     variables, body = _solved(list(variables), body)
     if isinstance(body, bool) or not variables:
         return body
@@ -213,7 +213,7 @@ def exists(variables: Sequence[z3.ExprRef], body: Bit) -> Bit:
 
 
 def forall(variables: Sequence[z3.ExprRef], body: Bit) -> Bit:
-    """Whether the body holds for all values of the variables."""
+    """Quantify a body universally."""
     return bits.negation(exists(variables, bits.negation(body)))
 
 
@@ -267,7 +267,7 @@ def _apart(variables: Iterable[z3.ExprRef], body: Bit) -> tuple[Bit, Bit]:
 
 
 def occurs(variable: z3.ExprRef, term: Bit) -> bool:
-    """Whether a variable is somewhere in a term."""
+    """True if a variable occurs in a term."""
     if isinstance(term, bool):
         return False
     seen: set[int] = set()

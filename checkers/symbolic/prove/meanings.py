@@ -35,7 +35,7 @@ class Meanings(Unknowns):
     # --- Comparison ---
 
     def equal(self, first: Meaning, second: Meaning) -> Bit:
-        """Whether two values are the same."""
+        """The formula that two values are equal."""
         match first, second:
             case Individual(_, term), Individual(_, other):
                 return _same_term(term, other)
@@ -87,7 +87,7 @@ class Meanings(Unknowns):
         )
 
     def less(self, first: Meaning, second: Meaning) -> Bit:
-        """Whether the first is below the second, in an ordered type."""
+        """The formula for `<` in an ordered type."""
         match first, second:
             case Number(value), Number(other):
                 return value < other
@@ -138,7 +138,7 @@ class Meanings(Unknowns):
         )
 
     def _earlier(self, sort: str, first: z3.ExprRef, second: z3.ExprRef) -> Bit:
-        """Whether a node has a lower rank, or a member of an enumeration stands before another."""
+        """Compare nodes by rank, or members of an enumeration by position."""
         kind = first.sort()
         if kind.kind() != z3.Z3_DATATYPE_SORT:
             return self.logic.less(sort, first, second)
@@ -158,7 +158,7 @@ class Meanings(Unknowns):
         raise Outside("two ordered values of which one has a number added")
 
     def _before_end(self, parameter: str, term: z3.ExprRef, above: int) -> Bit:
-        """Whether a point is below its parameter plus a number."""
+        """The formula that a point is below its parameter plus an offset."""
         match above - self.extents[parameter].above:
             case 0:
                 return self.logic.less(parameter, term, self.logic.largest(parameter))
@@ -167,7 +167,7 @@ class Meanings(Unknowns):
         raise Outside(f"{parameter} where there are values above it")
 
     def _reaches(self, parameter: str, above: int, value: int) -> Bit:
-        """Whether a parameter plus a number is a number, or more."""
+        """The formula that a parameter plus an offset is at least a given number."""
         extent = self.extents[parameter]
         last = value + extent.above - above  # a value of the parameter, if it is so
         return last <= extent.low or self.numbered(parameter, last)[0]
@@ -175,7 +175,7 @@ class Meanings(Unknowns):
     # --- How many ---
 
     def _as_many(self, first: Meaning, second: Meaning) -> Bit:
-        """Whether the first is no less than the second, where one of them is a count."""
+        """The formula for `>=` when one operand is a count."""
         match first, second:
             case Count(), Number(value) if value <= 0:
                 return True
@@ -198,7 +198,7 @@ class Meanings(Unknowns):
         raise Outside("how many elements a set has, other than none or all")
 
     def is_empty(self, of: SetOf) -> Bit:
-        """Whether a set has no element."""
+        """The formula that a set is empty."""
         return self.for_all(of.element, lambda item: bits.negation(of.contains(item)))
 
     # --- Merging ---
@@ -275,7 +275,7 @@ class Meanings(Unknowns):
 
 
 def _is_of(of: SetOf, sort: str) -> bool:
-    """Whether a set is one of nodes of a sort."""
+    """True if a set's elements are nodes of the sort."""
     return isinstance(of.element, NodeType) and of.element.sort.name == sort
 
 
@@ -288,7 +288,7 @@ def _same_term(first: z3.ExprRef, second: z3.ExprRef) -> Bit:
 
 
 def _is_member(term: z3.ExprRef) -> bool:
-    """Whether a term is a certain member of an enumeration."""
+    """True if a term is a constant member of an enumeration."""
     return bool(
         term.sort().kind() == z3.Z3_DATATYPE_SORT and term.decl().kind() == z3.Z3_OP_DT_CONSTRUCTOR
     )

@@ -1,4 +1,4 @@
-"""What a proof consists of: a conjunct holds at the start, follows, or is kept by an action."""
+"""Proof obligations: a conjunct holds initially, is implied, or is preserved by an action."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .theory import Theory
 
 @dataclass(frozen=True, eq=False)
 class Claim:
-    """What goes against the proof, if all of it can be true together: `bad`, and the `given`.
+    """An obligation, which fails if `bad` and `given` are satisfiable together.
 
     `action` is empty for the start. `bad` is None where it certainly cannot be.
     """
@@ -32,7 +32,7 @@ class Claim:
     def formulas(
         self, cut: frozenset[tuple[str, str]] = frozenset(), *, few: bool = False
     ) -> tuple[z3.BoolRef, ...]:
-        """What is put to Z3, as clauses; `cut` as in `Relational`.
+        """The query for Z3, as clauses. See `Relational` for `cut`.
 
         With `few`, of the given only what is about nothing else than `bad` is: fewer premises, so
         that what follows from them follows.
@@ -106,7 +106,7 @@ class Claims:
 
 
 def _alike(one: Bit, other: Bit) -> bool:
-    """Whether two formulas are written the same: then a step has left alone what they are about."""
+    """True if two formulas are syntactically equal, so the step cannot have affected them."""
     if isinstance(one, bool) or isinstance(other, bool):
         return one is True or (isinstance(other, bool) and one is other)
     return bool(one.eq(other))

@@ -61,7 +61,7 @@ def second_opinion(
 
 
 def _told(instance: Instance, sizes: Mapping[str, int], result: CheckResult) -> OtherSize:
-    """What a search says; raises InternalDisagreement where it breaks what was proved."""
+    """Summarise a search. Raises InternalDisagreement if it contradicts the proof."""
     broken = [violation for violation in result.violations if violation.kind != "bounds"]
     if broken:
         names = ", ".join(dict.fromkeys(violation.property for violation in broken))

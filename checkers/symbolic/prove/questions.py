@@ -25,7 +25,7 @@ PATIENT = range(2, len(SECONDS))
 
 
 class Question:
-    """Whether something can go against a claim.
+    """A satisfiability query for one claim.
 
     `form` is built once; None where certainly nothing can. `circle` is what keeps it out of the
     decidable fragment.

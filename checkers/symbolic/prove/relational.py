@@ -1,4 +1,4 @@
-"""Functions of a state as relations: what keeps proofs within the decidable fragment.
+"""Encodes state functions as relations, to keep proofs in the decidable fragment.
 
 A map from acceptors to ballots is a function, and every function is a way from one sort to another:
 if there is a way back, Z3 may search for ever. A formula about `f(x)` says the same as one about
@@ -35,9 +35,9 @@ class Relational:
     `orders` has the order of each sort that has one. A function with ordered values becomes two
     relations: of what is below its value, with and without the value itself.
 
-    `cut` has pairs of sorts: what exists of the second for every value of the first is then said
-    only of values that the formula names: again more states than the spec has, in formulas whose
-    questions Z3 can answer. (Feldman, Padon, Immerman, Sagiv and Shoham, 'Bounded Quantifier
+    `cut` lists pairs of sorts. A forall-exists alternation from the first to the second is
+    instantiated only for the terms in the formula. This over-approximates the spec's states, and
+    keeps the query decidable. (Feldman, Padon, Immerman, Sagiv and Shoham, 'Bounded Quantifier
     Instantiation for Checking Inductive Invariants', TACAS 2017.)
     """
 
@@ -136,7 +136,7 @@ class Relational:
     # --- Bounded instantiation ---
 
     def _postponed(self, formula: z3.BoolRef, used: list[z3.ExprRef]) -> z3.BoolRef:
-        """What exists for all values of variables, as a relation of these."""
+        """Replace an existential under universal variables by a relation over them."""
         name = f"some!{len(self._promises)}"
         relation = z3.Function(name, *(v.sort() for v in used), z3.BoolSort())
         self._promises.append(_Promise(relation, used, formula))
@@ -247,7 +247,7 @@ class Relational:
         return self._ordered(applied.decl())[0](*applied.children(), value)
 
     def _ordered(self, function: z3.FuncDeclRef) -> tuple[z3.FuncDeclRef, z3.FuncDeclRef]:
-        """What is below a function's value, with and without the value itself."""
+        """The relations "below the function's value", strict and non-strict."""
         least, above = self._relation(function, "at least"), self._relation(function, "above")
         if self._is_new(function):
             less = self.orders[function.range().name()]
@@ -297,7 +297,7 @@ def _is_exists(formula: z3.ExprRef) -> bool:
 
 
 def _is_connective(formula: z3.ExprRef) -> bool:
-    """Whether it is an equality or a choice of truth values."""
+    """True for an equality or an if-then-else over Booleans."""
     if z3.is_eq(formula):
         return bool(z3.is_bool(formula.arg(0)))
     return bool(z3.is_app(formula) and formula.decl().kind() == z3.Z3_OP_ITE)

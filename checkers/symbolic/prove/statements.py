@@ -1,6 +1,6 @@
-"""What actions of a spec without sizes do, in first-order logic.
+"""Translates the actions of a size-independent spec to first-order logic.
 
-A guard that the logic has no words for is left out, and a value that it has no words for may be
+A guard that the logic cannot express is left out, and a value that it cannot express may be
 any: then more can happen than in the spec, so that what is proved holds of the spec too. What was
 left out is noted (`Body.left_out`), with its place.
 """
@@ -36,7 +36,7 @@ from .values import Loose, MapOf, Meaning, Number, Optional, Outside, SetOf
 
 @dataclass(frozen=True)
 class LeftOut:
-    """A piece of an action that the logic has no words for, and what stands for it."""
+    """A piece of an action that the logic cannot express, and what stands for it."""
 
     what: str
     instead: str
@@ -125,7 +125,7 @@ class Statements:
         return f"{self._name}.{self._unknowns}.{what}"  # no parameter begins with a digit
 
     def _stored(self, value: Expr, kind: Any, made: Body) -> Meaning:
-        """A value for a place of a type; any, where the logic has no words for it."""
+        """A value for a place of a type; any, where the logic cannot express it."""
         try:
             found = self._kept(self._expressions.value(value, made.frame), kind, made)
             self._meanings.require_words(found)
@@ -135,7 +135,7 @@ class Statements:
             return self._meanings.unknown(kind, self._fresh("any"))
 
     def _temporary(self, value: Expr, kind: Any, made: Body) -> Meaning:
-        """The same for a local, which no declared bound applies to."""
+        """Prepare a value for a local, to which no declared bound applies."""
         try:
             found = self._expressions.value(value, made.frame)
             if checked(found)[1] is found:  # A loose number stays one.
@@ -185,7 +185,7 @@ class Statements:
         binder = stmt.binder
         source = self._expressions.value(binder.source, made.frame)
         if not isinstance(source, SetOf):
-            raise Outside("a choice out of what is no set", stmt.span)
+            raise Outside("a choice out of something other than a set", stmt.span)
         element = self._meanings.unknown(binder.type, self._fresh(binder.name))
         path = bits.every(self._path)
         made.enabled.append(bits.implies(path, self._meanings.fits(element, binder.type)))

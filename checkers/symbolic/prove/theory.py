@@ -18,7 +18,7 @@ from .values import Meaning, Outside
 
 @dataclass(frozen=True, eq=False)
 class World:
-    """A state: what each variable stands for. `fits`: these are values of their types."""
+    """A symbolic state. `fits` says that each variable has a value of its type."""
 
     variables: Mapping[str, Meaning]
     fits: tuple[Bit, ...] = ()

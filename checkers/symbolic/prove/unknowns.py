@@ -63,7 +63,7 @@ class Unknowns(ABC):
     # --- Ordered values ---
 
     def within(self, kind: Ordered, term: z3.ExprRef, *, exactly: bool = False) -> Bit:
-        """Whether a point is in its type, or in one with larger values too if not `exactly`.
+        """The formula that a point is in its type. The upper bound applies only if `exactly`.
 
         Raises Outside where exactly that cannot be said.
         """
@@ -99,7 +99,7 @@ class Unknowns(ABC):
         return point
 
     def numbered(self, parameter: str, value: int) -> tuple[Bit, Point]:
-        """Whether a number is among the values of a parameter, and as a point if it is."""
+        """The condition that a number is a value of a parameter, and the corresponding point."""
         low = self.extents[parameter].low
         if value - low > MOST:
             raise Outside(f"{value} among the values of {parameter}")
@@ -225,7 +225,7 @@ class Unknowns(ABC):
                 raise Outside(f"a set or map over {describe(kind)}")
 
     def fits(self, value: Meaning, kind: Any, *, exactly: bool = False) -> Bit:
-        """Whether a value keeps to the least values of its types, at all keys if it is a map.
+        """The formula that a value respects its types' lower bounds, at every key of a map.
 
         `exactly`: to all values of its types; see `within`.
         """
@@ -251,7 +251,7 @@ class Unknowns(ABC):
         return True
 
     def _elements_fit(self, element: Any, value: SetOf) -> Bit:
-        """What is in a set keeps to the least values of its type."""
+        """The formula that a set's elements respect their type's lower bounds."""
         return bits.every(
             forall(case.variables, bits.implies(value.contains(case.value), case.fits))
             for case in self.cases(element)
@@ -319,7 +319,7 @@ class Unknowns(ABC):
     # --- Quantifiers ---
 
     def for_all(self, kind: Any, body: Callable[[Meaning], Bit]) -> Bit:
-        """Whether the body holds for all values of a type."""
+        """Quantify a body over all values of a type."""
         return bits.every(
             forall(case.variables, bits.implies(case.fits, body(case.value)))
             for case in self.cases(kind)

@@ -1,4 +1,4 @@
-"""Values of first-order logic: what expressions of a spec without sizes stand for.
+"""First-order values of the expressions in a size-independent spec.
 
 Sets and maps are what they answer: a set whether something is in it, a map what it has at a key. A
 state variable answers with relations and functions that nothing is known of.
@@ -27,7 +27,7 @@ from .lifting import Ordered
 
 
 class Outside(Exception):
-    """Something that the logic has no words for: what, and where it is written."""
+    """A construct that cannot be expressed in first-order logic, with its position."""
 
     def __init__(self, what: str, span: Span | None = None) -> None:
         super().__init__(what)
@@ -81,7 +81,7 @@ class End:
 
 @dataclass(frozen=True)
 class HowMany:
-    """How many nodes of a sort there are, plus a number."""
+    """The size of a sort, plus an offset."""
 
     sort: str
     above: int
@@ -89,7 +89,7 @@ class HowMany:
 
 @dataclass(frozen=True, eq=False)
 class Count:
-    """How many elements a set has."""
+    """The cardinality of a set."""
 
     of: SetOf
 
@@ -127,7 +127,7 @@ class SetOf:
 
 @dataclass(frozen=True, eq=False)
 class MapOf:
-    """A map: what it has at a key."""
+    """A map, as a function from key to value."""
 
     key: Any
     value: Any

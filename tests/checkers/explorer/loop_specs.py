@@ -271,7 +271,7 @@ class RoomForSome(Base):
 
 
 class RoomInSet(Base):
-    """Who is there needs no room, but is refused once the others are in."""
+    """An existing member needs no room, but is refused once the others are in."""
 
     guests: Annotated[Set[Node], at_most(3)] = empty()
 
@@ -292,7 +292,7 @@ class Overwritten(Base):
 
 
 class StopsBeforeNothing(Base):
-    """Where another node comes first, its entry is asked for, and is not there."""
+    """If another node comes first, the loop reads its missing entry."""
 
     logs: Map[Node, Annotated[Seq[Small], at_most(1)]] = each(empty())
 

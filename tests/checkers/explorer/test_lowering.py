@@ -1,4 +1,4 @@
-"""What compiled code does beyond agreeing with the evaluator on generated specs."""
+"""Behaviour of compiled code that the generated specs do not cover."""
 
 from __future__ import annotations
 

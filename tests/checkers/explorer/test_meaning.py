@@ -1,4 +1,4 @@
-"""What changes the meaning of a spec, and what does not: on a user's spec, edited as text."""
+"""Text edits to a user's spec that do and do not change its meaning."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What symmetry does to specs whose loops run over interchangeable nodes."""
+"""Symmetry reduction of specs that loop over interchangeable nodes."""
 
 from __future__ import annotations
 

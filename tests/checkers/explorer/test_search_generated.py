@@ -48,7 +48,7 @@ def expected_refinements(instance: Instance, found: Found) -> dict[str, int]:
 
 
 def unevaluated(instance: Instance) -> list[str]:
-    """What the reference search leaves out: always-possible properties and refinements."""
+    """The properties that the reference search skips: always-possible ones and refinements."""
     possible = PropertyKind.ALWAYS_POSSIBLE
     names = [item.name for item in instance.ir.properties if item.kind is possible]
     return names + [item.name for item in instance.ir.refinements]

@@ -1,4 +1,4 @@
-"""What the code of a spec shows to be symmetric, against all renamings of random states."""
+"""The symmetry analysis, checked against all renamings of random states."""
 
 from __future__ import annotations
 

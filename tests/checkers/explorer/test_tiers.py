@@ -77,8 +77,9 @@ class Switch(Upgrade):
 
 
 def explored(spec: Instance, at: int, folder: Path, **options: Any) -> tuple[CheckResult, int]:
-    """What comes of a search in small steps that switches at a call, and how many calls there
-    were. Of a spec, code is made once, and kept in the folder.
+    """Search in small steps, switching code at one call. Returns the result and the call count.
+
+    Each spec is compiled once and cached in the folder.
     """
 
     class SwitchThen(Switch):

@@ -1,4 +1,4 @@
-"""What no engine can hold is refused as an error of the spec, at the line that has to change."""
+"""Specs too large for any engine are rejected, at the line that has to change."""
 
 from __future__ import annotations
 

@@ -230,7 +230,7 @@ class Never(Spec):
 
     @start
     def begin(self) -> None:
-        """What it needs is never so."""
+        """Its guard is never true."""
         require(self.at > 0)
 
     @invariant

@@ -67,7 +67,7 @@ class Tickets(Spec):
 
     @invariant
     def counted(self) -> bool:
-        """Who waits has bought, and was not served; all numbers are in their range."""
+        """A waiting customer has bought and was not served; all numbers are in range."""
         return self.served + sum(1 for c in self.clients if self.waits[c]) == self.sold and (
             self.sold <= self.most
         )
@@ -128,7 +128,7 @@ def test_without_the_auxiliary_invariant_the_action_is_named() -> None:
     assert (len(step.trace), step.trace.meta.property_kind) == (2, "inductive")
     assert step.trace.labels[0].action == "serve"
     assert "self.served <= self.sold" in step.message
-    assert "is no reachable state" in step.message
+    assert "is not reachable" in step.message
     line = next(o.place for o in found.obligations if o.action == "serve")
     assert line.startswith("symbolic/test_induction.py:") or "test_induction.py:" in line
 
@@ -155,7 +155,7 @@ def test_each_conjunct_of_a_proof_may_be_needed() -> None:
     found = both(instance, [n for n in model.inductive if n != "transfer-is-ahead-of-nodes"])
     assert found.verdict is Verdict.INCONCLUSIVE
     assert {action for _, action in failed(found)} == {"accept"}
-    assert all("is no reachable state" in step.message for step in found.unproved)
+    assert all("is not reachable" in step.message for step in found.unproved)
 
 
 def test_a_step_out_of_a_reachable_state_is_a_violation() -> None:

@@ -19,7 +19,7 @@ from quorate.traces.itf_values import ValueCodec
 
 @dataclass(frozen=True)
 class Said:
-    """What a made-up line tells: an action, some of its parameters, some variables afterwards."""
+    """A generated line: an action, some of its parameters, and some variables afterwards."""
 
     action: str
     parameters: Mapping[str, Value]
@@ -28,7 +28,7 @@ class Said:
     clock: Mapping[str, int] = field(default_factory=dict)
 
     def means(self, label: Label) -> bool:
-        """Whether the line may be about a step."""
+        """True if the line matches a step."""
         given = dict(label.parameters)
         return label.action == self.action and self.parameters.items() <= given.items()
 
@@ -57,7 +57,7 @@ class Twin:
         return found
 
     def passed(self, log: Sequence[Said]) -> tuple[int, set[State]]:
-        """How many events are the log of a run, and the states that are possible then."""
+        """The length of the valid prefix of a log, and the states possible after it."""
         possible = self.closure(evaluator(self.instance).initial_states())  # type: ignore[arg-type]
         for number, said in enumerate(log):
             after = self.after(possible, said)
@@ -78,7 +78,7 @@ class Twin:
         }
 
     def any_order(self, log: Sequence[Said]) -> bool:
-        """Whether the events are the log of a run in any order that their clocks allow."""
+        """True if the events match a run in some order that their clocks allow."""
         todo = [(frozenset(range(len(log))), frozenset(self.closure(initial(self.instance))))]
         seen = set(todo)
         while todo:
@@ -97,7 +97,7 @@ class Twin:
 
 
 def comes_before(first: Said, second: Said, earlier: bool) -> bool:
-    """Whether one event certainly happened before the other."""
+    """True if one event certainly happened before the other."""
     if first is second:
         return False
     if first.node == second.node:
@@ -134,7 +134,7 @@ def walk(instance: Instance, random: Random, length: int) -> Iterator[tuple[Labe
 
 
 def random_log(twin: Twin, random: Random, length: int) -> list[Said]:
-    """What somebody may log of a random run, perhaps with mistakes."""
+    """A partial log of a random run, perhaps with mistakes."""
     log = []
     codec, variables = ValueCodec(twin.instance.universe), twin.instance.ir.variables
     for label, state in walk(twin.instance, random, length):

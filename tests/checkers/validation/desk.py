@@ -27,7 +27,7 @@ from quorate.models.environment import CrashRestart
 
 
 class Mood(Enum):
-    """How a node feels."""
+    """The mood of a node."""
 
     GOOD = "good"
     BAD = "bad"

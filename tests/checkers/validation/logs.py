@@ -146,7 +146,7 @@ def _told(
 
 
 def is_map(value: Value) -> bool:
-    """Whether it has a value for each key, and is no bag."""
+    """True for a map that is not a bag."""
     return isinstance(value, Mapping) and not isinstance(value, FrozenBag)
 
 

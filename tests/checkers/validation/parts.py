@@ -1,4 +1,4 @@
-"""What a line may tell of a value without telling all of it, and the values that it then means."""
+"""Partial descriptions of values in a log, and the values that match them."""
 
 from __future__ import annotations
 

@@ -30,14 +30,14 @@ class Plain:
         self._steps: dict[State, list[tuple[Label, State]]] = {}
 
     def steps(self, state: State) -> list[tuple[Label, State]]:
-        """Where a state leads to."""
+        """The successors of a state."""
         if state not in self._steps:
             found = self.reference.successors(state)
             self._steps[state] = [(s.label, s.target) for s in found if isinstance(s.target, tuple)]
         return self._steps[state]
 
     def is_valid(self, lines: Sequence[Line], log_map: LogMap, order: str) -> bool:
-        """Whether there is a run that the lines are the log of."""
+        """True if the lines match some run."""
         lines = in_time(lines) if order == "time" else lines
         todo = [(frozenset(range(len(lines))), state) for state in self.initial]
         seen = set(todo)
@@ -56,7 +56,7 @@ class Plain:
         return False
 
     def after(self, state: State, line: Line, log_map: LogMap) -> Iterator[State]:
-        """Where an event may lead to."""
+        """The states possible after an event."""
         meant = log_map.events.get(line["event"], line["event"])
         actions = (meant,) if isinstance(meant, str) else meant
         if not actions and self.shows(line, state, None, state):
@@ -81,7 +81,7 @@ class Plain:
                     todo.append(to)
 
     def shows(self, line: Line, before: State, label: Label | None, after: State) -> bool:
-        """Whether the state after a step is as the line says."""
+        """True if the state after a step matches the line."""
         told = [(name, "", part) for name, part in line.get("global", {}).items()]
         told += [(name, line.get("node", ""), part) for name, part in line.get("state", {}).items()]
         while told:
@@ -111,7 +111,7 @@ class Plain:
         place: int,
         key: str,
     ) -> bool:
-        """Whether a step puts such an element somewhere, even if it was there already."""
+        """True if a step adds such an element, even one that was already there."""
         held, new = at(before[place], key), at(after[place], key)
         for one in (one for one in new if fits(told, one)):
             if isinstance(new, FrozenBag):
@@ -140,7 +140,7 @@ def spelled(key: Value) -> str:
 
 
 def tells(line: Line, label: Label) -> bool:
-    """Whether a line may be about a step with these parameters."""
+    """True if a line matches a step with these parameters."""
     given, told = dict(label.parameters), dict(line.get("parameters", {}))
     if "message" in line:
         told["message"] = line["message"]
@@ -155,7 +155,7 @@ def tells(line: Line, label: Label) -> bool:
 
 
 def is_before(lines: Sequence[Line], one: int, other: int, order: str) -> bool:
-    """Whether a line's event certainly happened before another one's."""
+    """True if one line's event certainly happened before another's."""
     first, second = lines[one], lines[other]
     if order == "log" or one == other or first["node"] == second["node"]:
         return one < other
@@ -181,7 +181,7 @@ def ends(line: Line) -> list[float]:
 
 
 def fits(told: Any, value: Value) -> bool:
-    """Whether a value may be what a line tells."""
+    """True if a value matches its logged form."""
     match told, value:
         case {"any_of": options}, _:
             return any(fits(one, value) for one in options)

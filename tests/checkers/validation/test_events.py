@@ -261,7 +261,7 @@ CASES: dict[str, tuple[list[dict[str, Any]], int]] = {
 
 @pytest.mark.parametrize(("between", "window"), [(2, 3), (2, 1), (40, 32), (600, 1)])
 def test_an_order_may_show_long_after_the_events_it_is_about(between: int, window: int) -> None:
-    """Who took the key last is known only from who leaves it."""
+    """The last holder of the key is revealed only when it leaves."""
     clocks = {"node2": 1}
     lines = [
         at("pass_on", "node1", clock={"node1": 1}),

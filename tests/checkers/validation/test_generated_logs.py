@@ -42,7 +42,7 @@ def test_generated_specs(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_orders_of_events_of_generated_specs(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Which events touch the same parts of a state is read from the spec."""
+    """Independence of events is derived from the spec."""
     met: Counter[Verdict] = Counter()
     for seed in (13, 29, 84, *range(100, 130)):
         random, instance = Random(seed), Instance.from_ir(random_spec(seed))

@@ -1,4 +1,4 @@
-"""What lines may tell, and what is said of one that is wrong."""
+"""The format of log lines, and the errors for malformed ones."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def read(line: dict[str, Any] | str, log_map: LogMap | None = None) -> Event:
 
 
 def admits(told: dict[str, Any], node: str = "server1", **state: Any) -> bool:
-    """Whether a line with this state speaks of the initial state, changed by `state`."""
+    """True if a line with this state matches the initial state, changed by `state`."""
     event = read({"event": "time_out", "node": node, "state": told})
     return event.admits(tuple((START | state)[name] for name in NAMES))
 
@@ -116,7 +116,7 @@ def test_a_message_may_be_told_in_part_and_by_its_receiver() -> None:
     ("line", "complaint"),
     [
         ('{"event": }', "a.ndjson:1:11: not a JSON object"),
-        ("[" * 100_000, "a.ndjson:1: objects and arrays stand in each other too deep"),
+        ("[" * 100_000, "a.ndjson:1: objects and arrays are nested too deeply"),
         ("9" * 5_000, "a.ndjson:1: not a JSON object: Exceeds the limit"),
         ('{"event": "time_out", "time": NaN}', "time: expected a number, or [earliest, latest]"),
         ("[1]", "a.ndjson:1: expected a JSON object, found [1]"),

@@ -70,7 +70,7 @@ def test_logs_are_judged_as_by_the_plain_validator(
 
 
 def drawn(instance: Instance, random: Random) -> LogMap:
-    """What has no lines, and what lines mean."""
+    """Draw the unlogged actions and the meanings of lines."""
     actions = {one.name: len(one.parameters) for one in instance.ir.actions}
     network = actions.keys() & {"lose", "double"}
     others = sorted(actions.keys() - network)
@@ -96,7 +96,7 @@ def near(random: Random) -> Limits:
 
 
 def is_read(lines: Sequence[Line], order: str) -> bool:
-    """Whether no interval ends before it begins, and no clock goes back: others have no order."""
+    """True if the lines can be ordered: no interval is reversed and no clock goes back."""
     if order == "time":
         return all(ends(line)[0] <= ends(line)[1] for line in lines)
     last: dict[str, int] = {}

@@ -84,7 +84,7 @@ def test_a_flaw_is_found_where_it_first_shows(
 
 
 def places(event: str) -> list[int]:
-    """Where the log has such an event, the first ones left out."""
+    """The positions of such events in the log, without the first few."""
     return [n for n, line in enumerate(log(1)) if json.loads(line)["event"] == event][3:]
 
 

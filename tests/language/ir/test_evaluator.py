@@ -1,4 +1,4 @@
-"""What each operator, change and statement means: small cases with the expected value beside."""
+"""Small cases with expected values for each operator, change and statement."""
 
 from __future__ import annotations
 

@@ -32,7 +32,7 @@ def parts(root: object) -> Iterator[object]:
 
 @cache
 def found_in_seeds() -> Counter[object]:
-    """How often members and node classes occur in the specs of all seeds."""
+    """Count enumeration members and node classes in the specs of all seeds."""
     found: Counter[object] = Counter()
     for seed in SEEDS:
         for part in parts(random_spec(seed)):

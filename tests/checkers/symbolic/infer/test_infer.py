@@ -221,7 +221,7 @@ def test_a_time_limit_leaves_what_was_found() -> None:
 def _true_everywhere(
     make: Make, grammar: Grammar, truth: Truth, clauses: list[Clause]
 ) -> list[bool]:
-    """Whether clauses hold, as CPython reads what is written of them, in every state."""
+    """Evaluate the clauses' Python source in every state."""
     written = module(grammar, clauses, "")
     states = visited(grammar.instance).states
     assert len(states) == truth.states

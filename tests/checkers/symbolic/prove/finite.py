@@ -63,7 +63,7 @@ class Finite:
         return z3.Const(f"{sort}.node{index}", self.theory.logic.sort(sort))
 
     def structure(self) -> list[z3.BoolRef]:
-        """What is true of the sorts of this instance, and of no others."""
+        """The axioms that fix the sorts to those of this instance."""
         logic, facts = self.theory.logic, []
         for sort in self.instance.ir.sorts:
             nodes = [self.node(sort.name, i) for i in range(sort.size)]
@@ -149,7 +149,7 @@ class Finite:
         return found
 
     def is_state(self, world: World, state: State) -> Bit:
-        """Whether a world is a state."""
+        """The formula that a world equals a state."""
         pairs = zip(self.theory.lifted.ir.variables, state, strict=True)
         return bits.every(
             self.theory.meanings.equal(world.variables[v.name], self.known(value, v.type))
@@ -166,7 +166,7 @@ class Finite:
     # --- Questions ---
 
     def possible(self, *parts: Bit) -> bool:
-        """Whether some structure of this size has all the parts."""
+        """True if some structure of this size satisfies all the parts."""
         together = bits.term(bits.every(parts))
         solver = z3.Solver()
         solver.add(*self.structure())

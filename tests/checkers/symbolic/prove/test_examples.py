@@ -1,4 +1,4 @@
-"""Where a proof fails, a small instance shows what goes wrong; where none does, that is said."""
+"""A failed proof gives a small counterexample, or reports that none was found."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_a_missing_invariant_is_shown_by_a_step_of_the_smallest_instance() -> No
     assert step.trace is not None
     assert (step.kind, len(step.trace)) == ("inductive", 2)
     assert step.trace.meta.parameters == {"rms": 1}
-    assert "the first state is no reachable state" in step.message
+    assert "the first state is not reachable" in step.message
     assert reproduced("two-phase-commit", step.trace)
 
 

@@ -1,4 +1,4 @@
-"""What is proved of generated specs is so in small sizes, as a search of each of them says.
+"""Proofs about generated specs, checked by exploring small sizes.
 
 `QUORATE_SPECS=1000` in the environment sets the number of specs.
 """

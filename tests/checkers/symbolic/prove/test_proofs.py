@@ -193,7 +193,7 @@ def test_a_proof_and_a_search_never_contradict_each_other(name: str) -> None:
 
 
 class Trust(IntEnum):
-    """How far somebody is trusted."""
+    """A level of trust."""
 
     NONE = 0
     SOME = 5
