@@ -17,7 +17,7 @@ from collections.abc import Sequence
 from ..checkers.validation import Order, Verdict, read_log, validate
 from ..cli.instances import build
 from ..cli.registry import find
-from ..tests.implementations.raft.logged import LoggedWorld
+from ..tests.implementations.raft.logged import event_log
 
 LENGTHS = (1_000, 3_000, 10_000, 30_000)
 
@@ -32,7 +32,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     model = find("raft")
     log_map, parameters = model.log_map("raft")
     instance = build(model, parameters, ())
-    lines = LoggedWorld(given.seed).run_to(max(given.events))
+    lines = event_log(given.seed, max(given.events))
     order = None if given.order is None else Order(given.order)
     wrong, first = 0, 0.0
     print(f"{'events':>7} {'crashes':>7} {'read':>8} {'run':>8} {'events/s':>9} {'growth':>7}")

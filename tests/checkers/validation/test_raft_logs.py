@@ -15,9 +15,9 @@ import pytest
 from quorate.checkers.validation import Order, Validation, Verdict, read_log, validate
 from quorate.cli.instances import build
 from quorate.cli.registry import find
-from quorate.implementations.raft import Flaw, Options
+from quorate.implementations.raft import Flaw
 from quorate.language.instance import Instance
-from quorate.tests.implementations.raft.logged import LoggedWorld
+from quorate.tests.implementations.raft.logged import event_log
 
 EVENTS = 1500
 MODEL = find("raft")
@@ -31,7 +31,7 @@ def instance() -> Instance:
 
 @cache
 def log(seed: int, *flaws: Flaw) -> tuple[str, ...]:
-    return tuple(LoggedWorld(seed, Options(flaws=frozenset(flaws))).run_to(EVENTS))
+    return tuple(event_log(seed, EVENTS, *flaws))
 
 
 def validated(lines: tuple[str, ...] | list[str], order: Order | None = Order.LOG) -> Validation:
@@ -57,17 +57,17 @@ def test_the_logs_of_the_servers_may_be_joined_in_any_order() -> None:
     [
         (Flaw.VOTE_NOT_RECORDED, 1, "receive_request_vote", "voted_for"),
         (Flaw.FOLLOWER_CLEARS_VOTE_ON_LEADER_DISCOVERY, 1, "receive_append_entries", "voted_for"),
-        (Flaw.TERM_BUMP_KEEPS_VOTE, 1, "receive_append_entries_reply", "voted_for"),
+        (Flaw.TERM_BUMP_KEEPS_VOTE, 4, "receive_append_entries_reply", "voted_for"),
         (Flaw.LEADER_SELF_VOTE_LOST, 3, "restart_node", "voted_for"),
         (Flaw.ACK_BEFORE_FSYNC, 3, "restart_node", "log"),
         (Flaw.TRUNCATE_UNCONDITIONALLY, 1, "receive_append_entries", "log"),
-        (Flaw.COMMIT_ANY_TERM, 1, "receive_append_entries_reply", "commit_index"),
+        (Flaw.COMMIT_ANY_TERM, 2, "receive_append_entries_reply", "commit_index"),
         (Flaw.COMMIT_NOT_MONOTONIC, 1, "receive_append_entries", "commit_index"),
         (Flaw.COMMIT_SCAN_BREAKS_ON_OLD_TERM, 1, "receive_append_entries_reply", "commit_index"),
         (Flaw.MATCH_NOT_MONOTONIC, 1, "receive_append_entries_reply", "match_index"),
         (Flaw.ACK_OWN_LAST_INDEX, 1, "receive_append_entries", "network"),
         (Flaw.NACK_ADVANCES_MATCH, 1, "receive_append_entries", "network"),
-        (Flaw.STALE_TERM_APPEND_ACCEPTED, 1, "receive_append_entries", "commit_index"),
+        (Flaw.STALE_TERM_APPEND_ACCEPTED, 4, "receive_append_entries", "commit_index"),
     ],
     ids=lambda value: value.value if isinstance(value, Flaw) else "",
 )

@@ -1,14 +1,15 @@
-"""A simulated cluster that writes a log of what its servers do, as `quorate validate` reads it."""
+"""Simulates three servers that write an event log for `quorate validate`."""
 
 from __future__ import annotations
 
-from quorate.implementations.event_log import Clock, EventLog
-from quorate.implementations.raft import Effect, Event, Message, Options, Raft, Received
-from quorate.implementations.raft.recorder import Recorder
-from quorate.tests.implementations.raft.simulation import Faults, Host, World
+from dataclasses import replace
+from typing import Any
 
-FAULTS = Faults(crash=0.002, crash_between_effects=0)
-"""A server that dies half-way through a step is more than the spec's crashes say."""
+from quorate.implementations import raft
+from quorate.implementations.event_log import EventLog
+from quorate.implementations.raft.recorder import Recorder
+from quorate.tests.implementations.raft.service import FAULTS, TIMERS
+from quorate.tests.implementations.simulation.deployment import Deployment, vocabulary
 
 
 class Lines(list[str]):
@@ -18,44 +19,64 @@ class Lines(list[str]):
         self.append(text.rstrip("\n"))
 
 
-class LoggedWorld(World):
-    """Three servers, commands only, and a line for each event."""
+class RecordedRaft(raft.Raft):
+    """Records its steps, and attaches its vector clock to every message."""
 
-    def __init__(self, seed: int, options: Options | None = None, faults: Faults = FAULTS) -> None:
-        self.lines = Lines()
-        self.recorders: dict[str, Recorder] = {}
-        self.clocks: dict[int, tuple[Message, Clock]] = {}
-        super().__init__(seed, options or Options(), 3, faults)
+    recorder: Recorder
 
-    def run_to(self, events: int) -> list[str]:
-        """The first lines of the log, after as many steps as that takes."""
-        while len(self.lines) < events:
-            self.step()
-        return self.lines[:events]
+    def handle(self, event: Any) -> Any:
+        heard = None
+        if isinstance(event, raft.Received):
+            message, stamp = event.message
+            event, heard = replace(event, message=message), dict(stamp)
+        effects = super().handle(event)
+        self.recorder.handled(self, event, effects, heard)
+        stamp = tuple(self.recorder.clock.items())
+        return [
+            raft.Send(one.to, (one.message, stamp)) if isinstance(one, raft.Send) else one
+            for one in effects
+        ]
 
-    def start(self, host: Host) -> None:
-        super().start(host)
-        assert isinstance(host.core, Raft)
-        if host.name in self.recorders:
-            self.recorders[host.name].recovered(host.core)
-        else:
-            self.recorders[host.name] = Recorder(EventLog(host.name, self.lines))
 
-    def handled(self, host: Host, event: Event, effects: tuple[Effect, ...]) -> None:
-        assert host.core is not None
-        heard = self.clocks[id(event.message)][1] if isinstance(event, Received) else None
-        self.recorders[host.name].handled(host.core, event, effects, heard)
+class Logging(Deployment):
+    """Runs commands only, and asserts nothing."""
 
-    def _send(self, sender: str, to: str, message: Message) -> None:
-        # The message is kept, so that no other gets its id.
-        self.clocks[id(message)] = (message, self.recorders[sender].clock)
-        super()._send(sender, to, message)
+    vocabulary = vocabulary(journal=raft.Journal, timers=TIMERS)
 
-    def _client(self) -> None:
-        for host in self.hosts.values():
-            if host.core is not None and host.core.role.value == "leader":
-                self.request(host)
-                return
+    def recover(self, name: str, log: Any) -> Any:
+        core, effects = RecordedRaft.recover(
+            name, self.names, raft.Journal(log).load(), self.options
+        )
+        core.recorder = self.recorders.setdefault(name, Recorder(EventLog(name, self.lines)))
+        return core, effects
 
-    def check(self) -> None:
-        """The log is for others to judge."""
+    def start(self) -> None:
+        self.commands = 0
+        for name in self.names:
+            super().restart(name)
+
+    def restart(self, name: str) -> None:
+        super().restart(name)
+        self.recorders[name].recovered(self.sites[name].core)
+
+    def work(self) -> None:
+        for site in self.running():
+            if site.core.role is raft.Role.LEADER:
+                self.commands += 1
+                self.feed(site.name, raft.ClientRequest(b"%d" % self.commands))
+
+    def react(self, site: Any, effect: Any) -> None:
+        pass
+
+    def open_work(self) -> str:
+        return "the log is too short" if len(self.lines) < self.length else ""
+
+
+def event_log(seed: int, length: int, *flaws: raft.Flaw) -> list[str]:
+    """The first lines of a run's log. As in the spec, servers crash between steps only."""
+    options, lines = raft.Options(flaws=frozenset(flaws)), Lines()
+    faults = replace(FAULTS, crash=0.7, within=0)
+    Logging.run(
+        seed, 3, faults, options=options, lines=lines, recorders={}, length=length, events=length
+    )
+    return lines[:length]

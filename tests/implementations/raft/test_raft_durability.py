@@ -35,6 +35,7 @@ from quorate.implementations.raft import (
     RequestVote,
     RequestVoteReply,
     Restore,
+    Send,
     Snapshot,
     TermRecord,
     TimedOut,
@@ -42,9 +43,10 @@ from quorate.implementations.raft import (
     decode,
     encode,
 )
+from quorate.implementations.sessions import Site
 from quorate.implementations.storage import MemoryLog, SqliteLog
 from quorate.tests.implementations.raft.cluster import entry
-from quorate.tests.implementations.raft.simulation import Faults, World
+from quorate.tests.implementations.raft.service import FAULTS, Service
 from quorate.tests.implementations.raft.test_raft_simulation import VARIANTS
 
 ABC = Configuration.of("abc")
@@ -274,17 +276,21 @@ def test_records_that_need_no_force_stay_lazy() -> None:
     assert len(log.entries()) == 3
 
 
-class Watched(World):
+class Watched(Service):
     """Recovers, at every send, what a crash would leave, and compares it with the message."""
 
     checked = 0
 
-    def _send(self, sender: str, to: str, message: Message) -> None:
-        host = self.hosts[sender]
+    def carry_out_one(self, site: Site, effect: Effect) -> None:
+        if isinstance(effect, Send):
+            self.check(site.name, effect.to, effect.message)
+        super().carry_out_one(site, effect)
+
+    def check(self, sender: str, to: str, message: Message) -> None:
         crashed = MemoryLog()
-        for key, text in host.log.durable():
+        for key, text in self.sites[sender].log.durable():
             crashed.append(key, text, forced=True)
-        core, _ = Raft.recover(sender, host.voters, Journal(crashed).load(), self.options)
+        core, _ = self.recover(sender, crashed)
         if not (isinstance(message, RequestVote) and message.pre_vote):
             promised = isinstance(message, RequestVoteReply) and message.pre_vote
             assert promised or core.current_term >= message.term
@@ -300,15 +306,13 @@ class Watched(World):
                 assert core.last_index >= previous + len(entries)
             case _:
                 pass
-        Watched.checked += 1
-        super()._send(sender, to, message)
+        self.checked += 1
 
 
 @pytest.mark.parametrize("variant", ["figure 2", "everything"])
 def test_no_message_leaves_before_what_it_promises_is_durable(variant: str) -> None:
-    for seed in range(2):
-        Watched(seed, VARIANTS[variant], 3, Faults()).run(150)
-    assert Watched.checked > 100
+    runs = (Watched.run(seed, 3, FAULTS, options=VARIANTS[variant], events=200) for seed in (0, 1))
+    assert sum(run.checked for run in runs) > 100
 
 
 # On disk

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
-from typing import Any
+from dataclasses import replace
+from typing import Any, get_args
 
 import pytest
 
+from quorate.implementations import raft
 from quorate.implementations.raft import Flaw, Membership, Options, Reads
-from quorate.tests.implementations.raft.simulation import Faults, World, flawed
+from quorate.implementations.simulation import NO_FAULTS
+from quorate.implementations.simulation.steps import Restart
+from quorate.tests.implementations.raft.service import FAULTS, Service
+from quorate.tests.implementations.simulation.deployment import first_failure
 
 # Without these, removed servers begin elections for ever (dissertation 4.2.3).
 CALM: Any = {"check_quorum": True, "stickiness": True, "conflict_hints": True}
@@ -41,76 +46,67 @@ VARIANTS = {
 }
 
 
-TIMED = {name for name, options in VARIANTS.items() if options.reads is Reads.LEASE}
+UNTIMED = [name for name, options in VARIANTS.items() if options.reads is not Reads.LEASE]
+CHAOS: Any = {"faults": replace(FAULTS, slow=0.25, stale=0.05), "hasty": True, "events": 400}
+
+
+class Clockless(Service):
+    """Saves the `Clock` before each event, for variants that ignore it."""
+
+    vocabulary = replace(Service.vocabulary, clock=None)
+
+
+def run(
+    seed: int, options: Options, servers: int, faults: Any = FAULTS, events: int = 600, **more: Any
+) -> Service:
+    spare = 0 if options.membership is Membership.NONE else 2
+    kind, events = (
+        (Service, 2 * events) if options.sticky or options.pre_vote else (Clockless, events)
+    )
+    return kind.run(
+        seed, servers + spare, faults, options=options, spare=spare, events=events, **more
+    )
 
 
 @pytest.mark.parametrize("servers", [3, 5])
 @pytest.mark.parametrize("variant", VARIANTS)
 def test_safety_under_faults_and_progress_without(variant: str, servers: int) -> None:
-    options = VARIANTS[variant]
-    spare = 0 if options.membership is Membership.NONE else 2
     for seed in range(3):
-        world = World(seed, options, servers, Faults(), spare=spare)
-        world.run(500)
-        world.quiet()
+        run(seed, VARIANTS[variant], servers, events=110 * servers)
 
 
 @pytest.mark.parametrize("servers", [3, 4])
-@pytest.mark.parametrize("variant", [name for name in VARIANTS if name not in TIMED])
-def test_safety_whatever_the_order_and_progress_after(variant: str, servers: int) -> None:
-    options = VARIANTS[variant]
-    spare = 0 if options.membership is Membership.NONE else 2
+@pytest.mark.parametrize("variant", UNTIMED)
+def test_safety_whatever_the_timing_and_progress_after(variant: str, servers: int) -> None:
     for seed in range(3):
-        world = World(seed, options, servers, Faults(), spare=spare)
-        world.chaos(600)
-        world.quiet()
+        run(seed, VARIANTS[variant], servers, **CHAOS)
 
 
 @pytest.mark.parametrize("variant", ["figure 2", "pipelined", "hints"])
-def test_lost_messages_alone_stop_nobody_for_long(variant: str) -> None:
+def test_message_loss_alone_does_not_stall_a_follower(variant: str) -> None:
     for seed in range(8):
-        world = World(seed, VARIANTS[variant], 3, Faults(0, 0, 0.05, 0, 0))
-        world.run(150)
-        world.quiet()
+        run(seed, VARIANTS[variant], 3, replace(NO_FAULTS, loss=0.05), events=150)
 
 
 @pytest.mark.parametrize("membership", [Membership.SINGLE, Membership.JOINT])
 def test_removed_servers_disturb_and_do_no_harm(membership: Membership) -> None:
-    options = Options(membership=membership, conflict_hints=True)
     for seed in range(6):
-        World(seed, options, 4, Faults(), spare=2).run(600)
+        run(seed, Options(membership=membership, conflict_hints=True), 4, must_settle=False)
 
 
-def test_everything_happens() -> None:
-    """The runs above would prove little if they never came to a snapshot or a repetition."""
-    seen = set()
+def test_the_runs_reach_every_message_and_reply() -> None:
+    missing = {raft.Apply, raft.AlreadyApplied, raft.Restore, raft.ReadReady, raft.Configuration}
+    missing |= {*get_args(raft.Message), Restart}
     for seed in range(6):
-        world = World(seed, VARIANTS["everything"], 5, Faults(), spare=2)
-        world.run(800)
-        seen |= world.seen
-    assert seen >= {
-        "crash",
-        "apply",
-        "restore",
-        "read",
-        "repetition",
-        "configuration",
-        "RequestVote",
-        "RequestVoteReply",
-        "AppendEntries",
-        "AppendEntriesReply",
-        "InstallSnapshot",
-        "InstallSnapshotReply",
-        "TimeoutNow",
-    }
+        service = run(seed, VARIANTS["everything"], 5)
+        missing -= service.seen
+        missing -= {type(getattr(step, "message", step)) for _, step in service.result.steps}
+    assert not missing
 
 
 def test_same_seed_same_events() -> None:
-    first = World(7, VARIANTS["everything"], 3, Faults())
-    second = World(7, VARIANTS["everything"], 3, Faults())
-    first.run(500)
-    second.run(500)
-    assert first.events == second.events
+    first, second = (run(7, VARIANTS["everything"], 3).result.log() for _ in range(2))
+    assert first == second
 
 
 FOUND = [
@@ -136,16 +132,13 @@ FOUND = [
 
 @pytest.mark.parametrize("flaw", FOUND, ids=lambda flaw: flaw.value)
 def test_the_simulation_can_fail(flaw: Flaw) -> None:
-    """It finds these within some seconds; the others need the scenarios, or an exploration."""
-    options = flawed(flaw, deduplicate=True)
+    """Most other flaws need a scripted scenario or an exhaustive search."""
+    options = Options(flaws=frozenset({flaw}), deduplicate=True)
     servers = 4 if flaw is Flaw.MAJORITY_HALF else 3
-    assert any(_goes_wrong(World(seed, options, servers, Faults())) for seed in range(30))
+    failure = first_failure(lambda seed: run(seed, options, servers, **CHAOS), range(30))
+    assert "AssertionError" in failure
 
 
-def _goes_wrong(world: World) -> bool:
-    try:
-        world.chaos(800)
-        world.quiet()
-    except AssertionError:
-        return True
-    return False
+def test_the_simulation_finds_stale_reads() -> None:
+    options = Options(flaws=frozenset({Flaw.LOCAL_READ_AT_LEADER}), reads=Reads.READ_INDEX)
+    assert "stale read" in first_failure(lambda seed: run(seed, options, 3, **CHAOS), range(30))

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from quorate.implementations.raft import Command, Entry, Raft, Role
+from quorate.implementations.raft.log import RaftLog
 
 
-class Watch:
-    """What has been seen of all servers so far. Every method fails with what went wrong."""
+class Safety:
+    """The history of all servers. Each method asserts the property that it names."""
 
     def __init__(self) -> None:
         self.leaders: dict[int, str] = {}
@@ -15,6 +16,7 @@ class Watch:
         self.matches: dict[tuple[str, int, str], int] = {}
         self.progress: dict[str, tuple[int, int]] = {}
         self.applied: dict[int, bytes] = {}
+        self.checked: dict[RaftLog, int] = {}
         self.written: dict[tuple[int, int], tuple[Entry, ...]] = {}
 
     def apply(self, index: int, data: bytes) -> None:
@@ -45,11 +47,12 @@ class Watch:
         self.progress[core.name] = (core.current_term, core.commit_index)
         assert before[0] <= core.current_term, f"currentTerm of {core.name} went back"
         assert before[1] <= core.commit_index, f"commitIndex of {core.name} went back"
+        next_index = core.next_index
         for peer, match in core.match_index.items():
             key = (core.name, core.current_term, peer)
             known = self.matches.get(key, 0)
             assert known <= match, f"matchIndex of {key} went back"
-            assert match < core.next_index[peer], f"nextIndex of {key} is not behind matchIndex"
+            assert match < next_index[peer], f"nextIndex of {key} is not above matchIndex"
             self.matches[key] = match
 
     def _leader(self, core: Raft) -> None:
@@ -68,10 +71,12 @@ class Watch:
                 assert found, f"Leader Completeness: entry {index} in term {term}"
 
     def _log(self, core: Raft) -> None:
-        """Log Matching, on neighbours: by induction it is all of it."""
-        base = core.last_index - len(core.log)
-        previous = core.snapshot.last_term if core.snapshot else 0
-        for index, entry in enumerate(core.log, base + 1):
+        """Log Matching, by induction: each new entry is compared along with its predecessor."""
+        log = core.history
+        kept = log.unchanged_since(self.checked.get(log, 0))
+        self.checked[log] = log.revision
+        previous = log.term_at(log.base_index + kept)
+        for index, entry in enumerate(log.tail(kept), log.base_index + kept + 1):
             pair = (Entry(previous, entry.payload), entry)
             found = self.written.setdefault((index, entry.term), pair)
             assert found == pair, f"Log Matching at {index} of {core.name}"
