@@ -42,11 +42,16 @@ class Logging(Deployment):
     """Runs commands only, and asserts nothing."""
 
     vocabulary = vocabulary(journal=raft.Journal, timers=TIMERS)
+    options: raft.Options
+    recorders: dict[str, Recorder]
+    lines: Lines
+    events: int
 
     def recover(self, name: str, log: Any) -> Any:
         core, effects = RecordedRaft.recover(
             name, self.names, raft.Journal(log).load(), self.options
         )
+        assert isinstance(core, RecordedRaft)
         core.recorder = self.recorders.setdefault(name, Recorder(EventLog(name, self.lines)))
         return core, effects
 
@@ -65,18 +70,13 @@ class Logging(Deployment):
                 self.commands += 1
                 self.feed(site.name, raft.ClientRequest(b"%d" % self.commands))
 
-    def react(self, site: Any, effect: Any) -> None:
-        pass
-
     def open_work(self) -> str:
-        return "the log is too short" if len(self.lines) < self.length else ""
+        return "the log is too short" if len(self.lines) < self.events else ""
 
 
 def event_log(seed: int, length: int, *flaws: raft.Flaw) -> list[str]:
     """The first lines of a run's log. As in the spec, servers crash between steps only."""
     options, lines = raft.Options(flaws=frozenset(flaws)), Lines()
     faults = replace(FAULTS, crash=0.7, within=0)
-    Logging.run(
-        seed, 3, faults, options=options, lines=lines, recorders={}, length=length, events=length
-    )
+    Logging.run(seed, 3, faults, options=options, lines=lines, recorders={}, events=length)
     return lines[:length]

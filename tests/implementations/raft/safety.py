@@ -75,7 +75,7 @@ class Safety:
         log = core.history
         kept = log.unchanged_since(self.checked.get(log, 0))
         self.checked[log] = log.revision
-        previous = log.term_at(log.base_index + kept)
+        previous = log.term_at(log.base_index + kept) or 0
         for index, entry in enumerate(log.tail(kept), log.base_index + kept + 1):
             pair = (Entry(previous, entry.payload), entry)
             found = self.written.setdefault((index, entry.term), pair)

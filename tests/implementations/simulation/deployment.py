@@ -62,7 +62,14 @@ class Deployment(sessions.CoreSession[Any]):
 
     def load(self, log: Any) -> list[Any]:
         """Like the package's `load`, but decodes each entry once: sites restart often here."""
-        return [_decoded(self.vocabulary.persist.__self__, *entry) for entry in log.entries()]
+        persist: Any = self.vocabulary.persist
+        return [_decoded(persist.__self__, *entry) for entry in log.entries()]
+
+    def react(self, site: sessions.Site, effect: Any) -> None:
+        """Let the application see an effect."""
+
+    def open_work(self) -> str:
+        raise NotImplementedError
 
     def running(self) -> list[sessions.Site]:
         return [site for site in self.sites.values() if site.up]
