@@ -1,8 +1,7 @@
 """Every counterexample the suite knows, replayed: on the spec, on the code with the flaw, without.
 
-`parting.txt` says of each trace where the correct implementation leaves it and which fields then
-differ. A line there changes when a spec, an adapter or an implementation does: look before
-recording it anew with `--update`.
+`parting.txt` beside a model's traces says where the correct implementation leaves each, and which
+fields then differ. Review a changed line before recording it with `--update`.
 """
 
 from __future__ import annotations
@@ -15,7 +14,6 @@ from quorate.cli.corpus import CORPUS, expected_traces
 from quorate.cli.replay import CORRECT, Loaded, load, run
 from quorate.traces.trace import Outcome
 
-PARTING = Path(__file__).parent / "parting.txt"
 EXPECTED = {str(name): entry for _, entry, name in expected_traces()}
 ON_CODE = {name: entry for name, entry in EXPECTED.items() if entry.implementation is not None}
 
@@ -28,16 +26,15 @@ def test_the_corpus_is_what_the_manifests_expect() -> None:
 
 
 def parting(loaded: Loaded, name: str) -> str:
-    """Where the correct implementation leaves a trace, in a line."""
+    """Describe where the correct implementation leaves a trace."""
     result = run(loaded, f"{ON_CODE[name].implementation}{CORRECT}")
     fields = ", ".join(sorted({difference.field for difference in result.differences}))
     step = "" if result.label is None else f" {result.step} {result.label.action}"
     return f"{name}: {result.outcome.value}{step}" + (f": {fields}" if fields else "")
 
 
-def recorded() -> list[str]:
-    """The lines of `parting.txt`."""
-    return PARTING.read_text(encoding="utf-8").splitlines()
+def recorded(model: str) -> list[str]:
+    return (CORPUS / model / "parting.txt").read_text(encoding="utf-8").splitlines()
 
 
 # One test for all replays of a trace: to translate its spec takes longer than to replay it.
@@ -61,11 +58,13 @@ def test_a_trace_is_a_counterexample_of_its_spec_and_what_the_manifest_says_on_t
     # What a correct protocol cannot do is reproduced on correct code; a flaw never is.
     assert (": reproduced" in line) == (not entry.flaws), line
     if not request.config.getoption("--update"):
-        assert line in recorded()
+        assert line in recorded(loaded.model.name)
 
 
-def test_each_trace_that_is_replayed_on_code_has_its_line(request: pytest.FixtureRequest) -> None:
+@pytest.mark.parametrize("model", sorted({name.partition("/")[0] for name in ON_CODE}))
+def test_each_trace_that_is_replayed_on_code_has_its_line(model, request) -> None:
+    names = sorted(name for name in ON_CODE if name.startswith(f"{model}/"))
     if request.config.getoption("--update"):
-        lines = [parting(load(CORPUS / name), name) for name in sorted(ON_CODE)]
-        PARTING.write_text("\n".join(lines) + "\n", encoding="utf-8")
-    assert [line.partition(":")[0] for line in recorded()] == sorted(ON_CODE)
+        lines = [parting(load(CORPUS / name), name) for name in names]
+        (CORPUS / model / "parting.txt").write_text("\n".join(lines) + "\n", encoding="utf-8")
+    assert [line.partition(":")[0] for line in recorded(model)] == names

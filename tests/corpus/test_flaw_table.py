@@ -34,29 +34,32 @@ from quorate.cli.status import Status
 from quorate.traces.document import read_document
 from quorate.traces.trace import Outcome
 
-PARTING = Path(__file__).parent / "parting.txt"
-MANIFESTS = list(manifests().values())
+# A new protocol joins the table when it is next generated; from then on it must be current.
+LISTED = set(re.findall(r"`quorate check (\S+)", TABLE.read_text(encoding="utf-8")))
+FOLDERS = {one.path.parent for one in manifests().values() if one.name in LISTED}
+MANIFESTS = [one for one in manifests().values() if one.path.parent in FOLDERS]
 MODELS = [from_manifest(manifest) for manifest in MANIFESTS]
 AGAIN = "run `python -m quorate.cli.flaw_table` after the corpus and parting.txt are renewed"
 
 
 def told(entry: InstanceEntry, name: Path) -> Replayed:
-    """What the manifest and `parting.txt` say of a replay."""
+    """Read the outcome of a replay from the manifest and `parting.txt`."""
     line = rf"^{re.escape(name.as_posix())}: (\w+)(?: (\d+) (\w+))?(?::.*)?$"
-    found = re.search(line, PARTING.read_text(encoding="utf-8"), re.MULTILINE)
+    parting = corpus.CORPUS / name.with_name("parting.txt")
+    found = re.search(line, parting.read_text(encoding="utf-8"), re.MULTILINE)
     assert found is not None, f"parting.txt has no line for {name}"
     correct, step, action = found.groups()
     return Replayed(entry.replay or "", Outcome(correct), int(step or 0), action or "")
 
 
 def table(described: Iterable[Manifest]) -> str:
-    """What the command would write if these were the manifests."""
+    """Render the table for these manifests."""
     return render(described, told)
 
 
 @functools.cache
 def as_it_is() -> str:
-    """What the command would write."""
+    """Render the table for the built-in manifests."""
     return table(MANIFESTS)
 
 
@@ -69,6 +72,7 @@ def test_every_flaw_has_a_row() -> None:
     rows = [line for line in text.splitlines() if "`quorate check " in line]
     flawed, clean = list(flawed_instances(MODELS)), list(clean_instances(MODELS))
     assert len(flawed) > 60
+    assert len(FOLDERS) >= 6
     assert len(rows) == len(flawed) + len(clean)
     for model, entry in (*flawed, *clean):
         command = f"`quorate check {model.name} --instance {entry.name}`"
@@ -98,11 +102,12 @@ def every_flaw() -> Iterator[tuple[Model, InstanceEntry, list[str]]]:
 
 
 def test_every_flaw_has_a_source() -> None:
+    models = [from_manifest(one) for one in manifests().values()]
     nameless = {
         f"{model.name}: {flaw}"
-        for model in MODELS
+        for model in models
         for flaw in model.flaws
-        if not source_of(model, flaw, MODELS)
+        if not source_of(model, flaw, models)
     }
     assert not nameless, "name their sources in the table [flaws] of the manifest"
 
