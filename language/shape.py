@@ -95,11 +95,11 @@ class Shape:
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
-        """What the parameters satisfy."""
+        """The conditions that the parameters satisfy."""
         return _assumptions(self.methods)
 
     def place(self, name: str) -> Destination:
-        """Where the variable of that name is stored."""
+        """Return the location of a variable."""
         return Destination(self.variables[name].type, name, self.universe)
 
     def record_place(self, name: str) -> Destination | None:
@@ -123,7 +123,7 @@ def attributes_of(spec: type[Spec]) -> list[Attribute]:
 
 
 def _value_of(spec: type, name: str) -> Any:
-    """What a class body, or the nearest one of its bases, gives a name."""
+    """Return a name's value in the class body, or in the nearest base that has one."""
     return next((o.__dict__[name] for o in spec.__mro__ if name in o.__dict__), MISSING)
 
 
@@ -149,7 +149,7 @@ def _own_hints(owner: type) -> dict[str, Any]:
 
 
 def type_variables(spec: type) -> dict[type, dict[Any, Any]]:
-    """What type variables stand for in each class of a spec: two mixins may share a variable."""
+    """Bind type variables for each class of a spec: two mixins may share a variable."""
     bound: dict[type, dict[Any, Any]] = {}
     for owner in spec.__mro__:
         known = bound.get(owner, {})
@@ -164,7 +164,7 @@ def type_variables(spec: type) -> dict[type, dict[Any, Any]]:
 
 
 def _of_base(owner: type, argument: Any) -> Any:
-    """What a base is given in square brackets; in quotes, where it comes later in the file."""
+    """Evaluate a type argument of a base class, which may be a forward reference."""
     if not isinstance(argument, typing.ForwardRef):
         return argument
     try:
@@ -354,7 +354,7 @@ def _node_sets(
 
 
 def _integers(parameters: Mapping[str, Any]) -> dict[str, int]:
-    """What bounds may name: int parameters, and `mode.value` where an enumeration has ints."""
+    """Collect the names that bounds may use: int parameters, and `mode.value` of int enums."""
     found: dict[str, int] = {}
     for name, parameter in parameters.items():
         if type(parameter) is int:

@@ -63,7 +63,7 @@ class Spec:
         object.__setattr__(self, name, adopt(value, self.__shape.place(name)))
 
     def lose_volatile(self, node: Node | None = None) -> None:
-        """What a crash does: the volatile variables go back to their initial values.
+        """Reset volatile variables to their initial values, as a crash does.
 
         With a node: its entry in every volatile map whose keys are nodes of its set. Without: the
         volatile variables that are not such maps, which belong to a process that is not a node.

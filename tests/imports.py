@@ -22,6 +22,6 @@ def forgetting(folder: Path) -> Iterator[None]:
 
 
 def _is_below(module: ModuleType, folder: Path) -> bool:
-    """Whether a module, or package, is in a folder."""
+    """True if a module or package is in a folder."""
     places = [getattr(module, "__file__", None), *getattr(module, "__path__", ())]
     return any(place and Path(place).is_relative_to(folder) for place in places)

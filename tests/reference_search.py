@@ -19,7 +19,7 @@ from quorate.language.values import State
 
 @dataclass
 class Found:
-    """What a search found.
+    """The result of a search.
 
     1. `states` has exactly the stored states, `distinct` of them, in the order they were met.
     2. `complete` is False where `max_states` or a trap ended the search: then absence of a
@@ -73,7 +73,7 @@ def reference_search(
 def always_possible(
     found: Found, holds: set[State], by: Sequence[str], excused: AbstractSet[State] = frozenset()
 ) -> bool:
-    """Whether from every state found, one in `holds` can be reached by the actions `by` alone;
+    """Check that every state found can reach one in `holds` by the actions `by` alone;
     it need not from those that are `excused`.
     """
     before: dict[State, list[State]] = {}

@@ -6,8 +6,6 @@ fields then differ. Review a changed line before recording it with `--update`.
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
 from quorate.cli.corpus import CORPUS, expected_traces

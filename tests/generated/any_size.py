@@ -177,7 +177,7 @@ class _Source:
         return f"{self.one('any', 'all')}({body})"
 
     def count(self) -> str:
-        """What a number of nodes is compared with."""
+        """Draw a value to compare a number of nodes with."""
         return self.one(
             "0",
             "0",

@@ -70,7 +70,7 @@ def clamped(expr: Expr, kind: IntType) -> Expr:
 
 
 def surely(source: Type, target: Type) -> bool:
-    """Whether COERCE never traps (where this is easy to see)."""
+    """True if COERCE evidently never traps."""
     match source, target:
         case (OptionType(inner), OptionType(wanted)):
             return surely(inner, wanted)

@@ -1,4 +1,4 @@
-"""What generated specs are about: a chooser, a pool of small types, and scopes."""
+"""Building blocks of generated specs: a chooser, a pool of small types, and scopes."""
 
 from __future__ import annotations
 
@@ -36,10 +36,10 @@ class Choice:
     below: Below
     fuel: int
     daring: bool = False
-    """Whether traps are courted; in most specs they are guarded against, so that runs go on."""
+    """True if traps are allowed. Most specs guard against them, so that runs go on."""
 
     def risky(self) -> bool:
-        """Whether to make something that may trap."""
+        """Decide if the next construct may trap."""
         return self.daring and self.chance(3)
 
     def pick(self, items: Sequence[T]) -> T:
@@ -51,7 +51,7 @@ class Choice:
         return self.below(one_in) == one_in - 1
 
     def spend(self) -> bool:
-        """Whether there is fuel left for something that is not a leaf."""
+        """True if there is fuel left for more than a leaf."""
         self.fuel -= 1
         return self.fuel > 0
 
@@ -128,7 +128,7 @@ def _optional(kind: Type) -> bool:
 
 @dataclass
 class Scope:
-    """What an expression may read, and the names a body has used.
+    """The names that an expression may read, and those that its body has used.
 
     `names` is shared by a whole body: fresh names are never used twice, so nothing is shadowed.
     """

@@ -72,7 +72,7 @@ class Notes(Spec, Generic[M]):
         self.noted()
 
     def noted(self) -> None:
-        """What else happens."""
+        """Other steps."""
 
 
 class Generated(Notes[Tell], Spec):

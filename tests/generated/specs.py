@@ -170,7 +170,7 @@ class _Specs:
         return Assign(Path(name, (), kind), parameter(kind))
 
     def _value(self, kind: Type, scope: Scope, depth: int) -> Expr:
-        """What to store: often a parameter or another local, so that successors differ."""
+        """Draw a value to store: often a parameter or a local, so that successors differ."""
         names = [Local(t, name) for name, t in scope.locals.items() if t == kind]
         if names and self.choice.chance(2):
             return self.choice.pick(names)

@@ -34,7 +34,7 @@ VARIABLES = {
 
 
 Option = tuple[str, Callable[[str], str]]
-"""What can be written where there is a variable of a kind ("": always), given that variable."""
+"""Templates by the kind of variable that they need ("": none)."""
 
 
 class Wild(Source):
@@ -213,7 +213,7 @@ class Wild(Source):
         return makers[self.below(len(makers))](depth - 1, pad, inner)
 
     def _late(self, depth: int, pad: str, inner: int) -> list[str]:
-        """What was read before a change, and is used after it."""
+        """Read a value before a change, and use it afterwards."""
         kind = self.one("int", "bool", "nodes", "ints")
         name = self.fresh("old")
         makers = {"int": self.int_, "bool": self.bool_, "nodes": self.nodes, "ints": self.ints}

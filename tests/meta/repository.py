@@ -1,4 +1,4 @@
-"""What the repository promises about itself, as functions from a tree of files to complaints.
+"""The rules of the repository, as functions from a tree of files to complaints.
 
 Each takes the root of a tree and returns one line for each breach, so that the tests can run it on
 the repository and, to see that it can fail, on a small tree made up on purpose.

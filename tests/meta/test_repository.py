@@ -14,6 +14,8 @@ ROOT = Path(__file__).parents[2]
 Rule = Callable[[Path], list[str]]
 RULES: list[Rule] = [
     repository.layering,
+    repository.circles,
+    repository.docstrings,
     repository.sizes,
     repository.packages,
     repository.dependencies,
