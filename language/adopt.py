@@ -10,7 +10,7 @@ import copy
 import dataclasses
 from collections.abc import Iterator, Mapping
 from enum import Enum
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from .domains import values_of
 from .frozen import FrozenSeq, FrozenSet
@@ -32,9 +32,10 @@ from .ir.types import (
 from .labels import Trap, Trapped
 from .values import FrozenBag, FrozenMap, Node, Universe, Value, order_key
 
+_IMMUTABLE = (IntType, BoolType, EnumType, NodeType, RecordType, UnionType)
 
-@dataclasses.dataclass(frozen=True)
-class Destination:
+
+class Destination(NamedTuple):
     """The target of a store: its declared type, its name in messages, and the instance's world."""
 
     type: Type
@@ -125,6 +126,8 @@ def adopt(value: Any, place: Destination) -> Any:
     Raises `Trapped` (BOUND) where the value is outside the declared bounds, TypeError where it is
     not of the type at all.
     """
+    if isinstance(place.type, _IMMUTABLE):
+        return check(value, place)
     from .collections import Bag, Map, Seq, Set
 
     match place.type:
@@ -138,8 +141,6 @@ def adopt(value: Any, place: Destination) -> Any:
             return Bag.at(place, value)
         case MapType():
             return Map.at(place, value)
-        case _:
-            return check(value, place)
 
 
 def check(value: Any, place: Destination) -> Value:

@@ -10,6 +10,7 @@ import types
 import typing
 from collections.abc import Mapping
 from enum import Enum, Flag
+from functools import lru_cache
 from typing import Annotated, Any
 
 from .collections import Bag, Map, Nodes, Seq, Set
@@ -47,10 +48,15 @@ class AnnotationError(Exception):
         self.advice = advice
 
 
+@lru_cache(maxsize=1024)
+def _compiled(annotation: str) -> types.CodeType:
+    return compile(annotation.lstrip(" \t"), "<string>", "eval")
+
+
 def evaluated(annotation: Any, scope: dict[str, Any], inner: Mapping[str, Any]) -> Any:
     """An annotation with names in quotes, whole or inside (`Map["Item", bool]`), looked up."""
     if isinstance(annotation, str):
-        annotation = eval(annotation, scope, dict(inner))  # as typing does
+        annotation = eval(_compiled(annotation), scope, dict(inner))  # as typing does
     written = types.SimpleNamespace(__annotations__={"it": annotation})
     return typing.get_type_hints(written, scope, dict(inner), include_extras=True)["it"]
 

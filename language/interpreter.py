@@ -12,7 +12,8 @@ from itertools import product
 from typing import Any, TypeVar
 
 from .adopt import freeze
-from .declarations import Mark, Run, running
+from .collections import Set
+from .declarations import Mark, Run, mark_of, running
 from .domains import is_value, values_of
 from .failures import Disabled, LeftOut
 from .frozen import NoSuchIndexError
@@ -109,8 +110,6 @@ class Reference:
         return product(*(list(values_of(kind, self._shape.universe)) for kind in kinds))
 
     def _thawed(self, value: Value) -> Any:
-        from .collections import Set
-
         return Set(value) if isinstance(value, frozenset) else value
 
     def _outcomes(
@@ -222,8 +221,6 @@ def _trapping(run: Callable[[], R]) -> R:
 
 def property_mark(function: Callable[..., Any]) -> Mark:
     """The mark of a property function; TypeError for any other function."""
-    from .declarations import mark_of
-
     mark = mark_of(function)
     if mark is None or mark.role != "property":
         raise TypeError(f"{getattr(function, '__name__', function)!r} is not a property")

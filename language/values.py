@@ -21,7 +21,7 @@ from __future__ import annotations
 
 import dataclasses
 import functools
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import ItemsView, Iterable, Iterator, Mapping
 from enum import Enum
 from typing import Any, TypeVar
 
@@ -114,6 +114,10 @@ class FrozenMap(Mapping[K, V]):
     def with_item(self, key: K, value: Any) -> FrozenMap[K, V]:
         """A copy with one key set."""
         return type(self)({**self._items, key: value})
+
+    def items(self) -> ItemsView[K, V]:
+        """The dict's own view, which is much faster than that of `Mapping`."""
+        return self._items.items()
 
     def __iter__(self) -> Iterator[K]:
         return iter(self._items)

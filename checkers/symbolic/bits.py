@@ -12,6 +12,8 @@ from typing import TypeAlias
 
 import z3
 
+from .terms import joined, negated, operands_of, operator_of
+
 Bit: TypeAlias = bool | z3.BoolRef
 
 
@@ -24,9 +26,7 @@ def negation(bit: Bit) -> Bit:
     """Not."""
     if isinstance(bit, bool):
         return not bit
-    if z3.is_not(bit):
-        return bit.arg(0)
-    return z3.Not(bit)
+    return operands_of(bit)[0] if operator_of(bit) == z3.Z3_OP_NOT else negated(bit)
 
 
 def every(bits: Iterable[Bit]) -> Bit:
@@ -54,7 +54,7 @@ def _joined(bits: Iterable[Bit], deciding: bool) -> Bit:
     unknown: dict[int, z3.BoolRef] = {}
     for bit in bits:
         if not isinstance(bit, bool):
-            unknown.setdefault(bit.get_id(), bit)
+            unknown.setdefault(bit.ast.value, bit)
         elif bit is deciding:
             return deciding
     terms = list(unknown.values())
@@ -62,7 +62,7 @@ def _joined(bits: Iterable[Bit], deciding: bool) -> Bit:
         return not deciding
     if len(terms) == 1:
         return terms[0]
-    return z3.Or(terms) if deciding else z3.And(terms)
+    return joined(terms, conjunction=not deciding)
 
 
 def implies(premise: Bit, conclusion: Bit) -> Bit:
@@ -98,9 +98,10 @@ def parts(bit: Bit) -> list[Bit]:
     """The conjuncts of a bit, including those of negated disjunctions."""
     if isinstance(bit, bool):
         return [bit]
-    if z3.is_and(bit):
-        return [part for child in bit.children() for part in parts(child)]
-    if z3.is_not(bit) and z3.is_or(bit.arg(0)):
+    operator = operator_of(bit)
+    if operator == z3.Z3_OP_AND:
+        return [part for child in operands_of(bit) for part in parts(child)]
+    if operator == z3.Z3_OP_NOT and z3.is_or(bit.arg(0)):
         return [part for child in bit.arg(0).children() for part in parts(negation(child))]
     return [bit]
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import lru_cache
 
 import z3
 
@@ -59,12 +60,15 @@ def within(number: Num, low: int, high: int, at_most: tuple[int, int] | None = N
     return bits.both(above, below)
 
 
+_literal = lru_cache(maxsize=1024)(z3.BitVecVal)
+
+
 def _bits(number: Num, low: int, high: int) -> z3.BitVecRef:
     """The bit vector of a number as one of an interval that it is in."""
     size = width(low, high)
     if isinstance(number.term, int):
-        return z3.BitVecVal(number.term, size)
-    more = size - number.term.size()
+        return _literal(number.term, size)
+    more = size - width(number.low, number.high)
     if more == 0:
         return number.term
     if more < 0:

@@ -20,6 +20,7 @@ from .bits import Bit
 from .names import named
 from .queries import Clock
 from .system import Predicate, Snapshot, Step, System
+from .terms import applications
 
 _NAMES: dict[str, Callable[[int], str]] = {
     "x": lambda level: f"s{level}",
@@ -123,16 +124,5 @@ class Unrolling:
 
 def unknowns(terms: Iterable[z3.ExprRef]) -> dict[str, z3.ExprRef]:
     """The unknowns of formulas, by name."""
-    seen: set[int] = set()
-    found: dict[str, z3.ExprRef] = {}
-    todo = list(terms)
-    while todo:
-        term = todo.pop()
-        if term.get_id() in seen:
-            continue
-        seen.add(term.get_id())
-        if not z3.is_const(term):
-            todo.extend(term.children())
-        elif term.decl().kind() == z3.Z3_OP_UNINTERPRETED:
-            found[term.decl().name()] = term
-    return found
+    symbols = (one.decl() for one in applications(terms, z3.Z3_OP_UNINTERPRETED))
+    return {symbol.name(): symbol() for symbol in symbols if symbol.arity() == 0}

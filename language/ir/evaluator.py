@@ -254,11 +254,11 @@ class Evaluator:
         self._meet(stmt, branch)
         frame = branch.frame
         match stmt:
-            case Require(condition, beyond=beyond):
-                if self._value(condition, frame):
+            case Require():
+                if self._value(stmt.condition, frame):
                     return True
-                if beyond:
-                    self.left_out[beyond] += 1
+                if stmt.beyond:
+                    self.left_out[stmt.beyond] += 1
                 return False
             case If(condition, arm, orelse):
                 chosen = arm if self._value(condition, frame) else orelse
@@ -322,7 +322,7 @@ class Evaluator:
 def _replaced(holder: Value, where: Value, new: Value) -> Value:
     """A map or sequence with one value changed; `where` is there."""
     if isinstance(holder, FrozenMap):
-        return FrozenMap({**holder, where: new})
+        return holder.with_item(where, new)
     items = list(holder)
     items[where] = new
     return tuple(items)

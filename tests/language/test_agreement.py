@@ -27,6 +27,8 @@ def reachable(instance: Instance, limit: int) -> list[State]:
     found = [s for s in semantics.initial_states() if not isinstance(s, Trap)]
     seen = set(found)
     for state in found:
+        if len(found) >= limit:
+            break
         for transition in semantics.successors(state):
             target = transition.target
             if not isinstance(target, Trap) and target not in seen and len(found) < limit:
@@ -75,7 +77,7 @@ def test_reference_and_ir_agree(spec: type[Spec], parameters: dict[str, object])
             assert comparable(list(evaluator.taken(state, one.label))) == comparable(alike)
         for item in instance.ir.properties:
             step = item.kind.of_steps
-            afters = [t.target for t in ours if not isinstance(t.target, Trap)]
+            afters = {t.target for t in ours if not isinstance(t.target, Trap)}
             for after in afters if step else [None]:
                 assert outcome(reference, item.name, state, after) == outcome(
                     evaluator, item.name, state, after

@@ -14,6 +14,12 @@ from dataclasses import dataclass
 
 import z3
 
+from ..terms import (
+    joined,
+    operands_of,
+    operator_of,
+)
+
 MOST = 64
 """The most clauses that one `or` is distributed into. The rest stays nested."""
 
@@ -27,7 +33,11 @@ class _Clause:
 
     def formula(self) -> z3.BoolRef:
         """The clause for Z3."""
-        body = self.literals[0] if len(self.literals) == 1 else z3.Or(self.literals)
+        body = (
+            self.literals[0]
+            if len(self.literals) == 1
+            else joined(self.literals, conjunction=False)
+        )
         return z3.ForAll(list(self.variables), body) if self.variables else body
 
 
@@ -38,12 +48,13 @@ def clauses(formulas: Iterable[z3.BoolRef]) -> tuple[z3.BoolRef, ...]:
 
 
 def _clauses(formula: z3.BoolRef, names: Iterator[int]) -> list[_Clause]:
-    if z3.is_true(formula):
+    operator = operator_of(formula)
+    if operator == z3.Z3_OP_TRUE:
         return []
-    if z3.is_and(formula):
-        return [clause for part in formula.children() for clause in _clauses(part, names)]
-    if z3.is_or(formula):
-        return _either(formula.children(), names)
+    if operator == z3.Z3_OP_AND:
+        return [clause for part in operands_of(formula) for clause in _clauses(part, names)]
+    if operator == z3.Z3_OP_OR:
+        return _either(operands_of(formula), names)
     if z3.is_quantifier(formula) and formula.is_forall():
         variables, inside = opened(formula, names)
         return [_Clause((*variables, *c.variables), c.literals) for c in _clauses(inside, names)]

@@ -14,6 +14,10 @@ from dataclasses import dataclass
 import networkx
 import z3
 
+from ..terms import (
+    operands_of,
+    operator_of,
+)
 from ..unrolling import unknowns
 from .clauses import opened
 
@@ -60,8 +64,8 @@ def _dependences(
                 if _is_open(inner):
                     yield _dependence(outer, inner)
         yield from _dependences(inside, universal, names)
-    elif z3.is_and(formula) or z3.is_or(formula):
-        for part in formula.children():
+    elif operator_of(formula) in (z3.Z3_OP_AND, z3.Z3_OP_OR):
+        for part in operands_of(formula):
             yield from _dependences(part, universal, names)
 
 

@@ -17,6 +17,11 @@ import z3
 from ....language.ir.types import EnumType
 from .. import bits
 from ..bits import Bit
+from ..terms import (
+    contains,
+    operands_of,
+    operator_of,
+)
 
 
 @dataclass(frozen=True)
@@ -240,18 +245,19 @@ def _solved(variables: list[z3.ExprRef], body: Bit) -> tuple[list[z3.ExprRef], B
 
 def simplified(body: z3.BoolRef) -> Bit:
     """A formula with certain equalities gone."""
-    if z3.is_true(body):
-        return True
-    if z3.is_false(body):
-        return False
-    if z3.is_and(body):
-        return bits.every(simplified(part) for part in body.children())
-    if z3.is_or(body):
-        return bits.some(simplified(part) for part in body.children())
-    if z3.is_not(body):
-        return bits.negation(simplified(body.arg(0)))
-    if z3.is_eq(body) and body.arg(0).eq(body.arg(1)):
-        return True
+    match operator_of(body):
+        case z3.Z3_OP_TRUE:
+            return True
+        case z3.Z3_OP_FALSE:
+            return False
+        case z3.Z3_OP_AND:
+            return bits.every(map(simplified, operands_of(body)))
+        case z3.Z3_OP_OR:
+            return bits.some(map(simplified, operands_of(body)))
+        case z3.Z3_OP_NOT:
+            return bits.negation(simplified(body.arg(0)))
+        case z3.Z3_OP_EQ if body.arg(0).eq(body.arg(1)):
+            return True
     return body
 
 
@@ -268,16 +274,4 @@ def _apart(variables: Iterable[z3.ExprRef], body: Bit) -> tuple[Bit, Bit]:
 
 def occurs(variable: z3.ExprRef, term: Bit) -> bool:
     """True if a variable occurs in a term."""
-    if isinstance(term, bool):
-        return False
-    seen: set[int] = set()
-    todo = [term]
-    while todo:
-        item = todo.pop()
-        if item.get_id() in seen:
-            continue
-        seen.add(item.get_id())
-        if item.eq(variable):
-            return True
-        todo.extend(item.children())
-    return False
+    return not isinstance(term, bool) and contains(term, variable)

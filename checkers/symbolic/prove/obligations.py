@@ -10,6 +10,9 @@ import z3
 from .. import bits
 from ..bits import Bit
 from ..conjuncts import Conjunct
+from ..terms import (
+    applications,
+)
 from .clauses import clauses
 from .relational import Relational
 from .theory import Theory
@@ -38,25 +41,15 @@ class Claim:
         that what follows from them follows.
         """
         assert self.bad is not None, "nothing is to be asked"
-        known = symbols(self.bad)
+        known = symbols(self.bad) if few else frozenset()
         given = [one for one in self.given if not few or symbols(one) <= known]
         formula = z3.And(self.bad, *given)
         return clauses(Relational(self.orders, cut).rewritten(self.axioms, formula))
 
 
 def symbols(formula: z3.ExprRef) -> frozenset[str]:
-    """The relations and functions that a formula is about."""
-    found: set[str] = set()
-    seen: set[int] = set()
-    todo = [formula]
-    while todo:
-        item = todo.pop()
-        if item.get_id() not in seen:
-            seen.add(item.get_id())
-            if z3.is_app(item) and item.decl().kind() == z3.Z3_OP_UNINTERPRETED:
-                found.add(item.decl().name())
-            todo.extend(item.children())
-    return frozenset(found)
+    """The relations and functions in a formula."""
+    return frozenset(one.decl().name() for one in applications([formula], z3.Z3_OP_UNINTERPRETED))
 
 
 class Claims:

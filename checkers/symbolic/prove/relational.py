@@ -16,6 +16,14 @@ from dataclasses import dataclass, field
 
 import z3
 
+from ..terms import (
+    applications,
+    innermost_function,
+    joined,
+    negated,
+    operands_of,
+    operator_of,
+)
 from .logic import occurs
 
 
@@ -64,7 +72,7 @@ class Relational:
 
     def _complete(self, formula: z3.BoolRef) -> None:
         """Every function has a value for what is named."""
-        named = _named([formula, *self.facts])
+        named = _named([formula, *self.facts]) if self._functions else {}
         for function in list(self._functions.values()):
             sorts = [function.domain(i).name() for i in range(function.arity())]
             for values in itertools.product(*(named.get(sort, []) for sort in sorts)):
@@ -77,18 +85,19 @@ class Relational:
     ) -> z3.BoolRef:
         if z3.is_quantifier(formula):
             return self._quantified(formula, positive, bound)
-        if z3.is_not(formula):
-            return self._formula(formula.arg(0), not positive, bound)
-        if z3.is_and(formula) or z3.is_or(formula):
-            parts = [self._formula(part, positive, bound) for part in formula.children()]
-            return z3.And(parts) if z3.is_and(formula) is positive else z3.Or(parts)
-        if z3.is_implies(formula):
+        operator = operator_of(formula)
+        if operator == z3.Z3_OP_NOT:
+            return self._formula(operands_of(formula)[0], not positive, bound)
+        if operator in (z3.Z3_OP_AND, z3.Z3_OP_OR):
+            parts = [self._formula(part, positive, bound) for part in operands_of(formula)]
+            return joined(parts, conjunction=(operator == z3.Z3_OP_AND) is positive)
+        if operator == z3.Z3_OP_IMPLIES:
             premise = self._formula(formula.arg(0), not positive, bound)
             conclusion = self._formula(formula.arg(1), positive, bound)
             return z3.Or(premise, conclusion) if positive else z3.And(premise, conclusion)
-        if _is_connective(formula):
+        if operator == z3.Z3_OP_ITE or (operator == z3.Z3_OP_EQ and z3.is_bool(formula.arg(0))):
             return self._connective(formula, positive, bound)
-        return self._literal(formula if positive else z3.Not(formula), bound)
+        return self._literal(formula if positive else negated(formula), bound)
 
     def _connective(
         self, formula: z3.ExprRef, positive: bool, bound: tuple[z3.ExprRef, ...]
@@ -120,7 +129,7 @@ class Relational:
         if not universal and not bound:
             return self._formula(body, positive, bound)  # the variables are constants now
         if not universal:
-            exists = z3.Exists(variables, body if positive else z3.Not(body))
+            exists = z3.Exists(variables, body if positive else negated(body))
             used = [variable for variable in bound if occurs(variable, exists)]
             edges = {(u.sort().name(), v.sort().name()) for u in used for v in variables}
             if edges & self.cut:
@@ -163,23 +172,23 @@ class Relational:
     def _instance(self, promise: _Promise, values: tuple[z3.ExprRef, ...]) -> z3.BoolRef:
         pairs = list(zip(promise.variables, values, strict=True))
         exists = self._formula(z3.substitute(promise.formula, *pairs), True, ())
-        return z3.Or(z3.Not(promise.relation(*values)), exists)
+        return z3.Or(negated(promise.relation(*values)), exists)
 
     # --- Literals ---
 
     def _literal(self, literal: z3.BoolRef, bound: tuple[z3.ExprRef, ...]) -> z3.BoolRef:
-        split = _first_choice(literal)
+        split = next(applications([literal], z3.Z3_OP_ITE), None)
         if split is not None:
             condition, then, otherwise = split.children()
             return self._formula(
                 z3.Or(
                     z3.And(condition, z3.substitute(literal, (split, then))),
-                    z3.And(z3.Not(condition), z3.substitute(literal, (split, otherwise))),
+                    z3.And(negated(condition), z3.substitute(literal, (split, otherwise))),
                 ),
                 True,
                 bound,
             )
-        applied = _innermost(literal)
+        applied = innermost_function(literal)
         if applied is None:
             return literal
         if not any(occurs(variable, applied) for variable in bound):
@@ -211,8 +220,8 @@ class Relational:
         elif second.eq(applied):
             found = self._above(applied, first)
         else:
-            found = z3.Not(self._at_least(applied, second))
-        return found if positive else z3.Not(found)
+            found = negated(self._at_least(applied, second))
+        return found if positive else negated(found)
 
     def _value(self, applied: z3.ExprRef) -> z3.ExprRef:
         """The value of a function for what a formula names: there is one."""
@@ -229,12 +238,12 @@ class Relational:
     def _is(self, applied: z3.ExprRef, value: z3.ExprRef) -> z3.BoolRef:
         """The function has this value."""
         if applied.sort().name() in self.orders:
-            return z3.And(self._at_least(applied, value), z3.Not(self._above(applied, value)))
+            return z3.And(self._at_least(applied, value), negated(self._above(applied, value)))
         function = applied.decl()
         relation = self._relation(function, "is")
         if self._is_new(function):
             at, (one, other) = self._columns(function, "one", "other")
-            some = z3.Or(z3.Not(relation(*at, one)), z3.Not(relation(*at, other)), one == other)
+            some = z3.Or(negated(relation(*at, one)), negated(relation(*at, other)), one == other)
             self.facts.append(z3.ForAll([*at, one, other], some))
         return relation(*applied.children(), value)
 
@@ -252,8 +261,8 @@ class Relational:
         if self._is_new(function):
             less = self.orders[function.range().name()]
             at, (x, y) = self._columns(function, "x", "y")
-            weaker = z3.Or(z3.Not(above(*at, x)), least(*at, x))
-            closed = z3.Or(z3.Not(least(*at, y)), z3.Not(less(x, y)), above(*at, x))
+            weaker = z3.Or(negated(above(*at, x)), least(*at, x))
+            closed = z3.Or(negated(least(*at, y)), negated(less(x, y)), above(*at, x))
             self.facts += [z3.ForAll([*at, x], weaker), z3.ForAll([*at, x, y], closed)]
         return least, above
 
@@ -278,52 +287,12 @@ class Relational:
 
 def _named(formulas: list[z3.BoolRef]) -> dict[str, list[z3.ExprRef]]:
     """The constants in formulas, by sort."""
-    found: dict[str, dict[int, z3.ExprRef]] = {}
-    seen: set[int] = set()
-    todo = list(formulas)
-    while todo:
-        item = todo.pop()
-        if item.get_id() in seen:
-            continue
-        seen.add(item.get_id())
-        if z3.is_const(item) and item.sort().kind() == z3.Z3_UNINTERPRETED_SORT:
-            found.setdefault(item.sort().name(), {})[item.get_id()] = item
-        todo.extend(item.children())
-    return {sort: list(constants.values()) for sort, constants in found.items()}
+    found: dict[str, list[z3.ExprRef]] = {}
+    for item in applications(formulas, z3.Z3_OP_UNINTERPRETED):
+        if item.num_args() == 0 and item.sort().kind() == z3.Z3_UNINTERPRETED_SORT:
+            found.setdefault(item.sort().name(), []).append(item)
+    return found
 
 
 def _is_exists(formula: z3.ExprRef) -> bool:
     return bool(z3.is_quantifier(formula) and formula.is_exists())
-
-
-def _is_connective(formula: z3.ExprRef) -> bool:
-    """True for an equality or an if-then-else over Booleans."""
-    if z3.is_eq(formula):
-        return bool(z3.is_bool(formula.arg(0)))
-    return bool(z3.is_app(formula) and formula.decl().kind() == z3.Z3_OP_ITE)
-
-
-def _first_choice(term: z3.ExprRef) -> z3.ExprRef | None:
-    """An if-then-else inside a literal."""
-    todo = [term]
-    while todo:
-        item = todo.pop()
-        if z3.is_app(item) and item.decl().kind() == z3.Z3_OP_ITE:
-            return item
-        todo.extend(item.children())
-    return None
-
-
-def _innermost(term: z3.ExprRef) -> z3.ExprRef | None:
-    """A function applied to what has none applied inside."""
-    for part in term.children():
-        found = _innermost(part)
-        if found is not None:
-            return found
-    is_function = (
-        z3.is_app(term)
-        and term.num_args() > 0
-        and term.decl().kind() == z3.Z3_OP_UNINTERPRETED
-        and term.sort().kind() == z3.Z3_UNINTERPRETED_SORT
-    )
-    return term if is_function else None

@@ -48,6 +48,7 @@ class Formulas:
 
     def __init__(self, instance: Instance) -> None:
         self.instance = instance
+        self.equations: dict[tuple[int, State], z3.BoolRef] = {}
         self.system = System.of(instance)
         self.before = self.system.snapshot("before")
         self.after = self.system.snapshot("after")
@@ -64,9 +65,11 @@ class Formulas:
         solver = z3.SolverFor("QF_FD")
         for snapshot, state in given:
             solver.add(bits.term(snapshot.fits))
-            solver.add(
-                bits.term(self.system.is_state(self.system.known(state).variables, snapshot))
-            )
+            key = id(snapshot), state
+            if key not in self.equations:
+                known = self.system.known(state).variables
+                self.equations[key] = bits.term(self.system.is_state(known, snapshot))
+            solver.add(self.equations[key])
         return solver
 
     def targets(self, state: State, step: Step) -> dict[State, Label]:

@@ -104,7 +104,7 @@ def test_what_only_the_logic_allows_is_not_blamed_on_the_spec() -> None:
     assert (result.verdict, result.reason) == (Verdict.INCONCLUSIVE, "pick does not keep few")
     assert (result.violations, result.unproved) == ((), ())
     assert any("the guard is left out" in line for line in result.assumptions)
-    assert "is kept in 4 small instances (up to nodes=4)" in result.assumptions[-1]
+    assert "are kept in 4 small instances (up to nodes=4)" in result.assumptions[-1]
 
 
 def test_what_z3_cannot_answer_quickly_gets_more_time(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -293,5 +293,5 @@ def test_a_property_that_is_no_invariant_is_refused() -> None:
     def resized(sizes: Mapping[str, Any]) -> Instance:
         return build(model, {"rms": 3, **sizes}, ())
 
-    with pytest.raises(UsageError, match="proves invariants, and all-commit is none"):
+    with pytest.raises(UsageError, match="proves invariants, and all-commit is not one"):
         prove(resized({}), resized, properties=["all-commit"])
