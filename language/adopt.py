@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, NoReturn
 from .domains import values_of
 from .frozen import FrozenSeq, FrozenSet
 from .ir.nodes import TrapKind
+from .ir.room import exceeds
 from .ir.types import (
     BagType,
     BoolType,
@@ -204,7 +205,7 @@ def _check_collection(value: Any, place: Destination) -> Value:
 
 def check_size(size: int, capacity: int | None, subject: str, what: str) -> None:
     """Raise the trap of a collection that outgrew its capacity."""
-    if capacity is not None and size > capacity:
+    if exceeds(size, capacity, subject):
         out_of_bound(subject, f"{size} {what}", f"at most {capacity} {what}")
 
 

@@ -15,9 +15,11 @@ from typing import Annotated, Any
 
 from .collections import Bag, Map, Nodes, Seq, Set
 from .declarations import AtMost, Between, is_record
+from .ir.room import UNLIMITED, Room, Rooms, is_open, parts
 from .ir.types import (
     ANY_INT,
     BOOL,
+    INT,
     BagType,
     EnumType,
     IntType,
@@ -36,6 +38,8 @@ from .values import Node
 
 MAX_KEYS = 2**16
 MAX_INT = 2**62
+DENSE = 512
+"""Possible elements, at most, of a `set` that has room for all of them from the start."""
 _BAG = "a bag is a variable, or the value of a map"
 
 
@@ -64,8 +68,8 @@ def evaluated(annotation: Any, scope: dict[str, Any], inner: Mapping[str, Any]) 
 class Resolver:
     """Resolves annotations within one instance of one spec class.
 
-    Collects the enumerations and records it meets, by name. A bare `int` is refused unless
-    `unbounded` says that a helper's parameter or result is meant.
+    Collects the enumerations and records it meets, by name. A bare `int` has 64 bits, unless
+    `unbounded` says that it is only a hint: on a local, or a helper's parameter or result.
     """
 
     def __init__(
@@ -73,7 +77,9 @@ class Resolver:
         sorts: Mapping[type[Node], Sort],
         integers: Mapping[str, int],
         variables: Mapping[type, Mapping[Any, Any]],
+        rooms: Rooms = UNLIMITED,
     ) -> None:
+        self.rooms = rooms
         self.sorts = dict(sorts)
         self.integers = dict(integers)
         self._variables_of = variables
@@ -105,24 +111,41 @@ class Resolver:
             key, value = typing.get_args(annotation)
             return MapType(self._key(key), self.resolve(value))
         if origin is Set:
-            return SetType(self._element(annotation))
-        if origin in (Seq, Bag):
-            name = origin.__name__
-            what = "at_most(3)" if origin is Seq else "at_most(3, copies=2)"
-            raise AnnotationError(
-                f"a {name} needs a bound", f"write Annotated[{name}[...], {what}]"
-            )
+            element = self._element(annotation)
+            return self.set_of(element) if is_open(element) else SetType(element)
+        if origin in (set, frozenset):
+            return self.set_of(self._element(annotation))
+        if origin in (Seq, list):
+            return self.list_of(self._element(annotation))
+        if origin is Bag:
+            advice = "write Annotated[Bag[...], at_most(3, copies=2)]"
+            raise AnnotationError("a Bag needs a bound", advice)
         if isinstance(origin or annotation, type) and issubclass(origin or annotation, Nodes):
             return SetType(NodeType(self._sort(_node_class(annotation))))
         if annotation is int and unbounded:
             return ANY_INT
         return self._plain(annotation)
 
+    def room(self, collection: str, element: Type) -> Room:
+        """The provisional capacity of every "list", "set" or "dict" of an element type."""
+        return self.rooms.of(f"{collection} of {' '.join(map(_outline, parts(element)))}")
+
+    def list_of(self, element: Type) -> SeqType:
+        """The type of a list without a bound."""
+        return SeqType(element, self.room("list", element))
+
+    def set_of(self, element: Type) -> SetType:
+        """The type of a set without a bound."""
+        limited = (p for p in parts(element) if isinstance(p, SetType) and p.capacity is not None)
+        if is_open(element) or any(limited) or cardinality(element) > DENSE:
+            return SetType(element, self.room("set", element))
+        return SetType(element)
+
     def _plain(self, annotation: Any) -> Type:
         if annotation is bool:
             return BOOL
         if annotation is int:
-            raise AnnotationError("an int needs bounds", "write Annotated[int, between(0, 3)]")
+            return INT
         if isinstance(annotation, type):
             if issubclass(annotation, Enum):
                 return self._enum(annotation)
@@ -153,6 +176,9 @@ class Resolver:
 
     def _key(self, annotation: Any) -> Type:
         kind = self.resolve(annotation)
+        if is_open(kind):
+            advice = "write dict[..., ...], which holds only the keys that were stored"
+            raise AnnotationError("a Map has every key, and these keys have no bounds", advice)
         if cardinality(kind) > MAX_KEYS:
             advice = f"at most {MAX_KEYS}: a map has a value for every key"
             raise AnnotationError(f"a map with {cardinality(kind)} keys", advice)
@@ -253,7 +279,7 @@ class Resolver:
             base = self._bound(base)
         ranges = [extra for extra in extras if isinstance(extra, Between)]
         limits = [extra for extra in extras if isinstance(extra, AtMost)]
-        if base is int:
+        if base is int and (ranges or limits):
             if len(ranges) != 1:
                 raise AnnotationError("an int needs one between(...)")
             low, high = self.integer(ranges[0].low), self.integer(ranges[0].high)
@@ -327,6 +353,13 @@ class Resolver:
             f"in the bound {text!r}: {ast.unparse(node)!r} is not an int",
             f"known here: {names or 'nothing'}; operators + - * //",
         )
+
+
+def _outline(kind: Type) -> str:
+    """A word for a type that is the same with any room."""
+    if isinstance(kind, RecordType):
+        return f"({','.join(name for name, _ in kind.fields)})"
+    return repr(kind) if isinstance(kind, IntType | EnumType | NodeType) else type(kind).__name__
 
 
 def _hints(record: type) -> list[tuple[str, Any]]:

@@ -15,6 +15,7 @@ from .frontend.source import Sources
 from .interpreter import Reference, property_mark
 from .ir.evaluator import Evaluator
 from .ir.nodes import SpecIR
+from .ir.room import Rooms
 from .semantics import Semantics
 from .shape import DeclarationError, DeclarationErrors, Shape, flaws_of, shape_of
 from .spec import Spec, sizes
@@ -98,7 +99,7 @@ def instantiate(
         known = flaws_of(spec)
         _check_flaws(spec, known, flaws)
         given = {**(parameters or {}), **dict.fromkeys(flaws, True)}
-        shape = shape_of(spec, given)
+        shape = shape_of(spec, given, Rooms())
     found = _properties(shape, properties or {})
     ir = build_ir(shape, found, sources, sink, followed=followed)
     sink.raise_if_any()

@@ -19,6 +19,7 @@ from .declarations import FlawDeclaration, InitialValue, Mark, ParameterDeclarat
 from .failures import UsageError
 from .flaws import with_flaws
 from .ir.nodes import Durability
+from .ir.room import UNLIMITED, Rooms
 from .ir.types import Sort, Type
 from .values import Node, Universe
 
@@ -196,7 +197,7 @@ def flaws_of(spec: type[Spec]) -> dict[str, str]:
     }
 
 
-def shape_of(spec: type[Spec], given: Mapping[str, Any]) -> Shape:
+def shape_of(spec: type[Spec], given: Mapping[str, Any], rooms: Rooms = UNLIMITED) -> Shape:
     """Bind parameters (node sets by size) and type the variables.
 
     Raises UsageError for a wrong parameter, DeclarationErrors for wrong declarations.
@@ -215,7 +216,7 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any]) -> Shape:
     except AssumptionError as error:
         advice = "an assumption is a condition on parameters, and its docstring says what they are"
         errors.append(DeclarationError(str(error), error.found.owner, error.found.name, advice))
-    resolver = Resolver(sorts, _integers(parameters), type_variables(with_flaws(spec)))
+    resolver = Resolver(sorts, _integers(parameters), type_variables(with_flaws(spec)), rooms)
     variables: dict[str, VariableShape] = {}
     for attribute in attributes:
         errors.extend(_clashes(attribute))

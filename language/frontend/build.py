@@ -340,7 +340,7 @@ def _refinement(builder: Builder, method: Method) -> Refinement | None:
         body = builder.body(unit, sink, method.function, method.owner)
         arguments, mapping = refinement_mapping(body, abstract_class)
         try:
-            abstract_shape = shape_of(abstract_class, arguments)
+            abstract_shape = shape_of(abstract_class, arguments, builder.shape.resolver.rooms)
         except (DeclarationError, DeclarationErrors, ValueError) as error:
             body.fail(Code.DECLARATION, f"{abstract_class.__name__}: {error}", body.node)
         abstract = build_ir(abstract_shape, {}, builder.sources, sink)

@@ -174,9 +174,7 @@ def fold_int(body: Body, fold: Fold, node: ast.GeneratorExp, default: ast.expr |
         for binder in binders:
             count *= most_elements(binder.source.type)
         kind = IntType(min(0, value.type.low * count), max(0, value.type.high * count))
-        if kind.low < -construct.LIMIT or kind.high > construct.LIMIT:
-            body.fail(Code.RANGE, "the sum may leave -2**62 .. 2**62", node)
-        return Comprehension(kind, fold, binders, value, span=span)
+        return construct.checked(Comprehension(kind, fold, binders, value, span=span))
     if default is None:
         return Comprehension(value.type, fold, binders, value, span=span)
     other = as_int(body, expression(body, default), default)

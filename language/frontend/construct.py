@@ -6,10 +6,10 @@ import operator
 from collections.abc import Callable, Sequence
 
 from ..ir.nodes import Apply, Const, Expr, Op, Span
-from ..ir.types import BOOL, IntType, NodeType, OptionType, SetType, Type, is_subtype
+from ..ir.types import BOOL, INT, IntType, NodeType, OptionType, SetType, Type, is_subtype
 from .typing_rules import most_elements
 
-LIMIT = 2**62
+LIMIT = INT.high
 
 
 class OutOfRange(Exception):
@@ -81,7 +81,7 @@ def may_trap(expr: Expr) -> bool:
 
 
 def arithmetic(op: Op, args: Sequence[Expr], span: Span | None = None) -> Expr:
-    """An int operator, with the interval of its result. OutOfRange beyond +-2**62."""
+    """An int operator, with the interval of its result."""
     if all(isinstance(arg, Const) for arg in args):
         folded = _folded(op, [arg.value for arg in args if isinstance(arg, Const)])
         if folded is not None and abs(folded) <= LIMIT:
@@ -89,9 +89,16 @@ def arithmetic(op: Op, args: Sequence[Expr], span: Span | None = None) -> Expr:
     bounds = [arg.type for arg in args]
     ranges = [(b.low, b.high) for b in bounds if isinstance(b, IntType)]
     low, high = _interval(op, ranges)
-    if low < -LIMIT or high > LIMIT:
-        raise OutOfRange
-    return Apply(IntType(low, high), op, tuple(args), span=span)
+    return checked(Apply(IntType(low, high), op, tuple(args), span=span))
+
+
+def checked(expr: Expr) -> Expr:
+    """An int operation or a sum, with a run-time check if its result may leave 64 bits."""
+    assert isinstance(expr.type, IntType)
+    if is_subtype(expr.type, INT):
+        return expr
+    low, high = (max(-LIMIT, min(LIMIT, end)) for end in (expr.type.low, expr.type.high))
+    return Apply(IntType(low, high), Op.COERCE, (expr,), span=expr.span)
 
 
 def _folded(op: Op, values: Sequence[object]) -> int | None:

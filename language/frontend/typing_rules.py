@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from ..ir.types import (
     ANY_INT,
+    INT,
     BagType,
     BoolType,
     EnumType,
@@ -103,7 +104,7 @@ def describe(kind: Type) -> str:
         case BoolType():
             return "bool"
         case IntType(low, high):
-            return "int" if kind == ANY_INT else f"int {low}..{high}"
+            return "int" if kind in (ANY_INT, INT) else f"int {low}..{high}"
         case EnumType(name, _):
             return name
         case NodeType(sort):

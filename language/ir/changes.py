@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from ..values import FrozenBag, Value
 from .nodes import Change, TrapKind
+from .room import exceeds
 from .types import BagType, SeqType, SetType, Type
 
 
@@ -43,7 +44,7 @@ def _changed_set(
             return old - {argument}
         case _:
             raise AssertionError(f"not a change of a set: {change}")
-    if capacity is not None and len(new) > capacity:
+    if exceeds(len(new), capacity):
         raise ChangeRefusedError(TrapKind.BOUND)
     return new
 
@@ -71,7 +72,7 @@ def _changed_sequence(
 ) -> Value:
     match change:
         case Change.APPEND:
-            if len(old) >= capacity:
+            if exceeds(len(old) + 1, capacity):
                 raise ChangeRefusedError(TrapKind.BOUND)
             return (*old, args[0])
         case Change.POP_FIRST | Change.POP_LAST:

@@ -29,6 +29,7 @@ from .nodes import (
     TrapKind,
     Var,
 )
+from .room import exceeds
 from .traps import trap_at
 from .types import (
     BagType,
@@ -200,7 +201,7 @@ class Expressions:
     def coerced(self, value: Value, source: Type, target: Type) -> Value:
         """A value of type `source` as one of type `target`; raises OutOfBoundError."""
         if isinstance(target, IntType):
-            return _fitting(value, target.low <= value <= target.high)
+            return _fitting(value, target.low <= value and not exceeds(value, target.high))
         if isinstance(source, RecordType):
             return value  # its fields were checked when it was built
         match source, target:
@@ -213,10 +214,10 @@ class Expressions:
                 return _fitting(value, type(value) in classes)
             case (SetType(inner), SetType(wanted, capacity)):
                 elements = frozenset(self.coerced(item, inner, wanted) for item in value)
-                return _fitting(elements, capacity is None or len(elements) <= capacity)
+                return _fitting(elements, not exceeds(len(elements), capacity))
             case (SeqType(inner), SeqType(wanted, limit)):
                 items = tuple(self.coerced(item, inner, wanted) for item in value)
-                return _fitting(items, len(items) <= limit)
+                return _fitting(items, not exceeds(len(items), limit))
             case (MapType(_, inner), MapType(_, wanted)):
                 return FrozenMap((k, self.coerced(v, inner, wanted)) for k, v in value.items())
             case (BagType(inner), BagType(wanted, copies, capacity)):

@@ -30,8 +30,8 @@ from .types import (
     cardinality,
 )
 
-INTERMEDIATE_MAX = 2**62
-"""Largest magnitude of any integer in a computation: no 64-bit operation overflows."""
+INTERMEDIATE_MAX = 2**127 - 1
+"""Largest magnitude of the result of an operation. Beyond `INT`, a COERCE checks it at once."""
 
 
 class IllTypedError(Exception):

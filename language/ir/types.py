@@ -131,11 +131,26 @@ Collection = SetType | SeqType | BagType
 
 BOOL = BoolType()
 ANY_INT = IntType(INT_MIN, INT_MAX)
+INT = IntType(-(2**63 - 1), 2**63 - 1)
+"""A stored `int` without bounds. Without -2**63, negation is total and None fits the same word."""
+
+COUNTLESS = 2**4096
+"""The largest `cardinality`."""
 
 
 @lru_cache(maxsize=4096)
 def cardinality(kind: Type) -> int:
-    """The exact number of values of a type, which may be astronomically large."""
+    """The number of values of a type, or COUNTLESS if there are more."""
+    return min(COUNTLESS, _count(kind))
+
+
+def _power(base: int, exponent: int) -> int:
+    """A power, or a smaller one that is still far beyond COUNTLESS."""
+    enough = 2 + COUNTLESS.bit_length() // max(1, base.bit_length() - 1)
+    return int(base ** min(exponent, enough))
+
+
+def _count(kind: Type) -> int:
     match kind:
         case BoolType():
             return 2
@@ -155,9 +170,9 @@ def cardinality(kind: Type) -> int:
         case UnionType(variants):
             return sum(cardinality(variant) for variant in variants)
         case SetType(element, capacity):
-            return _subsets(cardinality(element), capacity)
+            return _bags(cardinality(element), 1, capacity)
         case MapType(key, value):
-            return int(cardinality(value) ** cardinality(key))
+            return _power(cardinality(value), cardinality(key))
         case SeqType(element, capacity):
             return _sequences(cardinality(element), capacity)
         case BagType(element, copies, capacity):
@@ -167,19 +182,18 @@ def cardinality(kind: Type) -> int:
 def _sequences(elements: int, capacity: int) -> int:
     if elements == 1:
         return capacity + 1
-    return int((elements ** (capacity + 1) - 1) // (elements - 1))
-
-
-def _subsets(elements: int, capacity: int | None) -> int:
-    if capacity is None or capacity >= elements:
-        return int(2**elements)
-    return sum(comb(elements, size) for size in range(capacity + 1))
+    return (_power(elements, capacity + 1) - 1) // (elements - 1)
 
 
 def _bags(elements: int, copies: int, capacity: int | None) -> int:
     if capacity is None or capacity >= elements:
-        return int((copies + 1) ** elements)
-    return sum(comb(elements, size) * copies**size for size in range(capacity + 1))
+        return _power(copies + 1, elements)
+    total = 0
+    for size in range(capacity + 1):
+        total += comb(elements, size) * copies**size
+        if total >= COUNTLESS:
+            break
+    return total
 
 
 def is_subtype(source: Type, target: Type) -> bool:
