@@ -13,6 +13,7 @@ from quorate.language import (
     Seq,
     Set,
     Spec,
+    SpecErrors,
     action,
     at_most,
     choose,
@@ -140,3 +141,20 @@ def test_what_was_stored_is_known_not_to_be_none(nodes: int) -> None:
     by_ir = reference_search(instance.evaluator())
     assert by_ir.states == by_python.states
     assert by_ir.generated == by_python.generated
+
+
+class StaleInNextRound(Spec):
+    nodes: Nodes
+    sent: Set[Node] = empty()
+
+    @action
+    def send(self) -> None:
+        before = self.sent
+        for node in self.nodes:
+            require(node not in before)
+            self.sent.add(node)
+
+
+def test_a_change_late_in_a_loop_reaches_the_next_round() -> None:
+    with pytest.raises(SpecErrors, match="'before' is a collection that was changed"):
+        instantiate(StaleInNextRound, {"nodes": 2})

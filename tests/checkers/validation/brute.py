@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from random import Random
 from typing import Any
 
@@ -109,9 +110,12 @@ _evaluators: dict[int, tuple[Instance, Evaluator]] = {}
 
 
 def evaluator(instance: Instance) -> Evaluator:
-    """The evaluator of an instance."""
-    made = Evaluator(instance.ir, instance.universe)
-    return _evaluators.setdefault(id(instance), (instance, made))[1]
+    """The evaluator of an instance. It caches successors, since logs revisit the same states."""
+    if id(instance) not in _evaluators:
+        made = Evaluator(instance.ir, instance.universe)
+        made.successors = lru_cache(maxsize=512)(made.successors)  # type: ignore[method-assign]
+        _evaluators[id(instance)] = instance, made
+    return _evaluators[id(instance)][1]
 
 
 def initial(instance: Instance) -> list[State]:
