@@ -217,7 +217,7 @@ class Unborn(Spec):
         (
             ["Queue", "--set", "nodes=2", "--engine", "prove"],
             2,
-            "odd.py:10); --engine induction may prove it for the numbers",
+            "odd.py:10); --engine induction may prove it for the given sizes",
         ),
         (["Queue", "--set", "nodes=2", "--engine", "induction"], 0, "holds"),
         (["Unborn", "--set", "nodes=2", "--engine", "induction"], 2, "has no initial state"),
