@@ -31,6 +31,7 @@ from .ir.types import (
     UnionType,
 )
 from .labels import Trap, Trapped
+from .rows import Row, assembled, is_row
 from .values import FrozenBag, FrozenMap, Node, Universe, Value, order_key
 
 _IMMUTABLE = (IntType, BoolType, EnumType, NodeType, RecordType, UnionType)
@@ -163,6 +164,10 @@ def check(value: Any, place: Destination) -> Value:
                 return value
         case OptionType(inner):
             return None if value is None else check(value, place.of(inner))
+        case RecordType("tuple", fields):
+            if isinstance(value, tuple) and len(value) == len(fields):
+                pairs = zip(value, fields, strict=True)
+                return Row(*(check(item, place.of(inner)) for item, (_, inner) in pairs))
         case RecordType() | UnionType():
             return _check_record(value, place)
         case _:
@@ -179,7 +184,9 @@ def _check_record(value: Any, place: Destination) -> Value:
             for field, inner in variant.fields:
                 given = getattr(value, field)
                 checked = check(given, place.of(inner, f"{variant.name}.{field}"))
-                if isinstance(given, Empty | Each):  # Only the type gives these a value.
+                if checked is not given:  # Only the type tells what `empty()` or `(1, 2)` is.
+                    if isinstance(checked, FrozenSeq):
+                        checked.subject = field
                     value = copy.copy(value)
                     object.__setattr__(value, field, checked)
             return value
@@ -239,6 +246,8 @@ def freeze(value: Any) -> Value:
             return value
         case set() | frozenset() | range():
             return FrozenSet(freeze(item) for item in value)
+        case tuple() if is_row(value):
+            return assembled(type(value), map(freeze, value))
         case list() | tuple():
             return FrozenSeq(freeze(item) for item in value)
         case dict():

@@ -8,6 +8,7 @@ import dataclasses
 import re
 import types
 import typing
+from collections import abc, deque
 from collections.abc import Mapping
 from enum import Enum, Flag
 from functools import lru_cache
@@ -33,7 +34,10 @@ from .ir.types import (
     Type,
     UnionType,
     cardinality,
+    is_tuple,
+    tuple_of,
 )
+from .rows import Row
 from .values import Node
 
 MAX_KEYS = 2**16
@@ -41,6 +45,14 @@ MAX_INT = 2**62
 DENSE = 512
 """Possible elements, at most, of a `set` that has room for all of them from the start."""
 _BAG = "a bag is a variable, or the value of a map"
+_SETS: dict[Any, str] = {Set: "", set: "set", frozenset: "frozenset", abc.Set: "set"}
+_SEQUENCES: dict[Any, str] = {
+    Seq: "",
+    list: "list",
+    deque: "deque",
+    tuple: "tuple",
+    abc.Sequence: "",
+}
 
 
 class AnnotationError(Exception):
@@ -85,7 +97,7 @@ class Resolver:
         self._variables_of = variables
         self.type_variables: Mapping[Any, Any] = {}
         self.enums: dict[str, type[Enum]] = {}
-        self.records: dict[str, type] = {}
+        self.records: dict[str, type] = {"tuple": Row}
         self.record_types: dict[str, RecordType] = {}
         self.scaled: dict[str, str] = {}  # names in bounds of ints with * or //, and such a bound
         self.annotated: dict[tuple[ast.expr, type | None, bool], Type] = {}  # the front end's cache
@@ -103,6 +115,12 @@ class Resolver:
         if isinstance(annotation, typing.TypeVar):
             annotation = self._bound(annotation)
         origin = typing.get_origin(annotation)
+        if isinstance(annotation, typing.NewType):
+            return self.resolve(annotation.__supertype__, unbounded=unbounded)
+        bare = origin or annotation
+        if bare in (*_SETS, *_SEQUENCES) and not hasattr(annotation, "__args__"):
+            advice = f"write {bare.__name__}[Node{', ...' if bare is tuple else ''}], say"
+            raise AnnotationError(f"{bare.__name__} needs the type of its elements", advice)
         if origin is Annotated:
             return self._bounded(annotation)
         if origin in (typing.Union, types.UnionType):
@@ -113,10 +131,15 @@ class Resolver:
         if origin is Set:
             element = self._element(annotation)
             return self.set_of(element) if is_open(element) else SetType(element)
-        if origin in (set, frozenset):
-            return self.set_of(self._element(annotation))
-        if origin in (Seq, list):
-            return self.list_of(self._element(annotation))
+        if origin is tuple and ... not in typing.get_args(annotation):
+            return tuple_of(self._item(item) for item in typing.get_args(annotation))
+        if origin in _SETS:
+            return dataclasses.replace(
+                self.set_of(self._element(annotation)), spelled=_SETS[origin]
+            )
+        if origin in _SEQUENCES:
+            listed = self.list_of(self._element(annotation))
+            return dataclasses.replace(listed, spelled=_SEQUENCES[origin])
         if origin is Bag:
             advice = "write Annotated[Bag[...], at_most(3, copies=2)]"
             raise AnnotationError("a Bag needs a bound", advice)
@@ -185,7 +208,10 @@ class Resolver:
         return kind
 
     def _element(self, annotation: Any) -> Type:
-        kind = self.resolve(typing.get_args(annotation)[0])
+        return self._item(typing.get_args(annotation)[0])
+
+    def _item(self, annotation: Any) -> Type:
+        kind = self.resolve(annotation)
         if isinstance(kind, BagType):
             raise AnnotationError("a Bag inside a collection", _BAG)
         return kind
@@ -265,7 +291,7 @@ class Resolver:
         for member in members:
             kind = self.resolve(member)
             for variant in kind.variants if isinstance(kind, UnionType) else (kind,):
-                if not isinstance(variant, RecordType):
+                if not isinstance(variant, RecordType) or is_tuple(variant):
                     raise AnnotationError(
                         f"{_show(member)} in a union of records",
                         "a union joins records (and None); wrap the other type in a record",
@@ -300,12 +326,13 @@ class Resolver:
         if count is not None and count < 0:
             raise AnnotationError(f"at_most({count}) leaves no room at all")
         origin = typing.get_origin(base)
-        if origin is Set:
-            return SetType(self._element(base), count)
-        if origin is Seq and count is not None:
-            return SeqType(self.resolve(typing.get_args(base)[0]), count)
-        if origin is Seq:
-            raise AnnotationError("a Seq needs a bound", "write at_most(3)")
+        arguments = typing.get_args(base)
+        if origin in _SETS and arguments:
+            return SetType(self._element(base), count, _SETS[origin])
+        if origin in _SEQUENCES and arguments and (origin is not tuple or ... in arguments):
+            if count is None:
+                raise AnnotationError(f"a {origin.__name__} needs a bound", "write at_most(3)")
+            return SeqType(self.resolve(arguments[0]), count, _SEQUENCES[origin])
         if origin is Bag:
             copies = self.integer(limit.copies)
             if copies < 1 or count == 0:

@@ -85,6 +85,8 @@ def is_value(value: object, kind: Type, universe: Universe) -> bool:
             return value in universe.nodes[sort.name]
         case OptionType(inner):
             return value is None or is_value(value, inner, universe)
+        case RecordType("tuple", fields) if isinstance(value, tuple) and len(value) != len(fields):
+            return False
         case RecordType(name, fields):
             return type(value) is universe.records[name] and all(
                 is_value(getattr(value, field), inner, universe) for field, inner in fields

@@ -11,6 +11,7 @@ hashable, and `order_key` orders them canonically, the same way in every engine.
 | node | `Node` |
 | option | None, or the inner value |
 | record, union | an instance of the user's frozen dataclass |
+| tuple of fixed length | `rows.Row` |
 | set | frozenset |
 | sequence | tuple |
 | map | `FrozenMap` |
@@ -32,6 +33,7 @@ from .ir.types import (
     Sort,
 )
 from .ir.walk import types_of
+from .rows import Row
 
 Value = Any
 State = tuple[Value, ...]
@@ -202,7 +204,7 @@ class Universe:
     def of(cls, spec: SpecIR) -> Universe:
         """Classes made up for an IR that came from text."""
         enums: dict[str, type[Enum]] = {}
-        records: dict[str, type] = {}
+        records: dict[str, type] = {"tuple": Row}
         for kind in types_of(spec):
             if isinstance(kind, EnumType):
                 enums.setdefault(kind.name, _enum(kind))

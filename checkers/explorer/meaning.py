@@ -146,6 +146,8 @@ class _Structure(Writer):
     def definition(self, kind: Any) -> str:
         """The text of a type without its names."""
         match kind:
+            case EnumType("str"):  # conversions depend on the strings themselves
+                return repr(kind)
             case EnumType(name, members):
                 self.names += [name, *members]
                 return f"enumeration {len(members)}"
@@ -165,7 +167,7 @@ class _Structure(Writer):
 def _values(kind: Any) -> list[Any]:
     if isinstance(kind, UnionType):
         return list(kind.variants)
-    return [getattr(kind, name) for name in type(kind).__dataclass_fields__]
+    return [getattr(kind, name) for name in type(kind).__dataclass_fields__ if name != "spelled"]
 
 
 def _position(owner: Any, name: str) -> int:

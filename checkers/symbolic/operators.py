@@ -9,6 +9,7 @@ import z3
 from ...language.ir.nodes import Apply, Op, TrapKind
 from ...language.ir.types import (
     BagType,
+    EnumType,
     IntType,
     MapType,
     OptionType,
@@ -17,6 +18,7 @@ from ...language.ir.types import (
     SetType,
     Type,
     UnionType,
+    paired,
 )
 from . import bits, collections, compare, numbers, sequences
 from .bits import Bit
@@ -130,6 +132,13 @@ class Operators:
             case _, OptionType(wanted):
                 content, fits = self.coerced(value, source, wanted)
                 return Option(True, content), fits
+            case RecordType(), RecordType():
+                assert isinstance(value, Record)
+                pairs = zip(value.fields, paired(source, target), strict=True)
+                made = [self.coerced(item, *pair) for item, pair in pairs]
+                return Record(tuple(v for v, _ in made)), bits.every(f for _, f in made)
+            case EnumType(), EnumType():
+                return _renumbered(_number(value), source, target)
             case RecordType(name), UnionType(variants):
                 assert isinstance(value, Record)
                 tag = target.tag(name)
@@ -279,6 +288,18 @@ def with_value(table: Table, key: Symbolic, new: Symbolic) -> Table:
     pairs = zip(table.domain.constants, table.values, strict=True)
     values = (compare.chosen(compare.equal(k, key), new, value) for k, value in pairs)
     return Table(table.domain, tuple(values))
+
+
+def _renumbered(number: Num, source: EnumType, target: EnumType) -> tuple[Num, Bit]:
+    """The position of a string among other strings, and whether it is one of them."""
+    position, missing = numbers.known(0), []
+    for at, member in enumerate(source.members):
+        found = numbers.equal(number, numbers.known(at))
+        if member in target.members:
+            position = numbers.chosen(found, numbers.known(target.members.index(member)), position)
+        else:
+            missing.append(found)
+    return position, bits.negation(bits.some(missing))
 
 
 def _revariant(value: Union, source: UnionType, target: UnionType) -> tuple[Union, Bit]:

@@ -27,7 +27,7 @@ from ..ir.types import (
     Type,
     UnionType,
 )
-from . import construct
+from . import construct, eager, tuples
 from .comprehensions import as_sequence, as_set, fold_bool, fold_int, set_comprehension, source_of
 from .context import Body, Constant
 from .expressions import (
@@ -181,6 +181,8 @@ def _replace(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 def _len(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     (argument,) = arguments(body, node, 1)
     collection = expression(body, argument)
+    if tuples.is_positional(collection.type):
+        return eager.after(body, [collection], construct.integer(len(tuples.parts(collection))))
     if isinstance(collection.type, MapType):
         collection = construct.domain(collection.type.key)
     if not isinstance(collection.type, SetType | SeqType | BagType):

@@ -21,7 +21,7 @@ from ..ir.types import (
     SetType,
     Type,
 )
-from . import construct, eager, enumerations
+from . import construct, eager, enumerations, targets, tuples
 from .aliases import require_hashable
 from .context import Body
 from .expressions import coerce, condition, expression, expression_hinted
@@ -31,7 +31,7 @@ from .typing_rules import describe, most_elements
 
 def source_of(body: Body, node: ast.expr) -> Expr:
     """Translate the source of a loop: a collection, the keys of a map, or a range."""
-    expr = expression(body, node)
+    expr = tuples.as_sequence(body, expression(body, node), node)
     if isinstance(expr.type, MapType):
         return construct.domain(expr.type.key, body.span(node))
     if isinstance(expr.type, SetType | SeqType | BagType):
@@ -51,7 +51,7 @@ def as_set(body: Body, node: ast.expr) -> Expr:
 
 def as_sequence(body: Body, node: ast.expr) -> Expr:
     """The operand of `Seq(x)` or `[*x]`, which has to be a sequence."""
-    source = expression(body, node)
+    source = tuples.as_sequence(body, expression(body, node), node)
     if not isinstance(source.type, SeqType):
         body.fail(Code.TYPE, f"a sequence is needed, this is {describe(source.type)}", node)
     return source
@@ -88,10 +88,8 @@ def _binder(body: Body, generator: ast.comprehension) -> Binder:
     local = Local(element_type(source), name)
     if pair:
         _bind_view(body, target, pair[1], local)
-    elif isinstance(target, ast.Name):
-        body.names[target.id] = local
     else:
-        body.fail(Code.SUBSET, "only a plain name can be bound here", target)
+        targets.bind(body, target, local)
     for bound in ast.walk(target):
         if isinstance(bound, ast.Name):
             body.narrowed = _without(body.narrowed, bound.id)

@@ -28,7 +28,7 @@ from ..ir.types import (
     UnionType,
     is_subtype,
 )
-from . import construct, enumerations
+from . import construct, enumerations, tuples
 from .context import Body, Constant, Lost, Meaning, SpecObject
 from .scopes import assigned_names
 from .typing_rules import describe, fits, join
@@ -54,9 +54,18 @@ def condition(body: Body, node: ast.expr) -> Expr:
 
 def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = "") -> Expr:
     """The expression as a value of `target`; ints that may not fit are checked at run time."""
+    if tuples.is_positional(expr.type) and expr.type != target:
+        expr = tuples.converted(body, expr, target, node, label)
     if expr.type is target or expr.type == target:
         return expr
     span = body.span(node)
+    if (
+        isinstance(expr, Const)
+        and expr.value is None
+        and isinstance(target, OptionType)
+        and not fits(expr.type, target)
+    ):
+        return construct.none(target, span)
     if isinstance(expr, Const) and isinstance(target, IntType) and isinstance(expr.type, IntType):
         assert isinstance(expr.value, int)
         outside = not target.low <= expr.value <= target.high
@@ -118,6 +127,8 @@ def settled(body: Body, expr: Expr, hint: Type, node: ast.expr) -> Expr:
 
     Python checks what an annotation says of a local, a parameter or a result no more than a hint.
     """
+    if tuples.is_positional(expr.type) and not fits(expr.type, hint):
+        expr = tuples.converted(body, expr, hint, node, "", checked=False)
     if not fits(expr.type, hint):
         return coerce(body, expr, hint, node)
     if hint == ANY_INT and body.unit.flow is not None:
@@ -136,6 +147,7 @@ def _is_literal(node: ast.expr) -> bool:
 
 def unify(body: Body, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr, Expr]:
     """Both as values of the least common type."""
+    left, right = tuples.alike(body, left, right, node)
     common = join(left.type, right.type)
     if common is None:
         message = f"{describe(left.type)} and {describe(right.type)} have no common type"
@@ -216,6 +228,7 @@ def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
         ast.IfExp: operators.conditional,
         ast.Call: calls.call,
         ast.Set: operators.set_display,
+        ast.Tuple: tuples.display,
         ast.List: operators.list_display,
         ast.SetComp: comprehensions.set_comprehension,
         ast.DictComp: comprehensions.dict_comprehension,
@@ -227,7 +240,6 @@ SUBSET_NAMES = {
     "ListComp": "a list comprehension",
     "GeneratorExp": "a generator outside any(), all(), sum(), min(), max() and choose()",
     "Dict": "a dict display",
-    "Tuple": "a tuple",
     "JoinedStr": "an f-string",
     "Await": "await",
     "Yield": "yield",
@@ -407,6 +419,8 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
                 return _slice(body, base, node.slice, capacity, node)
             index = int_expression(body, node.slice)
             return Apply(element, Op.AT, (base, index), label=label_of(base), span=span)
+        case RecordType() if tuples.is_positional(base.type):
+            return tuples.subscript(body, base, node)
         case OptionType():
             body.fail(Code.NONE, "this may be None here", node.value)
     body.fail(Code.TYPE, f"{describe(base.type)} has no elements by key or index", node)

@@ -20,6 +20,7 @@ from ..ir.types import (
     Type,
     UnionType,
     cardinality,
+    is_tuple,
 )
 from . import construct
 from .context import Body
@@ -79,6 +80,10 @@ def _collection(
 def _record(body: Body, value: Any, kind: RecordType | UnionType, node: ast.expr) -> Expr:
     variants = kind.variants if isinstance(kind, UnionType) else (kind,)
     for variant in variants:
+        if is_tuple(variant) and isinstance(value, tuple) and len(value) == len(variant.fields):
+            pairs = zip(value, variant.fields, strict=True)
+            args = tuple(plain_value(body, item, field, node) for item, (_, field) in pairs)
+            return Apply(variant, Op.RECORD, args, span=body.span(node))
         if dataclasses.is_dataclass(value) and type(value).__name__ == variant.name:
             args = tuple(
                 plain_value(body, getattr(value, name), field, node)

@@ -25,12 +25,13 @@ from ..ir.types import (
     MapType,
     NodeType,
     OptionType,
+    RecordType,
     SeqType,
     SetType,
     Type,
     is_subtype,
 )
-from . import construct, eager, enumerations
+from . import construct, eager, enumerations, tuples
 from .aliases import is_range, require_hashable
 from .comprehensions import as_sequence, as_set, element_type
 from .context import Body
@@ -112,6 +113,9 @@ def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: as
     """A binary operator on translated operands."""
     kind = type(operator)
     span = body.span(node)
+    if kind is ast.Add and tuples.is_positional(left.type) and tuples.is_positional(right.type):
+        return tuples.joined(left, right, span)
+    left, right = tuples.alike(body, left, right, node)
     if isinstance(left.type, IntType) and isinstance(right.type, IntType) and kind in ARITHMETIC:
         try:
             return construct.arithmetic(ARITHMETIC[kind], [left, right], span)
@@ -209,6 +213,8 @@ def _needs_hint(node: ast.expr) -> bool:
     match node:
         case ast.Set() | ast.List() | ast.Call(func=ast.Name(id="each")):
             return True
+        case ast.Tuple(elts=items):
+            return not items or any(is_none(item) or _needs_hint(item) for item in items)
         case ast.Call(func=ast.Name(id="empty" | "set" | "Set"), args=arguments):
             return not arguments or isinstance(arguments[0], ast.Constant)
     return False
@@ -226,7 +232,7 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
             if not isinstance(item, ast.Constant) and meaning(body, item) is None
         ]
         return eager.after(body, late, construct.junction(Op.OR, tests, span))
-    collection = expression(body, right)
+    collection = tuples.as_sequence(body, expression(body, right), right)
     value = expression(body, left)
     match collection.type:
         case SetType(element) | SeqType(element) | BagType(element):
@@ -287,6 +293,8 @@ def ordered(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr
             body.fail(Code.ORDER, f"the nodes of {sort.name} have no order", node, advice)
         case NodeType():
             return Apply(BOOL, op, (a, b), span=span)
+        case RecordType() if tuples.is_positional(a.type):
+            return tuples.order(body, op, a, b, node)
         case EnumType():
             return enumerations.order(body, op, a, b, node)
         case SetType():

@@ -27,7 +27,7 @@ from ..ir.nodes import (
 )
 from ..ir.traps import place_name
 from ..ir.types import BOOL, OptionType, RecordType, SetType, Type, UnionType
-from . import construct, eager
+from . import construct, eager, targets, tuples
 from .aliases import is_copy, is_python_set, may_be_live, note_alias, note_element
 from .comprehensions import element_type, set_comprehension, source_of
 from .context import Body, Constant, Lost, Skip, SpecObject
@@ -40,6 +40,7 @@ from .expressions import (
     is_none,
     key_of,
     meaning,
+    translate,
 )
 from .flow import Flow
 from .following import passes
@@ -198,6 +199,8 @@ def _assign(body: Body, target: ast.expr, value: ast.expr, annotated: Type | Non
     if popped is not None:
         before, taken = popped
         return [*before, *_store(body, target, taken, value)]
+    if isinstance(target, ast.Tuple | ast.List):
+        return _store(body, target, _unpacked(body, target, value), value)
     if isinstance(target, ast.Name):
         hint = annotated or _annotated_local(body, target.id)
         bind = _assign_local(body, target, expression_hinted(body, value, hint), annotated)
@@ -207,6 +210,21 @@ def _assign(body: Body, target: ast.expr, value: ast.expr, annotated: Type | Non
     where = place(body, target)
     stored = expression_stored(body, value, where.type, place_name(where))
     return [_assign_place(body, target, where, stored, value)]
+
+
+def _unpacked(body: Body, target: ast.expr, value: ast.expr) -> Expr:
+    """The right side of `a, b = ...`. None and `[]` in it take their types from the targets."""
+    match target, value:
+        case ((ast.Tuple(elts=left) | ast.List(elts=left)), ast.Tuple(elts=right)) if len(
+            left
+        ) == len(right):
+            if not any(isinstance(one, ast.Starred) for one in (*left, *right)):
+                return tuples.make([_unpacked(body, *p) for p in zip(left, right, strict=True)])
+        case ast.Name(id=name), _:
+            return expression_hinted(body, value, _annotated_local(body, name))
+        case ((ast.Attribute() | ast.Subscript()), _):
+            return expression_hinted(body, value, translate(body, target, None).type)
+    return expression(body, value)
 
 
 def _assign_place(body: Body, target: ast.expr, where: Path, value: Expr, node: ast.expr) -> Stmt:
@@ -237,6 +255,8 @@ def _annotated_local(body: Body, name: str) -> Type | None:
 
 
 def _store(body: Body, target: ast.expr, value: Expr, node: ast.expr) -> list[Stmt]:
+    if isinstance(target, ast.Tuple | ast.List):
+        return targets.unpack(body, target, value, _store)
     if isinstance(target, ast.Name):
         return [_assign_local(body, target, value, None)]
     return [_assign_place(body, target, place(body, target), value, node)]
@@ -420,8 +440,7 @@ def _unreached(body: Body, nodes: Sequence[ast.stmt], result: Result) -> list[St
 def _for(body: Body, node: ast.For) -> list[Stmt]:
     if node.orelse:
         body.fail(Code.SUBSET, "`else` on a loop is outside the language", node)
-    if not isinstance(node.target, ast.Name):
-        body.fail(Code.SUBSET, "only a plain name can be bound here", node.target)
+    bound = targets.names_in(node.target)
     source = source_of(body, node.iter)
     if is_python_set(body, node.iter):
         advice = "write `for x in Set(...)`, which has an order"
@@ -431,13 +450,14 @@ def _for(body: Body, node: ast.For) -> list[Stmt]:
     statements: list[Stmt] = []
     for _ in passes(body, node, most_elements(source.type), names):
         body.unit.names, body.unit.ruled_out = dict(taken), set(ruled_out)
-        local = Local(element_type(source), body.unit.fresh(node.target.id))
-        body.names = {**names, node.target.id: local}
+        local = Local(element_type(source), body.unit.fresh("_".join(bound)))
+        body.names = dict(names)
+        targets.bind(body, node.target, local)
         flow = Flow(body)
         flow.enter({})
         body.narrowed = _stable(body, node)
         note_element(body.unit, local.name, local.type, source)
-        statements = rebindable(body, [node.target.id], node.body)
+        statements = rebindable(body, bound, node.body)
         statements += block(body, node.body, None)[0]
         for name, before in names.items():  # An inner loop or case may have taken the name.
             if (now := body.names[name]) != before:
@@ -447,8 +467,9 @@ def _for(body: Body, node: ast.For) -> list[Stmt]:
         flow.leave(False)
         flow.join()
     # A local that is first bound inside has no value after the loop.
-    body.names = {**names, node.target.id: Lost(node.lineno)}
-    forget(body, node.target.id)
+    body.names = {**names, **dict.fromkeys(bound, Lost(node.lineno))}
+    for name in bound:
+        forget(body, name)
     binder = Binder(local.name, local.type, source)
     return [For(binder, tuple(statements), body.span(node))]
 

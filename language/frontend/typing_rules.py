@@ -18,6 +18,9 @@ from ..ir.types import (
     Type,
     UnionType,
     cardinality,
+    paired,
+    strings,
+    tuple_of,
 )
 
 
@@ -32,6 +35,10 @@ def fits(source: Type, target: Type) -> bool:
             return fits(a, b)
         case _, OptionType(b):
             return fits(source, b)
+        case RecordType(), RecordType() if pairs := paired(source, target):
+            return all(fits(*pair) for pair in pairs)
+        case EnumType("str"), EnumType("str"):
+            return True
         case RecordType(), UnionType(variants):
             return source in variants
         case UnionType(a), UnionType(b):
@@ -56,6 +63,13 @@ def join(a: Type, b: Type) -> Type | None:
             return _option(join(x, b))
         case _, OptionType(y):
             return _option(join(a, y))
+        case EnumType("str"), EnumType("str"):
+            return strings((*a.members, *b.members))
+        case RecordType(), RecordType() if pairs := paired(a, b):
+            items = [item for pair in pairs if (item := join(*pair)) is not None]
+            return tuple_of(items) if len(items) == len(pairs) else None
+        case (RecordType("tuple"), _) | (_, RecordType("tuple")):
+            return None
         case ((RecordType() | UnionType()), (RecordType() | UnionType())):
             return _union(a, b)
         case SetType(x, m), SetType(y, n):
@@ -111,6 +125,8 @@ def describe(kind: Type) -> str:
             return f"node of {sort.name}"
         case OptionType(inner):
             return f"{describe(inner)} | None"
+        case RecordType("tuple", fields):
+            return f"tuple[{', '.join(describe(item) for _, item in fields) or '()'}]"
         case RecordType(name, _):
             return name
         case UnionType(variants):

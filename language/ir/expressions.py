@@ -11,6 +11,7 @@ from typing import assert_never
 
 from ..domains import values_of
 from ..labels import Trapped
+from ..rows import Row
 from ..values import FrozenBag, FrozenMap, Universe, Value, order_key
 from .nodes import (
     Apply,
@@ -42,6 +43,8 @@ from .types import (
     SetType,
     Type,
     UnionType,
+    is_tuple,
+    paired,
 )
 
 
@@ -202,9 +205,14 @@ class Expressions:
         """A value of type `source` as one of type `target`; raises OutOfBoundError."""
         if isinstance(target, IntType):
             return _fitting(value, target.low <= value and not exceeds(value, target.high))
-        if isinstance(source, RecordType):
+        if isinstance(source, RecordType) and not is_tuple(source):
             return value  # its fields were checked when it was built
         match source, target:
+            case (RecordType(), RecordType()):
+                pairs = zip(value, paired(source, target), strict=True)
+                return Row(*(self.coerced(item, *pair) for item, pair in pairs))
+            case (EnumType(), EnumType("str", members)):
+                return _fitting(value, value in members)
             case (OptionType(inner), OptionType(wanted)):
                 return None if value is None else self.coerced(value, inner, wanted)
             case (_, OptionType(wanted)):

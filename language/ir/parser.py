@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from enum import Enum
 from typing import TypeVar
+from urllib.parse import unquote
 
 from .nodes import (
     Action,
@@ -64,6 +65,9 @@ from .types import (
     Sort,
     Type,
     UnionType,
+    is_string,
+    strings,
+    tuple_of,
 )
 
 __all__ = ["IRSyntaxError", "parse_ir"]
@@ -274,6 +278,10 @@ class _Spec:
                 return NodeType(self.sorts[name])
             case "option", 1:
                 return OptionType(self.type(parts[0]))
+            case "tuple", _:
+                return tuple_of(map(self.type, parts))
+            case "str", _:
+                return strings(unquote(_name(part)) for part in parts)
             case "union", _:
                 return UnionType(tuple(self._variant(part) for part in parts))
             case "set", (1 | 2):
@@ -331,7 +339,8 @@ class _Body:
         word, parts = _head(node, "an expression")
         if word == "const":
             _exactly(node, parts, 2)
-            return Const(self.spec.type(parts[1]), _number(parts[0]))
+            of = self.spec.type(parts[1])
+            return Const(of, unquote(_name(parts[0])) if is_string(of) else _number(parts[0]))
         if word == "none":
             _exactly(node, parts, 1)
             return Const(self.spec.type(parts[0]), None)

@@ -55,7 +55,7 @@ from .nodes import (
 )
 from .sexpr import Atom, Form, Node, form, quoted, write
 from .signatures import natural_fold_type, natural_type
-from .type_text import type_node
+from .type_text import string_word, type_node
 from .types import (
     BoolType,
     EnumType,
@@ -95,7 +95,8 @@ def _definitions(spec: SpecIR) -> list[EnumType | RecordType]:
     """The named types that a spec itself uses: enumerations, then records, inner ones first."""
     own = dataclasses.replace(spec, refinements=()), *(one.mapping for one in spec.refinements)
     found = (k for k in types_of(own, inner_first=True) if isinstance(k, EnumType | RecordType))
-    return sorted(found, key=lambda kind: isinstance(kind, RecordType))
+    named = (kind for kind in found if kind.name not in ("tuple", "str"))
+    return sorted(named, key=lambda kind: isinstance(kind, RecordType))
 
 
 def _definition(kind: EnumType | RecordType) -> Form:
@@ -167,6 +168,8 @@ def _constant(expr: Const) -> Node:
     match expr.type, expr.value:
         case BoolType(), value:
             return Atom("#true" if value else "#false")
+        case EnumType("str"), str(text):
+            return form("const", string_word(text), type_node(expr.type))
         case EnumType(name), value:
             return Atom(f"{name}::{value}")
         case IntType(low, high), value if low == high:

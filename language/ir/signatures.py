@@ -28,6 +28,7 @@ from .types import (
     Type,
     UnionType,
     cardinality,
+    paired,
 )
 
 INTERMEDIATE_MAX = 2**127 - 1
@@ -62,6 +63,10 @@ def coercible(source: Type, target: Type) -> bool:
             return coercible(inner, wanted)
         case (_, OptionType(wanted)):
             return coercible(source, wanted)
+        case RecordType(), RecordType() if pairs := paired(source, target):
+            return all(coercible(*pair) for pair in pairs)
+        case EnumType("str"), EnumType("str"):
+            return True
         case (RecordType(), UnionType(variants)):
             return source in variants
         case (UnionType(ours), UnionType(theirs)):

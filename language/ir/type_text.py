@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import assert_never
+from urllib.parse import quote
 
 from .sexpr import Atom, Node, form, quoted, write
 from .types import (
@@ -33,6 +34,10 @@ def type_node(kind: Type) -> Node:
             return Atom("bool")
         case IntType(low, high):
             return form("int", str(low), str(high))
+        case RecordType("tuple", fields):
+            return form("tuple", *(type_node(inner) for _, inner in fields))
+        case EnumType("str", members):
+            return form("str", *map(string_word, members))
         case EnumType(name) | RecordType(name):
             return Atom(quoted(name))
         case NodeType(sort):
@@ -50,6 +55,11 @@ def type_node(kind: Type) -> Node:
         case BagType(element, copies, capacity):
             return form("bag", type_node(element), str(copies), *_optional(capacity))
     assert_never(kind)
+
+
+def string_word(text: str) -> str:
+    """A string in quotes, with percent escapes."""
+    return f'"{quote(text, safe=" ")}"'
 
 
 def _optional(number: int | None) -> list[str]:

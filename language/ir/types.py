@@ -2,10 +2,15 @@
 
 Types are compared by structure. A record, an enumeration and a sort are nominal: the name is part
 of the structure, and within one spec a name has one definition (the verifier checks that).
+Tuples and strings are the exceptions: all records named "tuple" convert part by part, and all
+enumerations named "str" member by member. `spelled` is the Python type that the author wrote, if it
+is not the language's own. Only the front end reads it.
 """
 
 from __future__ import annotations
 
+import dataclasses
+from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import lru_cache
 from math import comb
@@ -64,6 +69,7 @@ class RecordType:
 
     name: str
     fields: tuple[tuple[str, Type], ...]
+    spelled: str = dataclasses.field(default="", compare=False, repr=False)
 
     def field(self, name: str) -> Type | None:
         """The type of a field, None where the record has no such field."""
@@ -87,6 +93,7 @@ class SetType:
 
     element: Type
     capacity: int | None = None
+    spelled: str = dataclasses.field(default="", compare=False, repr=False)
 
 
 @dataclass(frozen=True)
@@ -103,6 +110,7 @@ class SeqType:
 
     element: Type
     capacity: int
+    spelled: str = dataclasses.field(default="", compare=False, repr=False)
 
 
 @dataclass(frozen=True)
@@ -136,6 +144,33 @@ INT = IntType(-(2**63 - 1), 2**63 - 1)
 
 COUNTLESS = 2**4096
 """The largest `cardinality`."""
+
+
+def tuple_of(kinds: Iterable[Type]) -> RecordType:
+    """The type of a tuple of fixed length."""
+    return RecordType("tuple", tuple((f"_{at}", kind) for at, kind in enumerate(kinds)))
+
+
+def is_tuple(kind: object) -> bool:
+    """True for the type of a tuple of fixed length."""
+    return isinstance(kind, RecordType) and kind.name == "tuple"
+
+
+def paired(one: RecordType, other: RecordType) -> list[tuple[Type, Type]]:
+    """The types of the items of two tuples of one length; empty for any other records."""
+    if one.name == other.name == "tuple" and len(one.fields) == len(other.fields):
+        return [(a, b) for (_, a), (_, b) in zip(one.fields, other.fields, strict=True)]
+    return []
+
+
+def strings(values: Iterable[str]) -> EnumType:
+    """The type of some strings. Their canonical order is Python's."""
+    return EnumType("str", tuple(sorted(set(values))))
+
+
+def is_string(kind: object) -> bool:
+    """True for a type of strings."""
+    return isinstance(kind, EnumType) and kind.name == "str"
 
 
 @lru_cache(maxsize=4096)
@@ -205,6 +240,10 @@ def is_subtype(source: Type, target: Type) -> bool:
             return is_subtype(inner, other)
         case _, OptionType(inner):
             return is_subtype(source, inner)
+        case RecordType(), RecordType() if pairs := paired(source, target):
+            return all(is_subtype(*pair) for pair in pairs)
+        case EnumType("str"), EnumType("str"):
+            return set(source.members) <= set(target.members)
         case RecordType(), UnionType():
             return source in target.variants
         case UnionType(), UnionType():

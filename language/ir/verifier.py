@@ -141,7 +141,7 @@ def _type_definitions(spec: SpecIR, report: ProblemSink) -> None:
     for kind in types_of(spec):
         for problem in _malformed(kind, spec.sorts):
             report(problem)
-        if isinstance(kind, EnumType | RecordType):
+        if isinstance(kind, EnumType | RecordType) and kind.name not in ("tuple", "str"):
             if named.setdefault(kind.name, kind) != kind:
                 report(f"two types are called {kind.name!r}")
             if not kind.name.isidentifier() or kind.name == "bool":

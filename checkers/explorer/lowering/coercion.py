@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from ....language.ir.types import (
     BagType,
+    EnumType,
     IntType,
     MapType,
     OptionType,
@@ -19,6 +20,7 @@ from .access import (
     item_of,
     item_place,
     length_of,
+    part_named,
     read,
     set_length,
     temporary,
@@ -41,6 +43,18 @@ def coerce(fn: Function, value: Value, layout: Layout, bound: Refuse) -> Value:
             return _option(fn, value, layout, bound)
         case _, OptionType(inner):
             return shapes.present(fn, layout, coerce(fn, value, layout_of(inner), bound))
+        case RecordType(), RecordType(_, fields):
+            items = [coerce(fn, part_named(fn, value, n), layout_of(k), bound) for n, k in fields]
+            return shapes.record(fn, layout, items)
+        case EnumType(_, ours), EnumType(_, theirs):
+            position: Word = -1
+            for at, member in enumerate(ours):
+                if member in theirs:
+                    found = fn.compare("eq", value.raw, at)
+                    position = fn.select(found, theirs.index(member), position)
+            if not set(ours) <= set(theirs):
+                fn.when(fn.compare("eq", position, -1), bound)
+            return Value(layout, position)
         case RecordType(), UnionType():
             return shapes.tagged(fn, layout, value)
         case UnionType(), UnionType():

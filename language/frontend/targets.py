@@ -1,0 +1,99 @@
+"""Nested targets: `a, (b, c) = ...`, in assignments, loops and comprehensions."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable, Iterator
+
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Bind, Const, Expr, If, Local, Op, Stmt
+from ..ir.types import OptionType, RecordType, SeqType
+from . import construct, tuples
+from .context import Body
+from .inlining import bind_local
+from .typing_rules import describe
+
+Store = Callable[[Body, ast.expr, Expr, ast.expr], list[Stmt]]
+
+
+def names_in(target: ast.expr) -> list[str]:
+    """The names that a target binds."""
+    found = (n for n in ast.walk(target) if isinstance(n, ast.Name))
+    return list(dict.fromkeys(n.id for n in found if isinstance(n.ctx, ast.Store)))
+
+
+def bind(body: Body, target: ast.expr, value: Expr) -> None:
+    """Let the names of a target stand for the parts of a value that does not change."""
+    if isinstance(target, ast.Name):
+        body.names[target.id] = value
+    elif isinstance(target, ast.Tuple | ast.List):
+        for inner, part in _split(body, target, value):
+            bind(body, inner, part)
+    else:
+        body.fail(Code.SUBSET, "only names can be bound here", target, "assign it in the body")
+
+
+def unpack(body: Body, target: ast.Tuple | ast.List, value: Expr, store: Store) -> list[Stmt]:
+    """Evaluate a value, then `store` its parts from left to right."""
+    out: list[Stmt] = []
+    if isinstance(value, Apply) and value.op is Op.RECORD and tuples.is_positional(value.type):
+        value = tuples.make([_held(body, item, out, target) for item in value.args])
+    else:
+        value = _held(body, value, out, target)
+    if isinstance(value.type, SeqType):
+        pairs = list(_split_sequence(body, target, value, out))
+    else:
+        pairs = _split(body, target, value)
+    for inner, part in pairs:
+        # Entries of one type cannot contain each other, so a swap of them is safe.
+        stale = isinstance(part, Local) and part.name in body.unit.stale
+        if stale and any(other.type != part.type for _, other in pairs):
+            message = "this takes a collection that an earlier target has changed"
+            body.fail(Code.ALIAS, message, inner, "write one assignment a line")
+        out += store(body, inner, part, inner)
+    return out
+
+
+def _held(body: Body, value: Expr, out: list[Stmt], node: ast.expr) -> Expr:
+    return value if isinstance(value, Const) else bind_local(body, "item", value, out, node)
+
+
+def _star(target: ast.Tuple | ast.List) -> int | None:
+    return next((at for at, one in enumerate(target.elts) if isinstance(one, ast.Starred)), None)
+
+
+def _split(body: Body, target: ast.Tuple | ast.List, value: Expr) -> list[tuple[ast.expr, Expr]]:
+    if isinstance(value.type, OptionType):
+        advice = "guard it: `require(x is not None)`, or `if x is not None:`"
+        body.fail(Code.NONE, "the value to unpack may be None here", target, advice)
+    if not tuples.is_positional(value.type):
+        advice = "bind it to one name"
+        if isinstance(value.type, RecordType):
+            advice = f"read its fields by name, or write `class {value.type.name}(NamedTuple):`"
+        body.fail(Code.TYPE, f"{describe(value.type)} cannot be unpacked here", target, advice)
+    items, star, wanted = tuples.parts(value), _star(target), len(target.elts)
+    if star is not None and len(items) >= wanted - 1:
+        rest = slice(star, star + len(items) - wanted + 1)
+        gathered = tuples.make(items[rest])
+        if ast.unparse(target.elts[star]) != "*_":
+            gathered = tuples.as_list(tuples.as_sequence(body, gathered, target))
+        items[rest] = [gathered]
+    if len(items) != wanted:
+        body.fail(Code.TYPE, f"{wanted} targets for {describe(value.type)}", target)
+    inner = [one.value if isinstance(one, ast.Starred) else one for one in target.elts]
+    return list(zip(inner, items, strict=True))
+
+
+def _split_sequence(
+    body: Body, target: ast.Tuple | ast.List, value: Expr, out: list[Stmt]
+) -> Iterator[tuple[ast.expr, Expr]]:
+    """The targets with their elements. `out` gets the trap for a wrong length."""
+    assert isinstance(value.type, SeqType)
+    span = body.span(target)
+    fits, items = tuples.spread(value, len(target.elts), _star(target), span)
+    past = (value, construct.size(value))
+    missing = Apply(value.type.element, Op.AT, past, label="unpacking", span=span)
+    failure = Bind(body.unit.fresh("missing"), missing.type, missing, span)
+    out.append(If(construct.negation(fits), (failure,), span=span))
+    for one, item in zip(target.elts, items, strict=True):
+        yield (one.value if isinstance(one, ast.Starred) else one), item

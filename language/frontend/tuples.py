@@ -1,0 +1,187 @@
+"""Tuples of fixed length: displays, indexing, order, and conversion to sequences."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Const, Expr, Op, Span
+from ..ir.types import OptionType, RecordType, SeqType, Type, is_tuple, tuple_of
+from . import construct, eager, expressions
+from .context import Body
+from .typing_rules import describe
+
+
+def is_positional(kind: Type | None) -> bool:
+    """True for a tuple of fixed length, named or not."""
+    return isinstance(kind, RecordType) and (is_tuple(kind) or kind.spelled == "NamedTuple")
+
+
+def make(items: Sequence[Expr], span: Span | None = None) -> Expr:
+    """The tuple of some values."""
+    return Apply(tuple_of(item.type for item in items), Op.RECORD, tuple(items), span=span)
+
+
+def parts(whole: Expr) -> list[Expr]:
+    """The fields of a tuple or record. Each of them traps if the whole does."""
+    assert isinstance(whole.type, RecordType)
+    if isinstance(whole, Apply) and whole.op is Op.RECORD and not construct.may_trap(whole):
+        return list(whole.args)
+    return [Apply(k, Op.FIELD, (whole,), name=n, span=whole.span) for n, k in whole.type.fields]
+
+
+def _all_parts(whole: Expr) -> Sequence[Expr]:
+    """The fields, for a caller that evaluates every one in order."""
+    return whole.args if isinstance(whole, Apply) and whole.op is Op.RECORD else parts(whole)
+
+
+def display(body: Body, node: ast.Tuple, expected: Type | None) -> Expr:
+    """`(a, b)`. With a starred item, or where `tuple[T, ...]` is expected, it is a sequence."""
+    from .operators import list_display
+
+    expected = expected.inner if isinstance(expected, OptionType) else expected
+    if isinstance(expected, SeqType) or any(isinstance(one, ast.Starred) for one in node.elts):
+        listed = ast.copy_location(ast.List(node.elts, ast.Load()), node)
+        made = list_display(body, listed, expected)
+        assert isinstance(made.type, SeqType)
+        return replace(made, type=replace(made.type, spelled="tuple"))
+    hints: list[Type | None] = [None] * len(node.elts)
+    if isinstance(expected, RecordType) and len(expected.fields) == len(hints):
+        hints = [kind for _, kind in expected.fields]
+    pairs = zip(node.elts, hints, strict=True)
+    return make([expressions.expression_hinted(body, *pair) for pair in pairs], body.span(node))
+
+
+def as_sequence(body: Body, whole: Expr, node: ast.expr, element: Type | None = None) -> Expr:
+    """A tuple as a sequence, of `element` if it is empty. Any other value stays as it is."""
+    if not is_positional(whole.type):
+        return whole
+    items = list(_all_parts(whole))
+    if items:
+        element = _common(body, items, node)
+    if element is None:
+        advice = "say its type: `items: tuple[int, ...] = ()`"
+        body.fail(Code.TYPE, "an empty tuple of what?", node, advice)
+    args = tuple(expressions.coerce(body, item, element, node, "") for item in items)
+    return Apply(SeqType(element, len(args), "tuple"), Op.SEQ, args, span=whole.span)
+
+
+def _is_none(item: Expr) -> bool:
+    return isinstance(item, Const) and item.value is None
+
+
+def _common(body: Body, items: list[Expr], node: ast.expr) -> Type:
+    present = [item for item in items if not _is_none(item)]
+    kind = expressions.common_type(body, present or items, node)
+    return kind if len(present) == len(items) or isinstance(kind, OptionType) else OptionType(kind)
+
+
+def converted(
+    body: Body, whole: Expr, target: Type, node: ast.expr, label: str, *, checked: bool = True
+) -> Expr:
+    """A tuple in the form of the target type and, if `checked`, within its bounds."""
+    target = target.inner if isinstance(target, OptionType) else target
+    if isinstance(target, SeqType):
+        return as_sequence(body, whole, node, target.element)
+    built = isinstance(whole, Apply) and whole.op is Op.RECORD
+    if isinstance(target, RecordType) and is_tuple(target) and (built or not is_tuple(whole.type)):
+        items = _all_parts(whole)
+        if len(items) == len(target.fields):
+            pairs = zip(items, target.fields, strict=True)
+            if not checked:
+                return make([expressions.settled(body, a, k, node) for a, (_, k) in pairs])
+            args = tuple(
+                expressions.coerce(body, item, kind, node, label) for item, (_, kind) in pairs
+            )
+            return Apply(target, Op.RECORD, args, span=whole.span)
+    return whole
+
+
+def alike(body: Body, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr, Expr]:
+    """Two operands in one form: a NamedTuple compares as a tuple, a tuple joins a sequence."""
+    if is_positional(left.type) and is_positional(right.type) and left.type != right.type:
+        return _unnamed(left), _unnamed(right)
+    if isinstance(left.type, SeqType):
+        return left, as_sequence(body, right, node, left.type.element)
+    if isinstance(right.type, SeqType):
+        return as_sequence(body, left, node, right.type.element), right
+    return left, right
+
+
+def _unnamed(whole: Expr) -> Expr:
+    return whole if is_tuple(whole.type) else make(_all_parts(whole), whole.span)
+
+
+def joined(left: Expr, right: Expr, span: Span) -> Expr:
+    """`left + right` of two tuples."""
+    return make([*_all_parts(left), *_all_parts(right)], span)
+
+
+def subscript(body: Body, whole: Expr, node: ast.Subscript) -> Expr:
+    """`t[0]`, `t[-1]`, `t[1:]`, and `t[i]` if the items have a common type."""
+    items, span = parts(whole), body.span(node)
+    if isinstance(node.slice, ast.Slice):
+        ends = [_known(body, end) for end in (node.slice.lower, node.slice.upper, node.slice.step)]
+        if ends[2] == 0:
+            body.fail(Code.TYPE, "the step of a slice cannot be zero", node)
+        kept = items[slice(*ends)]
+        return eager.after(body, [] if kept else [whole], make(kept, span))
+    index = expressions.int_expression(body, node.slice)
+    if isinstance(index, Const) and isinstance(index.value, int):
+        if not -len(items) <= index.value < len(items):
+            body.fail(Code.TYPE, f"{describe(whole.type)} has no index {index.value}", node)
+        return items[index.value]
+    listed = as_sequence(body, whole, node)
+    assert isinstance(listed.type, SeqType)
+    return Apply(listed.type.element, Op.AT, (listed, index), label="tuple", span=span)
+
+
+def _known(body: Body, node: ast.expr | None) -> int | None:
+    if node is None:
+        return None
+    end = expressions.int_expression(body, node)
+    if not (isinstance(end, Const) and isinstance(end.value, int)):
+        advice = "declare it as `tuple[T, ...]`"
+        body.fail(Code.TYPE, "a tuple of fixed length is sliced at constants only", node, advice)
+    return end.value
+
+
+def order(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
+    """`<` or `<=` of two tuples or records of one type: the first difference decides."""
+    from .operators import ordered
+
+    span = body.span(node)
+    pairs = list(zip(parts(left), parts(right), strict=True))
+    if not pairs:
+        return construct.truth(op is Op.LE, span)
+    result = ordered(body, op, *pairs.pop(), node)
+    for a, b in reversed(pairs):
+        same = construct.comparison(Op.EQ, *expressions.unify(body, a, b, node), span)
+        result = construct.conditional(same, result, ordered(body, Op.LT, a, b, node), span)
+    return result
+
+
+def as_list(sequence: Expr) -> Expr:
+    """The same elements as a list, which is what a starred target gets."""
+    assert isinstance(sequence.type, SeqType)
+    return replace(sequence, type=replace(sequence.type, spelled="list"))
+
+
+def spread(sequence: Expr, count: int, star: int | None, span: Span) -> tuple[Expr, list[Expr]]:
+    """The test that a sequence fits `count` targets, of which one may be starred, and its parts."""
+    kind, number = sequence.type, construct.integer
+    assert isinstance(kind, SeqType)
+    items: list[Expr] = []
+    for at in range(count):
+        if at == star:
+            rest = Apply(kind, Op.DROP, (sequence, number(at)), span=span)
+            if at < count - 1:
+                rest = Apply(kind, Op.TAKE, (rest, number(at + 1 - count)), span=span)
+            items.append(as_list(rest))
+        else:
+            index = number(at if star is None or at < star else at - count)
+            items.append(Apply(kind.element, Op.AT, (sequence, index), span=span))
+    op, least = (Op.EQ, count) if star is None else (Op.LE, count - 1)
+    return construct.comparison(op, number(least), construct.size(sequence), span), items

@@ -1,0 +1,57 @@
+"""Tuples of fixed length as values, and one way to take any kind of record apart."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Iterable
+from typing import Any
+
+
+class Row(tuple[Any, ...]):
+    """A tuple of fixed length. Engines build and read it as a record with fields `_0`, `_1`."""
+
+    __slots__ = ()
+
+    def __new__(cls, *items: Any, **fields: Any) -> Row:  # noqa: PYI034 - it has no subclasses
+        return super().__new__(cls, items or (fields[f"_{at}"] for at in range(len(fields))))
+
+    def __getattr__(self, name: str) -> Any:
+        if name[1:].isdigit() and int(name[1:]) < len(self):
+            return self[int(name[1:])]
+        raise AttributeError(name)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Row, tuple(self)
+
+    @property
+    def _fields(self) -> tuple[str, ...]:
+        return tuple(f"_{at}" for at in range(len(self)))
+
+
+def is_row(value: object) -> bool:
+    """True for a tuple that is a record, not a sequence: a `Row` or a NamedTuple."""
+    return isinstance(value, tuple) and hasattr(type(value), "_fields")
+
+
+def is_record_class(cls: object) -> bool:
+    """True for a dataclass or a NamedTuple class."""
+    return isinstance(cls, type) and (
+        dataclasses.is_dataclass(cls) or (issubclass(cls, tuple) and hasattr(cls, "_fields"))
+    )
+
+
+def field_names(record: Any) -> tuple[str, ...]:
+    """The names of the fields of a record, or of its class."""
+    if dataclasses.is_dataclass(record):
+        return tuple(field.name for field in dataclasses.fields(record))
+    return tuple(record._fields)
+
+
+def assembled(cls: Any, values: Iterable[Any]) -> Any:
+    """A record of these values, made without calling its constructor."""
+    if issubclass(cls, tuple):
+        return tuple.__new__(cls, values)
+    made = object.__new__(cls)
+    for name, value in zip(field_names(cls), values, strict=True):
+        object.__setattr__(made, name, value)
+    return made

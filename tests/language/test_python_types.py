@@ -1,0 +1,116 @@
+"""Tuples, dataclasses, strings and enumerations mean what they do in plain Python."""
+
+from __future__ import annotations
+
+import sys
+from textwrap import indent
+from types import ModuleType
+
+import pytest
+
+from quorate.checkers.explorer import explore
+from quorate.checkers.result import Verdict
+from quorate.checkers.symbolic.bmc import search
+from quorate.language import Instance
+from quorate.language.ir.parser import parse_ir
+from quorate.language.ir.printer import print_ir
+from quorate.language.ir.verifier import verify
+from quorate.tests.generated.sources import instance_of
+
+SOURCE = """
+from collections import deque
+from dataclasses import dataclass, field, replace
+from enum import Enum, StrEnum
+from typing import *
+from quorate.language import *
+Small = Annotated[int, between(0, 3)]
+#TYPES
+class Generated(Spec):
+    nodes: Nodes
+    out: Annotated[int, between(-1, 999)] = -1
+    right: Annotated[int, between(-1, 999)] = -1
+    x: Small = 1
+    y: Small = 2
+    pair: tuple[Small, Small] = (1, 2)
+    deep: Tuple[bool, tuple[Small, Optional[Small]]] = (True, (3, None))
+    maybe: tuple[Small, bool] | None = None
+    edges: set[tuple[Small, Small]] = {(0, 1), (1, 2)}
+    log: List[tuple[Small, bool]] = [(2, True), (1, False)]
+    path: tuple[Small, ...] = (3, 1)
+    queue: deque[Small] = deque([1, 2])
+    fixed: FrozenSet[Small] = frozenset({1})
+    grid: list[list[Small]] = [[0] * 2 for _ in range(2)]
+    def both(self) -> tuple[int, int]:
+        return self.y, self.x + 7
+    @invariant
+    def agrees(self):
+        return self.out == self.right
+"""
+
+TUPLES = [
+    "a, b = self.pair\n10 * a + b",
+    "self.x, self.y = self.y, self.x\n10 * self.x + self.y",
+    "self.x, self.queue[self.x] = 0, 3\nself.queue[0]",
+    "a, b = self.x, self.y\na, b = b, a + b\n10 * a + b",
+    "f, (a, b) = self.deep\nf and a == 3 and b is None",
+    "a, b = self.both()\n10 * a + b",
+    "a, *rest = self.x, self.y, 3\na + sum(rest)",
+    "*rest, a = self.path\n10 * a + rest[0]",
+    "a, b = self.log.pop(0)\na",
+    "self.maybe, self.x = None, 0\nself.maybe is None",
+    "self.grid[0][1] = 3\nself.grid[0], self.grid[1] = self.grid[1], self.grid[0]\nself.grid[1][1]",
+    "self.pair[-1] + self.pair[self.x] + len(self.pair)",
+    "self.pair[::-1] == (2, 1)",
+    "self.pair + (3,) == (1, 2, 3)",
+    "(self.x, self.y) in self.edges and (self.x, self.y + 5) not in self.edges",
+    "self.edges.add((self.y + 1, 0))\nsum(a * 2 + b for a, b in self.edges)",
+    "self.edges = {(b, a + 1) for a, b in self.edges}\n(2, 2) in self.edges",
+    "t = 0\nfor a, f in self.log:\n    a += 1\n    t = t * 4 + a\nt",
+    "t = 0\nfor a in (self.y, self.x, self.y):\n    t = t * 4 + a\nt",
+    "self.pair < (1, 3) and self.pair <= (1, 2) and not self.pair < (1, 2)",
+    "(self.y, 0) > self.pair >= (0, 9)",
+    "self.y in self.pair and self.pair in ((0, 0), (1, 2))",
+    "self.maybe = (self.x, True)\nself.maybe == (1, True)",
+    "self.deep == (True, (3, None))",
+    "self.path += (self.y,)\nself.path == (3, 1, 2)",
+    "self.path = (*self.path[1:], 0)\nself.path[0]",
+    "self.path = ()\nself.path == ()",
+    "self.fixed |= {self.y}\nlen(self.fixed)",
+]
+TABLES = {"tuples": TUPLES}
+
+
+def step(name: str, body: str, right: int = 0) -> str:
+    """An action that stores the value of the body's last line."""
+    *lines, last = body.splitlines()
+    numeric = last if type(right) is int else f"1 if ({last}) else 0"
+    lines = ["require(self.out == -1)", *lines, f"self.out = {numeric}", f"self.right = {+right}"]
+    return f"    @action\n    def {name}(self):\n" + indent("\n".join(lines), " " * 8) + "\n"
+
+
+def plainly(body: str) -> int:
+    """The result in an ordinary class, whose attributes are built-in values."""
+    module = sys.modules["plainly"] = ModuleType("plainly")
+    exec(SOURCE.replace("(Spec)", "") + step("go", body), vars(module))
+    made = module.Generated()
+    made.go()
+    return made.out
+
+
+def instance(bodies: list[str]) -> Instance:
+    steps = [step(f"go{at}", body, plainly(body)) for at, body in enumerate(bodies)]
+    return instance_of(SOURCE + "".join(steps), 1)
+
+
+@pytest.mark.parametrize("table", TABLES)
+def test_every_engine_computes_what_plain_python_does(table: str) -> None:
+    made = instance(TABLES[table])
+    assert not verify(made.ir)
+    assert parse_ir(print_ir(made.ir)) == made.ir
+    (first,) = made.reference().initial_states()
+    steps = made.reference().successors(first)
+    assert steps == made.evaluator().successors(first)
+    for body, taken in zip(TABLES[table], steps, strict=True):
+        assert taken.target[0] == taken.target[1], body
+    assert explore(made, once=True).verdict is Verdict.HOLDS
+    assert not search(made, max_depth=2).violations
