@@ -261,13 +261,13 @@ def running(run: Run) -> Iterator[None]:
         _runs.pop()
 
 
-def require(condition: bool) -> None:
+def require(condition: object) -> None:
     """A guard: the action is not enabled unless the condition holds."""
     if not condition:
         raise Disabled
 
 
-def within(condition: bool, beyond: str = "") -> None:
+def within(condition: object, beyond: str = "") -> None:
     """A bound of the model: a guard that is there to keep the number of states small.
 
     Steps beyond it are omitted and reported; `beyond` describes them ("more crashes"). Put it after
@@ -282,7 +282,7 @@ def choose(options: Iterable[T]) -> T:
 
     Outside a check, when a spec is stepped by hand, the first element is taken.
     """
-    choices = list(options if isinstance(options, Live) else Set(options))
+    choices = list(options if isinstance(options, Live | list | tuple) else Set(options))
     if not choices:
         raise Disabled
     return choices[0] if not _runs else _runs[-1].choose(choices)

@@ -43,6 +43,7 @@ from .expressions import (
 from .inlining import Target, inline_value, method_of
 from .narrowing import classes_of
 from .operators import ordered
+from .truths import bool_call
 from .typing_rules import describe, join
 
 Builtin = Callable[[Body, ast.Call, Type | None], Expr]
@@ -339,6 +340,7 @@ def _statement_only(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 
 
 _BUILTINS: list[tuple[Any, Builtin]] = [
+    (bool, bool_call),
     (len, _len),
     (any, _any),
     (all, _all),

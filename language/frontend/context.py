@@ -166,6 +166,10 @@ class Body:
     guards: bool = False  # may require and choose
     calls: tuple[Callable[..., Any], ...] = ()  # the functions being inlined, outermost first
     narrowed: dict[str, Type] = dataclasses.field(default_factory=dict)
+    tested: bool = False  # the caller uses only the truth of the result
+    # Locals that `sequencing` has introduced, with the expressions that they stand for.
+    interim: dict[str, ast.expr] = dataclasses.field(default_factory=dict)
+    stale_at_return: dict[str, Span | None] = dataclasses.field(default_factory=dict)
 
     def span(self, node: ast.AST) -> Span:
         """The place of a node."""

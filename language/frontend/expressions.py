@@ -15,7 +15,6 @@ from ..ir.nodes import Apply, Comprehension, Const, Expr, Fold, Local, Op, Var
 from ..ir.types import (
     ANY_INT,
     BOOL,
-    BoolType,
     EnumType,
     IntType,
     MapType,
@@ -44,12 +43,15 @@ def expression(body: Body, node: ast.expr, expected: Type | None = None, label: 
 
 
 def condition(body: Body, node: ast.expr) -> Expr:
-    """Translate an expression that must be a bool."""
-    expr = expression(body, node)
-    if not isinstance(expr.type, BoolType):
-        advice = "compare: `len(s) > 0`, `x is not None`, `n != 0`"
-        body.fail(Code.TYPE, f"a bool is needed, this is {describe(expr.type)}", node, advice)
-    return expr
+    """Translate an expression to its truth value."""
+    return _tested()(body, node)
+
+
+@cache
+def _tested() -> Callable[[Body, ast.expr], Expr]:
+    from .truths import tested
+
+    return tested
 
 
 def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = "") -> Expr:
@@ -214,14 +216,14 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
 
 @cache
 def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
-    from . import calls, comprehensions, operators
+    from . import calls, comprehensions, operators, truths
 
     return {
         ast.Constant: _literal,
         ast.Name: _name,
         ast.Attribute: _attribute,
         ast.Subscript: _subscript,
-        ast.BoolOp: lambda body, node, _: operators.bool_operator(body, node),
+        ast.BoolOp: truths.bool_operator,
         ast.UnaryOp: lambda body, node, _: operators.unary(body, node),
         ast.Compare: lambda body, node, _: operators.comparisons(body, node),
         ast.BinOp: operators.binary_operator,
@@ -323,6 +325,9 @@ def _local(body: Body, name: str, found: Local, node: ast.Name) -> Expr:
     if name in unit.stale:
         span = unit.stale[name]
         line = span.line if span else "?"
+        if node.id in body.interim:
+            message = "this collection is changed by a later part of the statement"
+            body.fail(Code.ALIAS, message, node, "make the change on a line of its own")
         advice = f"take a copy: `{node.id} = Set(...)`, or read the variable again"
         message = f"{node.id!r} is a collection that was changed since (line {line})"
         body.fail(Code.ALIAS, message, node, advice)

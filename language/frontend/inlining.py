@@ -13,11 +13,12 @@ from typing import Any
 from ..diagnostics import Code
 from ..ir.drawing import parameter_of
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
-from ..ir.types import ANY_INT, OptionType, Type
+from ..ir.types import ANY_INT, BOOL, OptionType, Type
 from ..ir.walk import state_written
 from .aliases import note_alias
 from .context import Body, Constant, Meaning, SpecObject, open_body
-from .expressions import constant, expression, expression_hinted, meaning
+from .effects import effects_of, is_helper
+from .expressions import condition, constant, expression, expression_hinted, meaning
 from .scopes import assigned_names
 
 MAX_DEPTH = 24
@@ -48,6 +49,15 @@ def method_of(body: Body, function: ast.expr) -> Target | None:
             if isinstance(found, SpecObject):
                 return _find(body, body.shape.spec.__mro__, name, found, function)
     return None
+
+
+def helper_of(body: Body, function: ast.expr) -> Target | None:
+    """The method or the function of the author's that a call inlines; None for anything else."""
+    target = method_of(body, function)
+    found = None if target else meaning(body, function)
+    if isinstance(found, Constant) and is_helper(found.value):
+        return Target(found.value, None, None)
+    return target
 
 
 def _find(
@@ -181,10 +191,11 @@ def bind_local(body: Body, name: str, expr: Expr, out: list[Stmt], node: ast.AST
     return Local(kind, local)
 
 
-def inline_value(body: Body, target: Target, node: ast.Call) -> Expr:
+def inline_value(body: Body, target: Target, node: ast.Call, *, tested: bool = False) -> Expr:
     """A call of a helper that has a value and no effects."""
     child = child_body(body, target, node)
     binds = bind_arguments(body, child, target, node, by_value=False)
+    child.tested = tested
     result = value_of(child)
     if not binds and not isinstance(result, Do):
         return result
@@ -197,8 +208,12 @@ def value_of(child: Body) -> Expr:
     """The value of a function whose parameters are bound: its return expression, or a Do."""
     statements = without_docstring(child.node)
     expected = _return_type(child)
+    if child.tested and expected is not None:
+        expected = BOOL
     match statements:
-        case [ast.Return(value=ast.expr() as value)]:
+        case [ast.Return(value=ast.expr() as value)] if not effects_of(child, value):
+            if child.tested:
+                return condition(child, value)
             if expected is None:
                 return expression(child, value)
             return expression_hinted(child, value, expected)
@@ -234,9 +249,27 @@ def inline_procedure(body: Body, target: Target, node: ast.Call) -> list[Stmt]:
     child.effects, child.guards = body.effects, body.guards
     binds = bind_arguments(body, child, target, node, by_value=True)
     statements, _ = block(child, without_docstring(child.node), None)
+    _returned(body, child, statements)
+    return [*binds, *statements]
+
+
+def inline_effects(body: Body, target: Target, node: ast.Call) -> tuple[list[Stmt], Expr]:
+    """A call of a helper for both its effects and its value."""
+    from .statements import returning
+
+    child = child_body(body, target, node)
+    child.effects, child.guards = body.effects, body.guards
+    binds = bind_arguments(body, child, target, node, by_value=True)
+    made = returning(child, without_docstring(child.node), _return_type(child))
+    _returned(body, child, list(made.body))
+    return [*binds, *made.body], made.result
+
+
+def _returned(body: Body, child: Body, statements: list[Stmt]) -> None:
+    """Drop the caller's facts about everything that a helper has changed."""
+    body.unit.stale.update(child.stale_at_return)
     for variable in state_written(statements):
         forget_variable(body, variable)
-    return [*binds, *statements]
 
 
 def forget_variable(body: Body, variable: str) -> None:

@@ -33,6 +33,10 @@ def learn(body: Body, test: ast.expr, outcome: bool) -> dict[str, Type]:
             return _compared(body, left, right, not outcome)
         case ast.Call(func=ast.Name(id="isinstance"), args=[subject, classes]):
             return _instance(body, subject, classes, outcome)
+        case ast.Call(func=ast.Name(id="bool"), args=[operand]):
+            return learn(body, operand, outcome)
+        case _ if outcome:
+            return _compared(body, test, ast.Constant(None), False)
     return {}
 
 

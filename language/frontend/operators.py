@@ -66,23 +66,6 @@ SET_OPERATORS = {
 }
 
 
-def bool_operator(body: Body, node: ast.BoolOp) -> Expr:
-    """and, or; what one operand shows holds in the next."""
-    op = Op.AND if isinstance(node.op, ast.And) else Op.OR
-    before = dict(body.narrowed)
-    args = []
-    try:
-        for value in node.values:
-            args.append(condition(body, value))
-            learnt = learn(body, value, op is Op.AND)
-            if contradictory(learnt):
-                break
-            body.narrowed = {**body.narrowed, **learnt}
-    finally:
-        body.narrowed = before
-    return construct.junction(op, args, body.span(node))
-
-
 def unary(body: Body, node: ast.UnaryOp) -> Expr:
     """not, minus."""
     match node.op:

@@ -22,6 +22,7 @@ from ..ir.traps import place_name
 from ..ir.types import BagType, IntType, MapType, OptionType, SeqType, SetType, Type
 from . import construct
 from .context import Body, Constant, SpecObject
+from .effects import ANYWHERE, own_effects
 from .expressions import (
     coerce,
     condition,
@@ -30,7 +31,7 @@ from .expressions import (
     meaning,
     require_known,
 )
-from .inlining import forget_variable, inline_procedure, method_of
+from .inlining import forget_variable, helper_of, inline_procedure
 from .narrowing import learn
 from .typing_rules import describe
 
@@ -114,10 +115,12 @@ def changed(body: Body, where: Path, node: ast.AST, *, in_place: bool) -> None:
 
 def change_statement(body: Body, node: ast.Call) -> list[Stmt]:
     """A call as a statement: require, a helper with effects, or a change of a collection."""
-    target = method_of(body, node.func)
+    target = helper_of(body, node.func)
     if target is not None:
-        if not body.effects:
-            body.fail(Code.EFFECT, "a helper with a value cannot have effects", node)
+        if not body.effects and any(
+            e.root != ANYWHERE or not e.depth for e in own_effects(body, node)
+        ):
+            body.fail(Code.EFFECT, "this helper has effects, so it belongs in an action", node)
         if target.function.__name__ == "lose_volatile" and target.spec is not None:
             from .volatile import lose_volatile
 

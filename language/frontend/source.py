@@ -56,6 +56,7 @@ class Sources:
 
     def __init__(self) -> None:
         self._files: dict[str, SourceFile] = {}
+        self.effects: dict[tuple[type, ast.AST], frozenset[Any]] = {}  # of calls, for each spec
 
     def function(self, function: Callable[..., Any]) -> tuple[ast.FunctionDef, SourceFile]:
         """The syntax of a function; SourceError where it cannot be found."""

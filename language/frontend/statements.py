@@ -27,10 +27,11 @@ from ..ir.nodes import (
 )
 from ..ir.traps import place_name
 from ..ir.types import BOOL, OptionType, RecordType, SetType, Type, UnionType
-from . import construct, eager, targets, tuples
+from . import construct, eager, sequencing, targets, tuples
 from .aliases import is_copy, is_python_set, may_be_live, note_alias, note_element
 from .comprehensions import element_type, set_comprehension, source_of
 from .context import Body, Constant, Lost, Skip, SpecObject
+from .effects import ANYWHERE, effects_of
 from .expressions import (
     coerce,
     condition,
@@ -49,6 +50,7 @@ from .narrowing import contradictory, learn
 from .operators import binary
 from .places import assign, change_statement, mutate, place
 from .scopes import assigned_in, assigned_names, attributes_changed, attributes_in
+from .truths import is_only_tested
 from .typing_rules import describe, fits, most_elements
 
 Result = str | None
@@ -64,8 +66,9 @@ def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[S
     out: list[Stmt] = []
     dead = body.unit.dead
     try:
-        for position, node in enumerate(nodes):
+        for position, written in enumerate(nodes):
             try:
+                node = sequencing.sequenced(body, written, out)
                 if isinstance(node, ast.Return):
                     out.extend(_return(body, node, result))
                     return out, True
@@ -91,12 +94,19 @@ def _returns(node: ast.stmt) -> bool:
 
 
 def _return(body: Body, node: ast.Return, result: Result) -> list[Stmt]:
+    body.stale_at_return.update(body.unit.stale)
     if result is None:
-        if node.value is not None and not is_none(node.value):
-            body.fail(Code.EFFECT, "an action or procedure returns no value", node)
-        return []
+        if node.value is None or is_none(node.value):
+            return []
+        if len(body.calls) == 1:
+            advice = "write `return`; to disable the step, write `require(...)`"
+            body.fail(Code.EFFECT, "an action returns no value", node, advice)
+        unused = expression(body, node.value)
+        return [Bind(body.unit.fresh("unused"), unused.type, unused, unused.span)]
     if node.value is None:
         body.fail(Code.EFFECT, "this helper returns a value elsewhere, but none here", node)
+    if body.tested:
+        return [_bind(body, result, condition(body, node.value), node.value)]
     value = expression_hinted(body, node.value, body.unit.hints.get(result))
     return [_bind(body, result, value, node.value)]
 
@@ -115,7 +125,7 @@ def _branch(
     body.fail(Code.SUBSET, "a return inside a loop is outside the language", node, advice)
 
 
-def returning(body: Body, nodes: Sequence[ast.stmt], expected: Type | None) -> Expr:
+def returning(body: Body, nodes: Sequence[ast.stmt], expected: Type | None) -> Do:
     """The value of a helper with several statements."""
     result = body.unit.fresh("result")
     if expected is not None:
@@ -123,7 +133,7 @@ def returning(body: Body, nodes: Sequence[ast.stmt], expected: Type | None) -> E
     unit, names, grown = body.unit, dict(body.names), len(body.unit.grown)
     taken, ruled_out = dict(unit.names), set(unit.ruled_out)
     statements, ended = block(body, nodes, result)
-    if set(unit.grown[grown:]) == {result} and not body.sink.all():
+    if set(unit.grown[grown:]) == {result} and not body.effects and not body.sink.all():
         # Nothing has read the result yet, so repeating this helper saves a round of the unit.
         del unit.grown[grown:]
         body.names, body.narrowed, unit.names, unit.ruled_out = names, {}, taken, ruled_out
@@ -195,13 +205,14 @@ def _assign(body: Body, target: ast.expr, value: ast.expr, annotated: Type | Non
     if is_call_of(body, value, declarations.choose):
         assert isinstance(value, ast.Call)
         return _choose(body, target, value, annotated)
-    popped = _pop(body, value)
-    if popped is not None:
-        before, taken = popped
+    if made := sequencing.valued(body, value):
+        before, taken = made
         return [*before, *_store(body, target, taken, value)]
     if isinstance(target, ast.Tuple | ast.List):
         return _store(body, target, _unpacked(body, target, value), value)
     if isinstance(target, ast.Name):
+        if isinstance(value, ast.BoolOp) and is_only_tested(body.node, target.id):
+            return [_assign_local(body, target, condition(body, value), None)]
         hint = annotated or _annotated_local(body, target.id)
         bind = _assign_local(body, target, expression_hinted(body, value, hint), annotated)
         if isinstance(bind, Bind) and is_copy(body, value):
@@ -321,7 +332,7 @@ def _choose(body: Body, target: ast.expr, node: ast.Call, annotated: Type | None
     choice = Choose(Binder(name, element, source), body.span(node))
     note_element(body.unit, name, element, source)
     local = Local(element, name)
-    once = isinstance(target, ast.Name) and assigned_names(body.node)[target.id] == 1
+    once = isinstance(target, ast.Name) and assigned_names(body.node).get(target.id) == 1
     if (
         once
         and annotated is None
@@ -343,7 +354,7 @@ def _is_parameter(body: Body, name: str) -> bool:
     return any(one.arg == name for one in (*given.posonlyargs, *given.args, *given.kwonlyargs))
 
 
-def _pop(body: Body, value: ast.expr) -> tuple[list[Stmt], Expr] | None:
+def popped(body: Body, value: ast.expr) -> tuple[list[Stmt], Expr] | None:
     """Translate `self.queue.pop(0)`. Returns the statements, and the local with the element."""
     match value:
         case ast.Call(func=ast.Attribute(value=inner, attr="pop")):
@@ -490,6 +501,9 @@ def _stable(body: Body, loop: ast.For) -> dict[str, Type]:
     specs = {name for name, found in body.names.items() if isinstance(found, SpecObject)}
     stored = {*assigned_in([loop])}
     written = attributes_changed(loop.body)
+    if written is not None and body.narrowed:
+        roots = {effect.root for effect in effects_of(body, loop)}
+        written = None if ANYWHERE in roots else written | {r[1:] for r in roots if r[:1] == "."}
     kept = {}
     for key, kind in body.narrowed.items():
         names, attributes = _words(key)

@@ -1,0 +1,175 @@
+"""Finds effects in Python syntax: changes, choices, guards and `:=`, also inside helpers.
+
+The search runs before types are known. An effect that it misses is refused when it is translated
+as a value.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator
+from functools import lru_cache
+from types import FunctionType
+from typing import Any, NamedTuple
+
+from .. import declarations
+from .context import Body
+from .source import SourceError
+
+CHANGING = frozenset({
+    "add", "append", "appendleft", "clear", "difference_update", "discard", "extend", "extendleft",
+    "insert", "intersection_update", "pop", "popitem", "popleft", "remove", "reverse", "rotate",
+    "setdefault", "sort", "subtract", "symmetric_difference_update", "update",
+})  # fmt: skip
+"""Methods that change a collection in place."""
+
+_STEERING = declarations.choose, declarations.require, declarations.within
+
+
+class Effect(NamedTuple):
+    """The replacement of an object, `depth` subscripts or fields below `root`.
+
+    `root` is a local, `.name` for a variable, ANYWHERE, or empty for a choice or a guard.
+    """
+
+    root: str
+    depth: int = 0
+
+
+ANYWHERE = "*"
+
+
+def effects_of(body: Body, node: ast.AST) -> set[Effect]:
+    """The effects of an expression and its operands."""
+    return {effect for part in _candidates(node) for effect in own_effects(body, part)}
+
+
+def own_effects(body: Body, node: ast.AST) -> frozenset[Effect]:
+    """The effects of an expression, without those of its operands."""
+    return _own(body, body.function, body.node, node)
+
+
+def position_of(node: ast.expr) -> Effect:
+    """The root of a path such as `self.inbox[n]`, and the number of steps from it."""
+    match node:
+        case ast.Name():
+            return Effect(node.id)
+        case ast.Attribute(value=ast.Name(id="self")):
+            return Effect(f".{node.attr}")
+        case (
+            ast.Attribute(value=inner)
+            | ast.Subscript(value=inner)
+            | ast.Call(func=ast.Attribute(value=inner, attr="get" | "setdefault"))
+        ):
+            root, depth = position_of(inner)
+            return Effect(root, depth + 1)
+    return Effect(ANYWHERE)
+
+
+@lru_cache(maxsize=16384)
+def _candidates(node: ast.AST) -> tuple[ast.AST, ...]:
+    return tuple(
+        part
+        for part in ast.walk(node)
+        if isinstance(part, ast.Call | ast.NamedExpr)
+        or (isinstance(part, ast.Attribute | ast.Subscript) and type(part.ctx) is not ast.Load)
+    )
+
+
+def _own(body: Body, function: Any, within: ast.FunctionDef, node: ast.AST) -> frozenset[Effect]:
+    if not isinstance(node, ast.Call):
+        target = node.target if isinstance(node, ast.NamedExpr) else node
+        stored = isinstance(getattr(target, "ctx", None), ast.Store | ast.Del)
+        return frozenset([position_of(target)] if stored and isinstance(target, ast.expr) else [])
+    key = body.shape.spec, node
+    known = body.sources.effects
+    if key not in known:
+        known[key] = frozenset()  # Recursion is refused later.
+        known[key] = frozenset(_of_call(body, function, within, node))
+    return known[key]
+
+
+def _of_call(
+    body: Body, function: Any, within: ast.FunctionDef, node: ast.Call
+) -> Iterator[Effect]:
+    called = [_global(function, node.func)]
+    match node.func:
+        case ast.Attribute(attr="lose_volatile"):
+            yield Effect(ANYWHERE)
+            return
+        case ast.Attribute(value=receiver, attr=name):
+            root, depth = position_of(receiver)
+            if name in CHANGING and root != "self":
+                yield Effect(root, depth + 1)
+            if depth == 0 and not root.startswith("."):
+                called += [vars(one)[name] for one in body.shape.spec.__mro__ if name in vars(one)]
+        case ast.Name(id=name) if called[0] is None:
+            for inner in _nested(within):
+                if inner.name == name:
+                    yield from _of_helper(body, function, within, inner)
+    for one in (getattr(one, "__func__", one) for one in called):
+        if any(one is steering for steering in _STEERING):
+            yield Effect("")
+        elif is_helper(one):
+            try:
+                source, _ = body.sources.function(one)
+            except SourceError:
+                continue
+            yield from _of_helper(body, one, source, source)
+
+
+def is_helper(value: object) -> bool:
+    """True for a function that is inlined, unlike those of Python's library and the language."""
+    if not isinstance(value, FunctionType):
+        return False
+    return not value.__code__.co_filename.startswith(_LIBRARIES) or "-packages" in (
+        value.__code__.co_filename.removeprefix(_LIBRARIES[0])
+    )
+
+
+_LIBRARIES = (
+    declarations.__file__.removesuffix("declarations.py"),
+    ast.__file__.removesuffix("ast.py"),
+    "<frozen",
+)
+
+
+def _global(function: Any, node: ast.expr) -> Any:
+    match node:
+        case ast.Name(id=name) if name in function.__code__.co_freevars:
+            return function.__closure__[function.__code__.co_freevars.index(name)].cell_contents
+        case ast.Name(id=name) if name not in function.__code__.co_varnames:
+            return function.__globals__.get(name)
+        case ast.Attribute():
+            return getattr(_global(function, node.value), node.attr, None)
+    return None
+
+
+@lru_cache(maxsize=1024)
+def _nested(function: ast.FunctionDef) -> tuple[ast.FunctionDef, ...]:
+    return tuple(n for n in ast.walk(function) if isinstance(n, ast.FunctionDef))[1:]
+
+
+def _of_helper(
+    body: Body, function: Any, within: ast.FunctionDef, helper: ast.FunctionDef
+) -> Iterator[Effect]:
+    """The effects of a helper that its caller can observe."""
+    for part in (part for statement in helper.body for part in _candidates(statement)):
+        for effect in _own(body, function, within, part):
+            if not effect.root.isidentifier():
+                yield effect
+            elif effect.depth and not _is_private(helper, effect.root):
+                # The name may stand for the spec, whose attributes are the variables.
+                yield Effect(ANYWHERE, 0 if isinstance(part, ast.Attribute) else 1)
+
+
+@lru_cache(maxsize=1024)
+def _is_private(function: ast.FunctionDef, name: str) -> bool:
+    """True if a local only ever holds collections that the function itself creates."""
+    values = []
+    for node in ast.walk(function):
+        match node:
+            case ast.Assign(targets=[target]) | ast.AnnAssign(target=target) if node.value:
+                if name in (getattr(one, "id", "") for one in getattr(target, "elts", [target])):
+                    values.append(node.value)
+    return bool(values) and all(position_of(value).root == ANYWHERE for value in values)

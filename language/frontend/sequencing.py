@@ -1,0 +1,326 @@
+"""Moves effects out of expressions, in Python's order of evaluation.
+
+Expressions of the IR are pure. `self.x = self.n + self.q.pop()` is therefore translated as
+`a = self.n; b = self.q.pop(); self.x = a + b`, and a short circuit becomes an `if`. The rest of
+the front end meets an effect only as a whole statement or through `valued`, with pure operands.
+"""
+
+from __future__ import annotations
+
+import ast
+import copy
+from collections.abc import Sequence
+from itertools import count
+from typing import Any, TypeVar
+
+from .. import declarations
+from ..diagnostics import Code
+from ..ir.nodes import Bind, Expr, Stmt
+from . import construct, statements
+from .aliases import may_be_live
+from .context import Body
+from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
+from .expressions import expression, meaning
+from .inlining import helper_of, inline_effects
+
+N = TypeVar("N", bound=ast.AST)
+
+
+def valued(body: Body, node: ast.expr) -> tuple[list[Stmt], Expr] | None:
+    """Translate a call that has both effects and a value. Returns None for other expressions."""
+    if not isinstance(node, ast.Call) or not own_effects(body, node):
+        return None
+    target = helper_of(body, node.func)
+    return _method(body, node) if target is None else inline_effects(body, target, node)
+
+
+def _method(body: Body, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
+    """Translate a method that changes a collection and returns a value."""
+    return statements.popped(body, node)
+
+
+def sequenced(body: Body, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
+    """Translate the effects inside a statement into `out`, and return the remaining statement."""
+    order = _Order(body, out)
+    match node:
+        case ast.If() if effects_of(body, node.test):
+            return order.branch(node)
+        case ast.For() if effects_of(body, node.iter):
+            return edited(node, iter=order.pure(node.iter))
+        case ast.Match() if effects_of(body, node.subject):
+            return edited(node, subject=order.pure(node.subject))
+        case ast.Return(value=ast.expr() as value) if effects_of(body, value):
+            return edited(node, value=order.test(value) if body.tested else order.pure(value))
+        case ast.Expr():
+            return order.discarded(node)
+        case ast.Assign(targets=targets, value=value):
+            return order.assignment(node, targets, value)
+        case ast.AnnAssign(target=target, value=ast.expr() as value):
+            return order.assignment(node, [target], value)
+        case ast.AugAssign() if order.inside(node.target) or effects_of(body, node.value):
+            return order.augmented(node)
+        case ast.Delete(targets=[target]) if order.inside(target):
+            return edited(node, targets=[order.path(target, set())])
+    return node
+
+
+def edited(node: N, **fields: Any) -> N:
+    """A copy of a node with other fields."""
+    made = copy.copy(node)
+    vars(made).update(fields)
+    return made
+
+
+def located(made: N, at: ast.AST) -> N:
+    """Give new syntax the position of the source that it stands for."""
+    return ast.fix_missing_locations(ast.copy_location(made, at))
+
+
+def _store(name: ast.Name, value: ast.expr) -> ast.stmt:
+    return located(ast.Assign([edited(name, ctx=ast.Store())], value), value)
+
+
+def _operands(node: ast.AST) -> list[ast.expr]:
+    """The operands of a node in their order of evaluation, without the function of a call."""
+    match node:
+        case ast.Call():
+            return [*node.args, *(keyword.value for keyword in node.keywords)]
+        case ast.Dict():
+            return [one for pair in zip(node.keys, node.values, strict=True) for one in pair if one]
+    return [one for one in ast.iter_child_nodes(node) if isinstance(one, ast.expr)]
+
+
+def _replaced(node: N, new: dict[Any, ast.expr]) -> N:
+    def part(old: Any) -> Any:
+        if isinstance(old, list):
+            return [part(item) for item in old]
+        return _replaced(old, new) if isinstance(old, ast.keyword) else new.get(old, old)
+
+    return edited(node, **{name: part(old) for name, old in ast.iter_fields(node)})
+
+
+class _Order:
+    """Rewrites one statement. `later` is always the effects between an operand and its use."""
+
+    def __init__(self, body: Body, out: list[Stmt]) -> None:
+        self.body = body
+        self.out = out
+
+    def emit(self, node: ast.stmt) -> None:
+        remaining = sequenced(self.body, node, self.out)
+        self.out += statements.statement(self.body, remaining)
+
+    def name(self, node: ast.expr) -> ast.Name:
+        """A new local for the value of an expression."""
+        body, code = self.body, self.body.function.__code__
+        taken = {*body.interim, *body.names, *code.co_names, *code.co_varnames, *code.co_cellvars}
+        name = next(name for n in count(1) if (name := f"value{n}") not in taken)
+        body.interim[name] = node
+        return located(ast.Name(name, ast.Load()), node)
+
+    def saved(self, node: ast.expr) -> ast.Name:
+        name = self.name(node)
+        self.emit(_store(name, node))
+        return name
+
+    def inside(self, node: ast.expr) -> bool:
+        """True if an operand of a call or of a target has effects."""
+        if isinstance(node, ast.Tuple | ast.List):
+            return any(map(self.inside, node.elts))
+        parts = [node.func, *_operands(node)] if isinstance(node, ast.Call) else _operands(node)
+        return any(effects_of(self.body, part) for part in parts)
+
+    # --- Statements ---
+
+    def branch(self, node: ast.If) -> ast.stmt:
+        """Nest the branches of a short circuit, so that each keeps its narrowing."""
+        match node.test:
+            case ast.UnaryOp(op=ast.Not(), operand=test):
+                return self.branch(edited(node, test=test, body=node.orelse, orelse=node.body))
+            case ast.BoolOp(op=op) as test if effects_of(self.body, others := _others(test)):
+                arm = "body" if isinstance(op, ast.And) else "orelse"
+                inner = {arm: [edited(node, test=others)]}
+                return self.branch(edited(node, test=test.values[0], **inner))
+        return edited(node, test=self.pure(node.test))
+
+    def discarded(self, node: ast.Expr) -> ast.stmt:
+        body, value = self.body, node.value
+        match value:
+            case ast.Call() if not self.inside(value) or statements.is_call_of(body, value, print):
+                return node
+            case ast.Call(args=[test]) if statements.is_call_of(body, value, declarations.require):
+                both = isinstance(test, ast.BoolOp) and isinstance(test.op, ast.And)
+                for part in _operands(test) if both else [test]:
+                    self.emit(edited(node, value=edited(value, args=[self.test(part)])))
+                return located(ast.Pass(), node)
+            case ast.Call():
+                return edited(node, value=self.call(value))
+            case ast.IfExp(test, then, orelse) if effects_of(body, value):
+                made = ast.If(test, [edited(node, value=then)], [edited(node, value=orelse)])
+                return self.branch(located(made, node))
+        return node
+
+    def assignment(self, node: ast.stmt, targets: Sequence[ast.expr], value: ast.expr) -> ast.stmt:
+        if len(targets) == 1 and not self.inside(targets[0]):
+            if not effects_of(self.body, value):
+                return node
+            whole = isinstance(value, ast.Call) and not isinstance(targets[0], ast.Tuple | ast.List)
+            return edited(node, value=self.call(value) if whole else self.pure(value))
+        stores = {Effect(n.id) for t in targets for n in ast.walk(t) if isinstance(n, ast.Name)}
+        value = self.pure(value)
+        shared = sum(isinstance(target, ast.Name) for target in targets) and len(targets) > 1
+        fresh = shared and not isinstance(value, ast.Constant)
+        value = self.saved(value) if fresh else self.operand(value, {Effect(""), *stores})
+        for target in targets:
+            made = located(ast.Assign([self.path(target, set())], value), node)
+            self.out += statements.statement(self.body, made)
+        return located(ast.Pass(), node)
+
+    def augmented(self, node: ast.AugAssign) -> ast.stmt:
+        later = effects_of(self.body, node.value)
+        target: ast.expr = node.target
+        if isinstance(target, ast.Name) and Effect(target.id) not in later:
+            return edited(node, value=self.pure(node.value))
+        target = self.steps(target, later)
+        read = edited(target, ctx=ast.Load())
+        if may_be_live(expression(self.body, read).type):
+            self.path(read, later)
+            return edited(node, target=target, value=self.pure(node.value))
+        value = ast.BinOp(self.saved(read), node.op, self.pure(node.value))
+        return located(ast.Assign([target], value), node)
+
+    # --- Expressions ---
+
+    def test(self, node: ast.expr) -> ast.expr:
+        """Like `pure`, for an expression of which only the truth value is used."""
+        if not (isinstance(node, ast.BoolOp) and effects_of(self.body, _others(node))):
+            return self.pure(node)
+        return self.pure(located(ast.IfExp(node, ast.Constant(True), ast.Constant(False)), node))
+
+    def pure(self, node: ast.expr) -> ast.expr:
+        """Emit the effects of an expression, and return a pure expression for its value."""
+        body = self.body
+        if not effects_of(body, node):
+            return node
+        match node:
+            case ast.NamedExpr(target, value):
+                self.emit(_store(target, value))
+                return edited(target, ctx=ast.Load())
+            case ast.Call():
+                made = self.call(node)
+                return self.saved(made) if own_effects(body, node) else made
+            case ast.UnaryOp(op=ast.Not()):
+                return edited(node, operand=self.test(node.operand))
+            case ast.IfExp(test, then, orelse):
+                name = self.name(node)
+                self.emit(located(ast.If(test, [_store(name, then)], [_store(name, orelse)]), node))
+                return name
+            case ast.BoolOp():
+                return self._short_circuit(node)
+            case ast.Compare(ops=[op, _, *_], comparators=[middle, *others]):
+                left, middle = self.operands([node.left, middle], effects_of(body, node))
+                first = ast.Compare(left, [op], [middle])
+                second = ast.Compare(middle, node.ops[1:], others)
+                return self.pure(located(ast.BoolOp(ast.And(), [first, second]), node))
+            case ast.Subscript():
+                return self.steps(node, set())
+            case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
+                return self._comprehension(node)
+            case ast.Lambda():
+                return node
+        return self._with_operands(node, set())
+
+    def _short_circuit(self, node: ast.BoolOp) -> ast.expr:
+        first, others = self.pure(node.values[0]), _others(node)
+        if not effects_of(self.body, others):
+            return edited(node, values=[first, *node.values[1:]])
+        arms = (others, first) if isinstance(node.op, ast.And) else (first, others)
+        return self.pure(located(ast.IfExp(first, *arms), node))
+
+    def _comprehension(
+        self, node: ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
+    ) -> ast.expr:
+        first, *others = node.generators
+        made = edited(node, generators=[edited(first, iter=self.pure(first.iter)), *others])
+        if effects_of(self.body, made):
+            loop = f"for {ast.unparse(first.target)} in {ast.unparse(first.iter)}:"
+            message = "a comprehension cannot choose, assign or change anything"
+            self.body.fail(Code.EFFECT, message, node, f"write a loop: `{loop}`")
+        return made
+
+    def call(self, node: ast.expr) -> ast.expr:
+        """A call with pure operands."""
+        assert isinstance(node, ast.Call)
+        if not self.inside(node):
+            return node
+        if isinstance(node.func, ast.Attribute) and helper_of(self.body, node.func) is None:
+            later = {one for part in _operands(node) for one in effects_of(self.body, part)}
+            node = edited(node, func=edited(node.func, value=self.path(node.func.value, later)))
+        return self._with_operands(node, set())
+
+    def _with_operands(self, node: ast.expr, later: set[Effect]) -> ast.expr:
+        old = _operands(node)
+        return _replaced(node, dict(zip(old, self.operands(old, later), strict=True)))
+
+    def operands(self, nodes: Sequence[ast.expr], later: set[Effect]) -> list[ast.expr]:
+        each = [effects_of(self.body, node) for node in nodes]
+        return [self.operand(node, later.union(*each[i + 1 :])) for i, node in enumerate(nodes)]
+
+    def operand(self, node: ast.expr, later: set[Effect]) -> ast.expr:
+        """A pure expression that keeps its value during the later effects."""
+        node = self.pure(node)
+        match node:
+            case _ if not later:
+                return node
+            case ast.Name():
+                return self.saved(node) if Effect(node.id) in later else node
+            case (
+                ast.Constant() | ast.Lambda() | ast.Call(func=ast.Name(id="set" | "empty"), args=[])
+            ):
+                return node
+            case ast.Starred():
+                return edited(node, value=self.saved(node.value))
+            case ast.Slice() | ast.Tuple() | ast.List() | ast.Set() | ast.Dict():
+                return self._with_operands(node, later)
+        return node if meaning(self.body, node) is not None else self.saved(node)
+
+    def path(self, node: ast.expr, later: set[Effect]) -> ast.expr:
+        """A receiver or a container. It stays a path, so the effects must leave it in its place."""
+        body = self.body
+        root, depth = position_of(node)
+        if isinstance(node, ast.Tuple | ast.List) and isinstance(node.ctx, ast.Store):
+            return node
+        if root == ANYWHERE or (isinstance(getattr(node, "slice", None), ast.Slice) and later):
+            return self.operand(node, later)
+        for other, level in later:
+            # A local may be another name for any collection.
+            unknown = other.isidentifier() and other != root and level > 0 and depth > 0
+            aliased = unknown and getattr(body.names.get(other), "name", "") in body.unit.aliases
+            same = other == root or (other == ANYWHERE and (depth or not root.isidentifier()))
+            if aliased or (same and level <= depth):
+                message = f"{ast.unparse(node)} may be replaced before this statement uses it"
+                advice = "compute the operand on a line of its own: `value = ...`"
+                body.fail(Code.ALIAS, message, node, advice)
+        made = self.steps(node, later)
+        if later and isinstance(made, ast.Subscript):
+            value = expression(body, made)
+            if construct.may_trap(value):
+                self.out.append(Bind(body.unit.fresh("operand"), value.type, value, value.span))
+        return made
+
+    def steps(self, node: ast.expr, later: set[Effect]) -> ast.expr:
+        """A path with its keys and indexes evaluated."""
+        match node:
+            case ast.Subscript(value=inner, slice=index):
+                inner = self.path(inner, later | effects_of(self.body, index))
+                return edited(node, value=inner, slice=self.operand(index, later))
+            case ast.Name() | ast.Attribute(value=ast.Name()):
+                return node
+            case ast.Attribute():
+                return edited(node, value=self.path(node.value, later))
+        return self.operand(node, later)
+
+
+def _others(node: ast.BoolOp) -> ast.expr:
+    """A short circuit without its first operand."""
+    return node.values[1] if len(node.values) == 2 else edited(node, values=node.values[1:])
