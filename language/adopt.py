@@ -6,7 +6,6 @@ checks the declared bounds, and returns a live value. `freeze` goes the other wa
 
 from __future__ import annotations
 
-import copy
 import dataclasses
 from collections.abc import Iterator, Mapping
 from enum import Enum
@@ -31,8 +30,8 @@ from .ir.types import (
     UnionType,
 )
 from .labels import Trap, Trapped
-from .rows import Row, assembled, is_row
-from .values import FrozenBag, FrozenMap, Node, Universe, Value, order_key
+from .rows import Row, assembled, is_record_class, is_row
+from .values import FrozenBag, FrozenMap, Node, Text, Universe, Value, order_key
 
 _IMMUTABLE = (IntType, BoolType, EnumType, NodeType, RecordType, UnionType)
 
@@ -156,6 +155,11 @@ def check(value: Any, place: Destination) -> Value:
                 if not low <= value <= high:
                     out_of_bound(place.subject, value, f"{low} .. {high}")
                 return value
+        case EnumType("str", members):
+            if isinstance(value, str):
+                if value not in members:
+                    out_of_bound(place.subject, value, f"one of {', '.join(map(repr, members))}")
+                return Text(value)
         case EnumType(name, members):
             if isinstance(value, Enum) and value.name in members and type(value).__name__ == name:
                 return value
@@ -180,16 +184,16 @@ def _check_record(value: Any, place: Destination) -> Value:
     variants = kind.variants if isinstance(kind, UnionType) else (kind,)
     for variant in variants:
         assert isinstance(variant, RecordType)
-        if type(value).__name__ == variant.name and dataclasses.is_dataclass(value):
+        if type(value).__name__ == variant.name and is_record_class(type(value)):
+            fields, same = [], True
             for field, inner in variant.fields:
                 given = getattr(value, field)
                 checked = check(given, place.of(inner, f"{variant.name}.{field}"))
-                if checked is not given:  # Only the type tells what `empty()` or `(1, 2)` is.
-                    if isinstance(checked, FrozenSeq):
-                        checked.subject = field
-                    value = copy.copy(value)
-                    object.__setattr__(value, field, checked)
-            return value
+                if isinstance(checked, FrozenSeq):
+                    checked.subject = field
+                fields.append(checked)
+                same &= checked is given  # Only the type tells what `empty()` or `(1, 2)` is.
+            return value if same else assembled(type(value), fields)
     raise TypeError(f"{place.subject}: {value!r} is not a value of its declared type")
 
 
@@ -246,6 +250,8 @@ def freeze(value: Any) -> Value:
             return value
         case set() | frozenset() | range():
             return FrozenSet(freeze(item) for item in value)
+        case str() if type(value) is str:
+            return Text(value)
         case tuple() if is_row(value):
             return assembled(type(value), map(freeze, value))
         case list() | tuple():

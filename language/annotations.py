@@ -12,10 +12,12 @@ from collections import abc, deque
 from collections.abc import Mapping
 from enum import Enum, Flag
 from functools import lru_cache
+from itertools import combinations
 from typing import Annotated, Any
 
+from . import records
 from .collections import Bag, Map, Nodes, Seq, Set
-from .declarations import AtMost, Between, is_record
+from .declarations import AtMost, Between
 from .ir.room import UNLIMITED, Room, Rooms, is_open, parts
 from .ir.types import (
     ANY_INT,
@@ -34,11 +36,14 @@ from .ir.types import (
     Type,
     UnionType,
     cardinality,
+    is_string,
     is_tuple,
+    strings,
     tuple_of,
 )
-from .rows import Row
+from .rows import Row, field_names
 from .values import Node
+from .vocabulary import named_strings
 
 MAX_KEYS = 2**16
 MAX_INT = 2**62
@@ -92,6 +97,7 @@ class Resolver:
         rooms: Rooms = UNLIMITED,
     ) -> None:
         self.rooms = rooms
+        self.spec: type = object  # the class whose program names the values of `str`
         self.sorts = dict(sorts)
         self.integers = dict(integers)
         self._variables_of = variables
@@ -121,6 +127,8 @@ class Resolver:
         if bare in (*_SETS, *_SEQUENCES) and not hasattr(annotation, "__args__"):
             advice = f"write {bare.__name__}[Node{', ...' if bare is tuple else ''}], say"
             raise AnnotationError(f"{bare.__name__} needs the type of its elements", advice)
+        if origin is typing.Literal:
+            return _literal(typing.get_args(annotation))
         if origin is Annotated:
             return self._bounded(annotation)
         if origin in (typing.Union, types.UnionType):
@@ -169,13 +177,18 @@ class Resolver:
             return BOOL
         if annotation is int:
             return INT
+        if annotation is str:
+            if not named_strings(self.spec):
+                message = "a str is one that the program names, and it names none"
+                raise AnnotationError(message, 'write Literal["a", "b"]')
+            return strings(named_strings(self.spec))
         if isinstance(annotation, type):
             if issubclass(annotation, Enum):
                 return self._enum(annotation)
             if issubclass(annotation, Node):
                 return NodeType(self._sort(annotation))
-            if dataclasses.is_dataclass(annotation):
-                return self._record(annotation)
+            if found := [self.record(cls) for cls in records.family(annotation)]:
+                return _one_of(found)
         if any(annotation is bare for bare in (Set, Map, Seq, Bag)):
             raise AnnotationError(
                 f"{annotation.__name__} needs the type of its elements", "write Set[Node], say"
@@ -245,7 +258,8 @@ class Resolver:
             )
         return self.sorts[node_class]
 
-    def _record(self, annotation: type) -> RecordType:
+    def record(self, annotation: type) -> RecordType:
+        """The type of the instances of exactly this class."""
         name = annotation.__name__
         if self.records.get(name, annotation) is not annotation:
             raise AnnotationError(f"two records are named {name}")
@@ -253,8 +267,10 @@ class Resolver:
             return self.record_types[name]
         if annotation in self._open:
             raise AnnotationError(f"{name} contains itself", "records have a finite size")
-        if not is_record(annotation):
-            raise AnnotationError(f"{name} is not a record", f"declare {name} with @record")
+        if objection := records.objection(annotation):
+            raise AnnotationError(*objection)
+        if records.spelling(annotation) == "mutable":
+            raise AnnotationError(f"{name} is not frozen", "write `@dataclass(frozen=True)`")
         self._open.append(annotation)
         try:
             fields = tuple(
@@ -263,7 +279,8 @@ class Resolver:
         finally:
             self._open.pop()
         self.records[name] = annotation
-        self.record_types[name] = RecordType(name, fields)
+        self.record_types[name] = RecordType(name, fields, records.spelling(annotation))
+        records.keep_to_bounds(annotation)
         return self.record_types[name]
 
     def _field(self, record: str, field: str, hint: Any) -> Type:
@@ -286,10 +303,12 @@ class Resolver:
             raise AnnotationError("an option within an option")
         return OptionType(inner)
 
-    def _variants(self, members: list[Any]) -> UnionType:
+    def _variants(self, members: list[Any]) -> Type:
+        kinds = [self.resolve(member) for member in members]
+        if all(map(is_string, kinds)):
+            return strings(m for kind in kinds if isinstance(kind, EnumType) for m in kind.members)
         variants: dict[str, RecordType] = {}
-        for member in members:
-            kind = self.resolve(member)
+        for member, kind in zip(members, kinds, strict=True):
             for variant in kind.variants if isinstance(kind, UnionType) else (kind,):
                 if not isinstance(variant, RecordType) or is_tuple(variant):
                     raise AnnotationError(
@@ -297,7 +316,7 @@ class Resolver:
                         "a union joins records (and None); wrap the other type in a record",
                     )
                 variants[variant.name] = variant
-        return UnionType(tuple(variants[name] for name in sorted(variants)))
+        return _one_of(list(variants.values()))
 
     def _bounded(self, annotation: Any) -> Type:
         base, *extras = typing.get_args(annotation)
@@ -382,6 +401,28 @@ class Resolver:
         )
 
 
+def _literal(values: tuple[Any, ...]) -> Type:
+    """The type of `Literal[...]`."""
+    if None in values and len(values) > 1:
+        return OptionType(_literal(tuple(value for value in values if value is not None)))
+    classes = set(map(type, values))
+    if classes == {str}:
+        return strings(values)
+    if classes == {int} and max(values) - min(values) == len(values) - 1:
+        return IntType(min(values), max(values))
+    advice = f"declare the plain type; in place of a parameter, write `x = choose({list(values)})`"
+    raise AnnotationError("a Literal lists strings, or consecutive ints", advice)
+
+
+def _one_of(variants: list[RecordType]) -> Type:
+    for one, other in combinations(variants, 2):
+        if records.confusable(one, other):
+            message = f"a {one.name} can be equal to a {other.name}: both are just tuples"
+            raise AnnotationError(message, "declare them with `@dataclass(frozen=True)`")
+    ordered = tuple(sorted(variants, key=lambda variant: variant.name))
+    return UnionType(ordered) if len(ordered) > 1 else ordered[0]
+
+
 def _outline(kind: Type) -> str:
     """A word for a type that is the same with any room."""
     if isinstance(kind, RecordType):
@@ -397,7 +438,10 @@ def _hints(record: type) -> list[tuple[str, Any]]:
         advice = "records are declared at the top of a module, with the types they use"
         message = f"the annotations of {record.__name__} cannot be evaluated: {error}"
         raise AnnotationError(message, advice) from None
-    return [(field.name, hints[field.name]) for field in dataclasses.fields(record)]
+    if any(name not in hints for name in field_names(record)):
+        advice = f"write `class {record.__name__}(NamedTuple):` with a line `name: type` for each"
+        raise AnnotationError(f"the fields of {record.__name__} have no types", advice)
+    return [(name, hints[name]) for name in field_names(record)]
 
 
 def _node_class(annotation: Any) -> type[Node]:

@@ -7,7 +7,7 @@ collection in a state variable keeps to its declared bounds.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, overload
 
 from .adopt import (
@@ -361,6 +361,9 @@ class Seq(Live, Generic[T]):
 
     def __repr__(self) -> str:
         return repr(self._items)
+
+
+Sequence.register(Seq)  # so that `case [first, *rest]` matches
 
 
 class Bag(Live, Generic[T]):

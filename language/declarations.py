@@ -261,6 +261,11 @@ def running(run: Run) -> Iterator[None]:
         _runs.pop()
 
 
+def record_place(name: str) -> Destination | None:
+    """The type of a record in the spec that is running, if there is one."""
+    return _runs[-1].records(name) if _runs else None
+
+
 def require(condition: object) -> None:
     """A guard: the action is not enabled unless the condition holds."""
     if not condition:
@@ -282,10 +287,11 @@ def choose(options: Iterable[T]) -> T:
 
     Outside a check, when a spec is stepped by hand, the first element is taken.
     """
-    choices = list(options if isinstance(options, Live | list | tuple) else Set(options))
+    choices: list[T] = list(options if isinstance(options, Live | list | tuple) else Set(options))
     if not choices:
         raise Disabled
-    return choices[0] if not _runs else _runs[-1].choose(choices)
+    chosen: T = _runs[-1].choose(choices) if _runs else choices[0]
+    return chosen
 
 
 @contextlib.contextmanager
@@ -338,7 +344,7 @@ def record(cls: type[T]) -> type[T]:
                 value = FrozenSeq(value)
                 value.subject = name
             object.__setattr__(self, name, value)
-        place = _runs[-1].records(type(self).__name__) if _runs else None
+        place = record_place(type(self).__name__)
         if place is not None and (checked := check(self, place)) is not self:
             vars(self).update(vars(checked))
 

@@ -39,7 +39,7 @@ def values_of(kind: Type, universe: Universe) -> Iterator[Value]:
         case IntType(low, high):
             return iter(range(low, high + 1))
         case EnumType(name, members):
-            return iter([universe.enums[name][member] for member in members])
+            return iter([universe.member(name, member) for member in members])
         case NodeType(sort):
             return iter(universe.nodes[sort.name])
         case OptionType(inner):
@@ -79,8 +79,10 @@ def is_value(value: object, kind: Type, universe: Universe) -> bool:
             return isinstance(value, bool)
         case IntType(low, high):
             return type(value) is int and low <= value <= high
+        case EnumType("str", members):
+            return isinstance(value, str) and value in members
         case EnumType(name, members):
-            return any(value is universe.enums[name][member] for member in members)
+            return any(value is universe.member(name, member) for member in members)
         case NodeType(sort):
             return value in universe.nodes[sort.name]
         case OptionType(inner):

@@ -6,14 +6,16 @@ once for each sequence of choices.
 
 from __future__ import annotations
 
+import inspect
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from typing import Any, TypeVar
 
-from .adopt import freeze
+from .adopt import check, freeze
+from .annotations import evaluated
 from .collections import Set
-from .declarations import Mark, Run, mark_of, running
+from .declarations import Mark, Run, choose, is_record, mark_of, running
 from .domains import is_value, values_of
 from .failures import Disabled, LeftOut
 from .frozen import NoSuchIndexError
@@ -59,10 +61,17 @@ class Reference:
         def begin() -> State:
             live = self._shape.spec(**self._shape.parameters)
             for method in self._with_role("start"):
-                method.function(live)
+                method.function(live, *map(choose, self._start_values(method)))
             return live._state()
 
         return [outcome for _, outcome in self._outcomes(begin)]
+
+    def _start_values(self, method: Method) -> Iterator[list[Value]]:
+        """All values of each parameter of a `start` method."""
+        resolver = self._shape.resolver.within(method.owner)
+        for one in list(inspect.signature(method.function).parameters.values())[1:]:
+            kind = resolver.resolve(evaluated(one.annotation, method.function.__globals__, {}))
+            yield list(values_of(kind, self._shape.universe))
 
     def successors(self, state: State) -> list[Transition]:
         """Every enabled transition, in the order of `semantics.Semantics.successors`."""
@@ -110,6 +119,8 @@ class Reference:
         return product(*(list(values_of(kind, self._shape.universe)) for kind in kinds))
 
     def _thawed(self, value: Value) -> Any:
+        if (place := self._shape.record_place(type(value).__name__)) and not is_record(type(value)):
+            return check(value, place)
         return Set(value) if isinstance(value, frozenset) else value
 
     def _outcomes(
@@ -208,7 +219,11 @@ def _trapping(run: Callable[[], R]) -> R:
         raise Trapped(Trap(TrapKind.DIVISION, "division", "division by zero")) from None
     except NoSuchIndexError as error:
         raise Trapped(Trap(TrapKind.INDEX, error.subject, str(error))) from None
+    except IndexError as error:  # of a built-in tuple or list
+        raise Trapped(Trap(TrapKind.INDEX, str(error).split()[0], str(error))) from None
     except ValueError as error:
+        if "values to unpack" in str(error):
+            raise Trapped(Trap(TrapKind.INDEX, "unpacking", str(error))) from None
         if "empty" not in str(error):
             raise
         fold = str(error).partition("(")[0]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import Any
 
 
@@ -42,9 +43,17 @@ def is_record_class(cls: object) -> bool:
 
 def field_names(record: Any) -> tuple[str, ...]:
     """The names of the fields of a record, or of its class."""
-    if dataclasses.is_dataclass(record):
-        return tuple(field.name for field in dataclasses.fields(record))
-    return tuple(record._fields)
+    if isinstance(record, Row):
+        return record._fields
+    cls: Any = record if isinstance(record, type) else type(record)
+    return _declared(cls)
+
+
+@lru_cache(maxsize=1024)
+def _declared(cls: Any) -> tuple[str, ...]:
+    if dataclasses.is_dataclass(cls):
+        return tuple(field.name for field in dataclasses.fields(cls))
+    return tuple(cls._fields)
 
 
 def assembled(cls: Any, values: Iterable[Any]) -> Any:

@@ -21,6 +21,8 @@ from .flaws import with_flaws
 from .ir.nodes import Durability
 from .ir.room import UNLIMITED, Rooms
 from .ir.types import Sort, Type
+from .placeholders import placeholder
+from .records import field_default
 from .values import Node, Universe
 
 if TYPE_CHECKING:
@@ -70,6 +72,7 @@ class VariableShape:
     type: Type
     initial: Any
     durability: Durability
+    unset: bool = False  # `initial` is a placeholder, which @start replaces before any read
 
 
 @dataclasses.dataclass(frozen=True)
@@ -217,12 +220,16 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any], rooms: Rooms = UNLIMITE
         advice = "an assumption is a condition on parameters, and its docstring says what they are"
         errors.append(DeclarationError(str(error), error.found.owner, error.found.name, advice))
     resolver = Resolver(sorts, _integers(parameters), type_variables(with_flaws(spec)), rooms)
+    resolver.spec = with_flaws(spec)
+    starts = any(method.mark.role == "start" for method in methods)
     variables: dict[str, VariableShape] = {}
     for attribute in attributes:
         errors.extend(_clashes(attribute))
         if not _is_parameter(attribute):
             try:
-                variables[attribute.name] = _variable(attribute, resolver.within(attribute.owner))
+                variables[attribute.name] = _variable(
+                    attribute, resolver.within(attribute.owner), starts
+                )
             except DeclarationError as error:
                 errors.append(error)
     if errors:
@@ -373,17 +380,20 @@ def _assumptions(methods: Iterable[Method]) -> tuple[Assumption, ...]:
     )
 
 
-def _variable(attribute: Attribute, resolver: Resolver) -> VariableShape:
+def _variable(attribute: Attribute, resolver: Resolver, starts: bool) -> VariableShape:
     value, durability = attribute.value, Durability.PLAIN
     if isinstance(value, InitialValue):
         value, durability = value.value, value.durability
-    if value is MISSING:
+    if isinstance(value, dataclasses.Field):
+        value = field_default(value)
+    unset = value is MISSING or value is dataclasses.MISSING
+    if unset and (not starts or durability is Durability.VOLATILE):
         raise DeclarationError(
             f"the variable {attribute.name} has no initial value",
             attribute.owner,
             attribute.name,
-            "write `= 0`, `= each(...)`, `= empty()`, or for a node `Node | None = None`, which a "
-            "`@start` may set; a parameter is `= parameter(...)`",
+            "write `= 0` or `= []`, say, or set it in a `@start` method; "
+            "a parameter is `= parameter(...)`",
         )
     try:
         kind = resolver.resolve(attribute.annotation)
@@ -391,7 +401,8 @@ def _variable(attribute: Attribute, resolver: Resolver) -> VariableShape:
         raise DeclarationError(
             error.message, attribute.owner, attribute.name, error.advice
         ) from None
-    return VariableShape(attribute.name, attribute.owner, kind, value, durability)
+    value = placeholder(kind, resolver) if unset else value
+    return VariableShape(attribute.name, attribute.owner, kind, value, durability, unset)
 
 
 def _methods(spec: type[Spec], errors: list[DeclarationError]) -> Iterable[Method]:

@@ -9,6 +9,7 @@ hashable, and `order_key` orders them canonically, the same way in every engine.
 | bool, int | as is |
 | enumeration | a member of the user's `Enum` |
 | node | `Node` |
+| string | `Text` |
 | option | None, or the inner value |
 | record, union | an instance of the user's frozen dataclass |
 | tuple of fixed length | `rows.Row` |
@@ -33,7 +34,7 @@ from .ir.types import (
     Sort,
 )
 from .ir.walk import types_of
-from .rows import Row
+from .rows import Row, is_row
 
 Value = Any
 State = tuple[Value, ...]
@@ -99,6 +100,17 @@ def singular(name: str) -> str:
     if name.endswith(("sses", "shes", "ches", "xes")):
         return name[:-2]
     return name[:-1] if len(name) > 1 and name.endswith("s") else name
+
+
+class Text(str):
+    """A string of a spec. Engines treat it as a member of the enumeration "str"."""
+
+    __slots__ = ()
+
+    @property
+    def name(self) -> str:
+        """The member's name: the string itself."""
+        return str(self)
 
 
 class FrozenMap(Mapping[K, V]):
@@ -175,11 +187,14 @@ def order_key(value: Value) -> tuple[Any, ...]:
             return (1, type(value)._member_names_.index(value._name_))
         case bool() | int():
             return (1, int(value))
+        case str():
+            return (1, value)
         case frozenset():
             # Comparing masks is comparing the largest elements first.
             return (1, *sorted((order_key(element) for element in value), reverse=True))
         case tuple():
-            return (1, len(value), *(order_key(element) for element in value))
+            named = type(value).__name__ if is_row(value) and type(value) is not Row else ""
+            return (1, named, len(value), *(order_key(element) for element in value))
         case FrozenBag():
             digits = ((order_key(element), copies) for element, copies in value.items())
             return (1, *sorted(digits, reverse=True))
@@ -200,13 +215,17 @@ class Universe:
     records: Mapping[str, type]
     nodes: Mapping[str, tuple[Node, ...]]
 
+    def member(self, enumeration: str, name: str) -> Value:
+        """A member of an enumeration, or a string."""
+        return Text(name) if enumeration == "str" else self.enums[enumeration][name]
+
     @classmethod
     def of(cls, spec: SpecIR) -> Universe:
         """Classes made up for an IR that came from text."""
         enums: dict[str, type[Enum]] = {}
         records: dict[str, type] = {"tuple": Row}
         for kind in types_of(spec):
-            if isinstance(kind, EnumType):
+            if isinstance(kind, EnumType) and kind.name != "str":
                 enums.setdefault(kind.name, _enum(kind))
             elif isinstance(kind, RecordType) and kind.name not in records:
                 names = [name for name, _ in kind.fields]

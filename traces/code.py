@@ -10,6 +10,7 @@ from typing import Any
 from ..language.instance import Instance
 from ..language.ir.types import Sort
 from ..language.labels import Label
+from ..language.rows import Row
 from ..language.values import FrozenBag, Node, Value
 from .show import is_record, record_fields, sorted_values
 from .trace import Trace
@@ -98,7 +99,9 @@ class _Writer:
             case frozenset():
                 inner = ", ".join(map(self.value, sorted_values(value)))
                 return f"{{{inner}}}" if inner else "set()"
-            case tuple():
+            case Row():
+                return f"({', '.join(map(self.value, value))}{',' * (len(value) == 1)})"
+            case tuple() if not is_record(value):
                 return f"[{', '.join(map(self.value, value))}]"
             case FrozenBag():
                 copies = ([one] * value[one] for one in sorted_values(value))

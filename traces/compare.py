@@ -61,7 +61,7 @@ def state_differences(left: Named, right: Named) -> tuple[Difference, ...]:
 
 
 def first_text(value: object) -> str | None:
-    """Find the first string in a projected value. Values of a spec never contain strings."""
+    """Find the first string in a projected value."""
     inner: Iterable[object] = ()
     match value:
         case str():

@@ -43,7 +43,8 @@ from ..language.ir.types import (
     UnionType,
     cardinality,
 )
-from ..language.values import FrozenBag, FrozenMap, Node, Universe, Value, order_key
+from ..language.rows import Row, field_names, is_row
+from ..language.values import FrozenBag, FrozenMap, Node, Text, Universe, Value, order_key
 from .show import show
 from .trace import TraceError
 
@@ -129,6 +130,10 @@ class ValueCodec:
                 return bool(value)
             case IntType():
                 return {"#bigint": str(value)}
+            case EnumType("str"):
+                return str(value)
+            case RecordType("tuple", fields):
+                return {"#tup": [self.encode(value[at], of) for at, (_, of) in enumerate(fields)]}
             case EnumType() | NodeType():
                 return value.name
             case OptionType(inner):
@@ -180,6 +185,13 @@ class ValueCodec:
                 return self._named(item, kind, where)
             case OptionType(inner):
                 return self._option(item, inner, where)
+            case RecordType("tuple", fields):
+                items = payload(item, "#tup", where, "a tuple")
+                if len(items) != len(fields):
+                    raise fail(where, f"a tuple of {len(fields)}", item)
+                return Row(
+                    *(self.decode(items[at], of, where) for at, (_, of) in enumerate(fields))
+                )
             case RecordType():
                 return self._record(item, kind, where)
             case UnionType(variants):
@@ -196,8 +208,7 @@ class ValueCodec:
     def _named(self, item: Json, kind: EnumType | NodeType, where: str) -> Value:
         names: Mapping[str, Value]
         if isinstance(kind, EnumType):
-            python = self._universe.enums[kind.name]
-            names = {member: python[member] for member in kind.members}
+            names = {member: self._universe.member(kind.name, member) for member in kind.members}
         else:
             names = self._nodes[kind.sort.name]
         if not isinstance(item, str) or item not in names:
@@ -306,7 +317,11 @@ class ValueCodec:
                 return {"node": value.name, "sort": value.sort.name}
             case frozenset():
                 return {"#set": [self.describe(one) for one in _ordered(value)]}
-            case tuple():
+            case str():
+                return {"str": str(value)}
+            case Row():
+                return {"#tup": [self.describe(one) for one in value]}
+            case tuple() if not is_row(value):
                 return [self.describe(one) for one in value]
             case FrozenMap():
                 entries = [
@@ -314,7 +329,7 @@ class ValueCodec:
                 ]
                 return {"bag": entries} if isinstance(value, FrozenBag) else {"#map": entries}
         name = self._record_names[type(value)]
-        fields = {field: self.describe(getattr(value, field)) for field in _field_names(value)}
+        fields = {field: self.describe(getattr(value, field)) for field in field_names(value)}
         return {"record": name, "fields": fields}
 
     def recognise(self, item: Json, where: str) -> Value:
@@ -333,6 +348,12 @@ class ValueCodec:
             case ["enum", "member"]:
                 python = _pick(self._universe.enums, item["enum"], where)
                 return _pick(python.__members__, item["member"], where)
+            case ["str"] if isinstance(item["str"], str):
+                return Text(item["str"])
+            case ["#tup"]:
+                return Row(
+                    *(self.recognise(one, where) for one in payload(item, "#tup", where, "a tuple"))
+                )
             case ["#set"]:
                 items = payload(item, "#set", where, "a set")
                 return frozenset(self.recognise(one, where) for one in items)
@@ -351,19 +372,17 @@ class ValueCodec:
         ]
 
     def _recognised_record(self, item: Json, where: str) -> Value:
-        python = _pick(self._universe.records, item["record"], where)
+        python = _pick(
+            {n: c for n, c in self._universe.records.items() if c is not Row}, item["record"], where
+        )
         fields = item["fields"]
-        if not isinstance(fields, dict) or set(fields) != set(_field_names(python)):
-            raise fail(f"{where}, fields", ", ".join(_field_names(python)), fields)
+        if not isinstance(fields, dict) or set(fields) != set(field_names(python)):
+            raise fail(f"{where}, fields", ", ".join(field_names(python)), fields)
         return python(**{name: self.recognise(one, where) for name, one in fields.items()})
 
 
 def _ordered(values: Any) -> list[Value]:
     return sorted(values, key=order_key)
-
-
-def _field_names(record: Any) -> list[str]:
-    return list(record.__dataclass_fields__)
 
 
 def _distinct(values: list[Value], where: str) -> list[Value]:

@@ -10,7 +10,8 @@ from enum import Enum
 
 from ..language.counting import counted
 from ..language.labels import Label
-from ..language.values import FrozenBag, Node, Value, order_key
+from ..language.rows import Row, field_names, is_row
+from ..language.values import FrozenBag, Node, Text, Value, order_key
 
 FEW = 8
 """Elements of a collection that are shown one by one where it has to be brief."""
@@ -32,13 +33,17 @@ def show(value: Value) -> str:
     match value:
         case Enum() | Node():
             return value.name
+        case Text():
+            return repr(value)
+        case Row():
+            return f"({', '.join(map(show, value))}{',' * (len(value) == 1)})"
         case str():
             return value
         case GenericRecord(tag, fields):
             return _show_record(tag, fields)
         case frozenset():
             return "{" + ", ".join(show(one) for one in sorted_values(value)) + "}"
-        case tuple():
+        case tuple() if not is_row(value):
             return "[" + ", ".join(show(one) for one in value) + "]"
         case FrozenBag():
             inner = (f"{value[one]} x {show(one)}" for one in sorted_values(value))
@@ -57,7 +62,7 @@ def show_briefly(value: Value) -> str:
     Large maps show only the keys that differ from the most common value.
     """
     match value:
-        case tuple() if len(value) > FEW:
+        case tuple() if len(value) > FEW and not is_row(value):
             return f"[{counted(len(value), 'element')}, the last {show_briefly(value[-1])}]"
         case frozenset() | FrozenBag() if len(value) > FEW:
             return f"{{{counted(len(value), 'element')}}}"
@@ -95,6 +100,8 @@ def _show_record(tag: str, fields: Iterable[tuple[str, Value]]) -> str:
 
 def is_record(value: Value) -> bool:
     """Return True for a record, ours or another tool's."""
+    if is_row(value):
+        return type(value) is not Row
     return dataclasses.is_dataclass(value) and not isinstance(value, type)
 
 
@@ -103,7 +110,7 @@ def record_fields(value: Value) -> tuple[tuple[str, Value], ...]:
     if isinstance(value, GenericRecord):
         return value.fields
     if is_record(value):
-        return tuple((one.name, getattr(value, one.name)) for one in dataclasses.fields(value))
+        return tuple((name, getattr(value, name)) for name in field_names(value))
     return ()
 
 

@@ -29,6 +29,8 @@ def apalache_type(kind: Type) -> str:
             return "Str"
         case OptionType(inner):
             return f"Nothing(Seq(Int)) | Some(Seq({apalache_type(inner)}))"
+        case RecordType("tuple", fields):
+            return f"<<{', '.join(apalache_type(of) for _, of in fields)}>>"
         case RecordType(name, fields):
             fits = {field for field, _ in fields} != {"tag", "value"}
             return _record(kind) if fits else f"{name}({_record(kind)})"

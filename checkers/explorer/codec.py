@@ -223,7 +223,7 @@ class Values:
     def _scalar(self, layout: Scalar, code: int) -> Value:
         match layout.kind:
             case EnumType(name, members):
-                return self._universe.enums[name][members[code]]
+                return self._universe.member(name, members[code])
             case NodeType(sort):
                 return self._universe.nodes[sort.name][code]
             case BoolType():

@@ -32,7 +32,7 @@ from ...language.ir.nodes import (
     Var,
 )
 from ...language.ir.traps import trap_at
-from ...language.ir.types import BoolType, EnumType, MapType, SetType
+from ...language.ir.types import BoolType, EnumType, MapType, NodeType, SetType
 from ...language.labels import Trap
 from . import bits, compare, numbers
 from .bits import Bit
@@ -105,6 +105,8 @@ class Expressions:
             case Const(kind, value):
                 if isinstance(kind, EnumType):
                     return numbers.known(kind.members.index(str(value)))
+                if isinstance(kind, NodeType):
+                    return numbers.known(0)
                 return self.types.constant(value, kind)
             case Local(_, name):
                 return frame.locals[name]

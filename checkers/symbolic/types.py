@@ -218,7 +218,7 @@ class Types:
             case IntType(), Num():
                 return _number(value, model)
             case EnumType(name, members), Num():
-                return self.universe.enums[name][members[_number(value, model)]]
+                return self.universe.member(name, members[_number(value, model)])
             case NodeType(sort), Num():
                 return self.universe.nodes[sort.name][_number(value, model)]
             case OptionType(inner), Option(present, content):

@@ -38,8 +38,10 @@ from ...language.ir.types import (
     Type,
     UnionType,
     cardinality,
+    is_string,
+    is_tuple,
 )
-from ...language.values import FrozenBag, FrozenMap, Universe, Value
+from ...language.values import FrozenBag, FrozenMap, Text, Universe, Value
 from ...traces.itf_values import Json, fail, integer, pairs, without_payload
 from .sharing import LargeBag, record, settled
 
@@ -218,7 +220,7 @@ class Reader:
                 if not low <= number <= high:
                     raise fail(where, f"an integer from {low} to {high}", item)
                 return Exact(number)
-            case EnumType(name) if type(item) is int and item in self._numbers[name]:
+            case EnumType(name) if type(item) is int and item in self._numbers.get(name, ()):
                 return Exact(self._numbers[name][item])
             case EnumType() | NodeType():
                 names = self.names(kind)
@@ -237,6 +239,8 @@ class Reader:
         """The members of an enumeration or the nodes of a sort, by all their names."""
         if isinstance(kind, NodeType):
             return self._nodes[kind.sort.name]
+        if is_string(kind):
+            return {text: Text(text) for text in kind.members}
         return self._members[kind.name]
 
     def receiver(self, kind: Type) -> NodeType | None:
@@ -278,6 +282,12 @@ class Reader:
 
     def _record(self, item: Json, kind: RecordType, where: str) -> Pattern:
         names = dict(kind.fields)
+        if issubclass(self.universe.records.get(kind.name, object), tuple):
+            item = item.get("#tup", item) if isinstance(item, dict) else item
+            if isinstance(item, list) and len(item) == len(names):
+                item = dict(zip(names, item, strict=True))
+            elif is_tuple(kind):
+                raise fail(where, f"an array of {len(names)}", item)
         if not names and without_payload(item):
             item = {}
         if not isinstance(item, dict) or not item.keys() <= names.keys():

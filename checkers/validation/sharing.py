@@ -16,6 +16,7 @@ from typing import Any, overload
 
 from rpds import HashTrieMap
 
+from ...language.rows import assembled, field_names, is_row
 from ...language.values import FrozenBag, FrozenMap, Node, Value
 
 MANY = 64
@@ -262,7 +263,7 @@ def _flat(value: Value) -> Value:
     return value
 
 
-_SINGLE = int, Node, Enum, type(None)
+_SINGLE = int, str, Node, Enum, type(None)
 
 
 def _converted(
@@ -274,6 +275,8 @@ def _converted(
     match value:
         case frozenset() | LargeSet():
             return outer(frozenset(map(inner, value)))
+        case tuple() if is_row(value):
+            return assembled(type(value), map(inner, value))
         case tuple() | LongSeq():
             return outer(tuple(map(inner, value)))
         case FrozenBag() | LargeBag():
@@ -282,12 +285,14 @@ def _converted(
             return outer(FrozenMap((key, inner(item)) for key, item in value.items()))
     if not dataclasses.is_dataclass(value):
         return value
-    fields = {name: inner(getattr(value, name)) for name in value.__dataclass_fields__}
+    fields = {name: inner(getattr(value, name)) for name in field_names(value)}
     return record(type(value), fields)
 
 
 def record(kind: Any, fields: dict[str, Value]) -> Value:
     """A record of values that are frozen and within their bounds: nothing is checked again."""
+    if hasattr(kind, "__slots__"):  # a tuple, too
+        return assembled(kind, fields.values())
     made = object.__new__(kind)
     made.__dict__.update(fields)
     return made

@@ -23,8 +23,9 @@ from ...language.ir.types import (
     Type,
     UnionType,
 )
+from ...language.rows import Row
 from ...language.shape import Shape, parameter_attributes, shape_of
-from ...language.values import FrozenBag, FrozenMap, Value
+from ...language.values import FrozenBag, FrozenMap, Text, Value
 from ...traces.adapter import IGNORE, AnyOf
 from ...traces.trace import Setting
 from .taking import is_fixed
@@ -218,6 +219,10 @@ class Translation:
                 return itself
             case IntType():
                 return lambda value: value if isinstance(value, int) else self.number(value)
+            case EnumType("str"):
+                return Text
+            case RecordType("tuple"):
+                return lambda value: self._record(kind, partial(getattr, Row(*value)))
             case EnumType(name):
                 member = self.shape.universe.enums[name]
                 return lambda value: member(value.value if isinstance(value, Enum) else value)

@@ -102,8 +102,8 @@ class Asking:
                 return lambda random: random.random() < 0.5
             case IntType(low, high):
                 return lambda random: random.randint(low, high)
-            case EnumType(name):
-                members = list(self._universe.enums[name])
+            case EnumType(name, names):
+                members = [self._universe.member(name, one) for one in names]
                 return lambda random: random.choice(members)
             case NodeType(sort):
                 nodes = self._universe.nodes[sort.name]

@@ -33,7 +33,7 @@ from ..ir.nodes import (
 from ..ir.types import BoolType, Sort
 from ..shape import DeclarationError, DeclarationErrors, Method, Shape, shape_of
 from ..spec import Spec
-from . import construct
+from . import construct, starting
 from .context import Body, Skip, SpecObject, Unit, open_body
 from .initial import plain_value
 from .inlining import value_of, without_docstring
@@ -156,7 +156,10 @@ class Builder:
             for method in methods:
                 body = self.body(unit, sink, method.function, method.owner)
                 body.effects = body.guards = True
+                out.extend(starting.choices(body, self._parameters(body, unit)))
                 out.extend(block(body, without_docstring(body.node), None)[0])
+                if method is methods[-1]:
+                    starting.require_set(body, out)
             return tuple(out)
 
         return self.attempt(build) or ()

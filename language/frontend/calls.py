@@ -5,11 +5,11 @@ from __future__ import annotations
 import ast
 import dataclasses
 import types
+import typing
 from collections.abc import Callable
 from typing import Any
 
 from .. import declarations
-from ..annotations import AnnotationError
 from ..collections import Seq, Set
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, Fold, Op
@@ -26,8 +26,11 @@ from ..ir.types import (
     SetType,
     Type,
     UnionType,
+    is_tuple,
 )
-from . import construct, eager, tuples
+from ..records import default_of
+from ..rows import is_record_class
+from . import construct, eager, members, texts, tuples
 from .comprehensions import as_sequence, as_set, fold_bool, fold_int, set_comprehension, source_of
 from .context import Body, Constant
 from .expressions import (
@@ -36,13 +39,14 @@ from .expressions import (
     expression_hinted,
     expression_stored,
     int_expression,
+    is_none,
     meaning,
     require_int,
     require_known,
 )
 from .inlining import Target, inline_value, method_of
 from .narrowing import classes_of
-from .operators import ordered
+from .operators import _needs_hint, ordered
 from .truths import bool_call
 from .typing_rules import describe, join
 
@@ -71,7 +75,15 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
     if builtin is not None:
         _refuse_keywords(body, value, node)
         return builtin(body, node, expected)
-    if isinstance(value, type) and dataclasses.is_dataclass(value):
+    if texts.builds(value):
+        texts.refuse_building(body, node)
+    if isinstance(value, typing.NewType):
+        return expression_hinted(body, arguments(body, node, 1)[0], expected)
+    if isinstance(value, types.MethodType) and isinstance(node.func, ast.Attribute):
+        if not isinstance(value.__self__, type):
+            return _collection_method(body, node.func, node)
+        return inline_value(body, Target(value.__func__, None, None), members.with_receiver(node))
+    if is_record_class(value):
         return _record(body, value, node)
     if isinstance(value, types.FunctionType):
         return inline_value(body, Target(value, None, None), node)
@@ -97,6 +109,11 @@ def _builtin(value: Any) -> Builtin | None:
 
 def _collection_method(body: Body, function: ast.Attribute, node: ast.Call) -> Expr:
     base = expression(body, function.value)
+    texts.require_no_string(body, node, base)
+    if function.attr == "_replace" and tuples.is_positional(base.type):
+        return _replace(body, members.with_receiver(node), None, named=True)
+    if (found := members.use(body, base, function, node)) is not None:
+        return found
     if isinstance(base.type, BagType) and function.attr == "count":
         (argument,) = arguments(body, node, 1)
         value = expression(body, argument, base.type.element)
@@ -120,13 +137,9 @@ def arguments(body: Body, node: ast.Call, count: int) -> list[ast.expr]:
 
 
 def _record(body: Body, cls: type, node: ast.Call) -> Expr:
-    try:
-        kind = body.shape.resolver.resolve(cls)
-    except AnnotationError as error:
-        body.fail(Code.TYPE, error.message, node, error.advice)
-    assert isinstance(kind, RecordType)
+    kind = body.record(cls, node)
     given = _by_name(body, [name for name, _ in kind.fields], node, kind.name)
-    defaults = {f.name: f.default for f in dataclasses.fields(cls)}
+    defaults = {name: default_of(cls, name) for name, _ in kind.fields if name not in given}
     args = []
     for name, field in kind.fields:
         label = f"{kind.name}.{name}"
@@ -159,18 +172,26 @@ def _by_name(body: Body, names: list[str], node: ast.Call, what: str) -> dict[st
     return given
 
 
-def _replace(body: Body, node: ast.Call, expected: Type | None) -> Expr:
+def _replace(body: Body, node: ast.Call, expected: Type | None, named: bool = False) -> Expr:
     if len(node.args) != 1:
         body.fail(Code.CALL, "replace(record, field=value, ...)", node)
     base = expression(body, node.args[0])
     if not isinstance(base.type, RecordType):
         body.fail(Code.TYPE, f"a record is needed, this is {describe(base.type)}", node.args[0])
+    if tuples.is_positional(base.type) and not named:
+        advice = f"write `{ast.unparse(node.args[0])}._replace(...)`"
+        body.fail(Code.CALL, "replace() is for dataclasses", node, advice)
     given = {k.arg: k.value for k in node.keywords}
     span = body.span(node)
     args = []
     for name, field in base.type.fields:
         if name in given:
-            value = expression(body, given.pop(name))
+            new = given.pop(name)
+            value = (
+                expression_hinted(body, new, field)
+                if is_none(new) or _needs_hint(new)
+                else expression(body, new)
+            )
             args.append(coerce(body, value, field, node, f"{base.type.name}.{name}"))
         else:
             args.append(Apply(field, Op.FIELD, (base,), name=name, span=span))
@@ -261,7 +282,7 @@ def _isinstance(body: Body, node: ast.Call, expected: Type | None) -> Expr:
         guard = [construct.negation(Apply(BOOL, Op.IS_NONE, (subject,), span=span))]
         subject = Apply(subject.type.inner, Op.NARROW, (subject,), span=span)
     named = classes_of(body, classes)
-    if isinstance(subject.type, RecordType):
+    if isinstance(subject.type, RecordType) and not is_tuple(subject.type):
         known = construct.truth(subject.type in named, span)
         return construct.junction(Op.AND, [*guard, known], span)
     if not isinstance(subject.type, UnionType):

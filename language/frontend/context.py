@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 from ..annotations import AnnotationError, evaluated
 from ..diagnostics import Code, Diagnostics
 from ..ir.nodes import Expr, Span
-from ..ir.types import ANY_INT, Type
+from ..ir.types import ANY_INT, RecordType, Type
 from ..shape import Shape
 from .source import SourceError, SourceFile, Sources
 from .typing_rules import join
@@ -197,6 +197,13 @@ class Body:
         if key not in self.shape.resolver.annotated:
             self.shape.resolver.annotated[key] = self._resolved(node, unbounded)
         return self.shape.resolver.annotated[key]
+
+    def record(self, cls: type, node: ast.AST) -> RecordType:
+        """The type of the instances of a record class."""
+        try:
+            return self.shape.resolver.record(cls)
+        except AnnotationError as error:
+            self.fail(Code.TYPE, error.message, node, error.advice)
 
     def _resolved(self, node: ast.expr, unbounded: bool) -> Type:
         if node not in self.file.annotations:

@@ -10,10 +10,11 @@ from functools import lru_cache
 from itertools import pairwise, product
 from typing import Any
 
+from ..annotations import AnnotationError
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, Op, Span
-from ..ir.types import BOOL, EnumType, IntType, Type
-from . import construct
+from ..ir.types import BOOL, EnumType, IntType, SeqType, Type, is_string
+from . import construct, texts
 from .context import Body
 
 _PYTHON: dict[Op, tuple[Callable[[Any, Any], Any], ...]] = {
@@ -22,10 +23,22 @@ _PYTHON: dict[Op, tuple[Callable[[Any, Any], Any], ...]] = {
 }
 
 
+def listed(body: Body, members: type[Enum], node: ast.expr) -> Expr:
+    """An enumeration as the sequence of its members."""
+    try:
+        kind = body.shape.resolver.resolve(members)
+    except AnnotationError as error:
+        body.fail(Code.TYPE, error.message, node, error.advice)
+    items = tuple(Const(kind, member.name) for member in members)
+    return Apply(SeqType(kind, len(items), "Enum"), Op.SEQ, items, span=body.span(node))
+
+
 def order(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`a < b` or `a <= b` of members, as Python compares them."""
     kind, span = left.type, body.span(node)
     assert isinstance(kind, EnumType)
+    if is_string(kind):
+        return Apply(BOOL, op, (left, right), span=span)
     ranks = _ranks(body.shape.resolver.enums[kind.name], op)
     if ranks is None:
         advice = "derive it from IntEnum: its members have the order of their numbers"
@@ -54,6 +67,8 @@ def _ranks(found: type[Enum], op: Op) -> tuple[int, ...] | None:
 def apart(body: Body, one: Type, other: Type) -> str:
     """Advice where a member meets an int, which it is in Python if its class is an IntEnum."""
     match one, other:
+        case (EnumType("str"), kind) | (kind, EnumType("str")):
+            return "write the member, or take its `.value`" if isinstance(kind, EnumType) else ""
         case (EnumType() as kind, IntType()) | (IntType(), EnumType() as kind):
             if _integers(body, kind) is None:
                 return "say which member is meant"
@@ -62,8 +77,11 @@ def apart(body: Body, one: Type, other: Type) -> str:
 
 
 def value_of(body: Body, member: Expr, node: ast.Attribute) -> Expr:
-    """`x.value`, where all values are ints."""
+    """`x.name`, and `x.value` where all values are ints or all are strings."""
     assert isinstance(member.type, EnumType)
+    given = [getattr(one, node.attr) for one in body.shape.resolver.enums[member.type.name]]
+    if all(type(one) is str for one in given):
+        return texts.of_member(body, member, given)
     values = _integers(body, member.type)
     if values is None:
         message = f"the values of {member.type.name} are not all ints"

@@ -25,9 +25,11 @@ from ..ir.types import (
     SetType,
     Type,
     UnionType,
+    is_string,
     is_subtype,
 )
-from . import construct, enumerations, tuples
+from ..rows import is_record_class
+from . import construct, enumerations, texts, tuples
 from .context import Body, Constant, Lost, Meaning, SpecObject
 from .scopes import assigned_names
 from .typing_rules import describe, fits, join
@@ -58,6 +60,8 @@ def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = ""
     """The expression as a value of `target`; ints that may not fit are checked at run time."""
     if tuples.is_positional(expr.type) and expr.type != target:
         expr = tuples.converted(body, expr, target, node, label)
+    if isinstance(expr, Const) and is_string(expr.type):
+        expr = texts.retyped(body, expr, target, node)
     if expr.type is target or expr.type == target:
         return expr
     span = body.span(node)
@@ -231,6 +235,7 @@ def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
         ast.Call: calls.call,
         ast.Set: operators.set_display,
         ast.Tuple: tuples.display,
+        ast.JoinedStr: texts.refuse_building,
         ast.List: operators.list_display,
         ast.SetComp: comprehensions.set_comprehension,
         ast.DictComp: comprehensions.dict_comprehension,
@@ -242,7 +247,6 @@ SUBSET_NAMES = {
     "ListComp": "a list comprehension",
     "GeneratorExp": "a generator outside any(), all(), sum(), min(), max() and choose()",
     "Dict": "a dict display",
-    "JoinedStr": "an f-string",
     "Await": "await",
     "Yield": "yield",
     "YieldFrom": "yield",
@@ -264,6 +268,14 @@ def constant(body: Body, value: Any, node: ast.expr, expected: Type | None = Non
             return Const(kind, value.name, span)
         case int():
             return construct.integer(value, span)
+        case str():
+            return texts.literal(value, span)
+        case type() if issubclass(value, Enum):
+            return enumerations.listed(body, value, node)
+        case _ if is_record_class(type(value)):
+            from .initial import plain_value
+
+            return plain_value(body, value, body.record(type(value), node), node)
         case Nodes():
             return construct.domain(NodeType(value.sort), span)
     if value is None:
@@ -273,10 +285,10 @@ def constant(body: Body, value: Any, node: ast.expr, expected: Type | None = Non
 
 
 def _literal(body: Body, node: ast.Constant, expected: Type | None) -> Expr:
-    if node.value is None or isinstance(node.value, bool | int):
+    if node.value is None or isinstance(node.value, bool | int | str):
         return constant(body, node.value, node, expected)
     what = type(node.value).__name__
-    advice = "use an Enum instead of strings" if what == "str" else "use bounded ints"
+    advice = "use a str" if what == "bytes" else "use ints"
     body.fail(Code.SUBSET, f"a {what} is outside the language", node, advice)
 
 
@@ -357,7 +369,7 @@ def _spec_attribute(body: Body, base: SpecObject, node: ast.Attribute) -> Expr:
         value = constant(body, shape.parameters[name], node)
         return construct.opaque(value) if name in shape.unfolded else value
     plain = getattr(shape.spec, name, None)
-    if isinstance(plain, bool | int | Enum):
+    if isinstance(plain, bool | int | str | Enum):
         return constant(body, plain, node)  # a class attribute that is no variable
     if isinstance(plain, property):
         advice = f"write a method, and call it: `self.{name}()`"
@@ -379,9 +391,17 @@ def field_of(body: Body, base: Expr, node: ast.Attribute) -> Expr:
         kind = base.type.field(node.attr)
         if kind is not None:
             return Apply(kind, Op.FIELD, (base,), name=node.attr, span=span)
+    from . import members
+
+    if (found := members.use(body, base, node)) is not None:
+        return found
     if isinstance(base.type, UnionType):
         return _union_field(body, base, base.type, node)
-    if isinstance(base.type, EnumType) and node.attr == "value":
+    if (
+        isinstance(base.type, EnumType)
+        and node.attr in ("name", "value")
+        and not is_string(base.type)
+    ):
         return enumerations.value_of(body, base, node)
     body.fail(Code.TYPE, f"{describe(base.type)} has no field {node.attr!r}", node)
 
@@ -419,6 +439,9 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
         case MapType(key, value):
             index = coerce(body, expression(body, node.slice), key, node.slice, label_of(base))
             return Apply(value, Op.GET, (base, index), label=label_of(base), span=span)
+        case SeqType(spelled="Enum"):
+            advice = f"name the member, or write `list({ast.unparse(node.value)})[i]`"
+            body.fail(Code.SUBSET, "a member cannot be looked up by its name", node, advice)
         case SeqType(element, capacity):
             if isinstance(node.slice, ast.Slice):
                 return _slice(body, base, node.slice, capacity, node)
@@ -428,6 +451,7 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
             return tuples.subscript(body, base, node)
         case OptionType():
             body.fail(Code.NONE, "this may be None here", node.value)
+    texts.require_no_string(body, node, base)
     body.fail(Code.TYPE, f"{describe(base.type)} has no elements by key or index", node)
 
 

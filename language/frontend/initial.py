@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import ast
-import dataclasses
-from collections.abc import Mapping
+from collections import deque
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ..adopt import Each, Empty
 from ..diagnostics import Code
-from ..ir.nodes import Apply, Expr, Op
+from ..ir.nodes import Apply, Const, Expr, Op
 from ..ir.types import (
     BagType,
     MapType,
+    NodeType,
     OptionType,
     RecordType,
     SeqType,
@@ -22,6 +23,8 @@ from ..ir.types import (
     cardinality,
     is_tuple,
 )
+from ..rows import is_record_class
+from ..values import Node
 from . import construct
 from .context import Body
 from .expressions import coerce, constant
@@ -35,6 +38,8 @@ def plain_value(body: Body, value: Any, kind: Type, node: ast.expr) -> Expr:
             if value is None:
                 return construct.none(kind, span)
             return Apply(kind, Op.COERCE, (plain_value(body, value, inner, node),), span=span)
+        case NodeType() if isinstance(value, Node):
+            return Const(kind, 0, span)  # A placeholder: no declaration can name a node.
         case MapType():
             return _map(body, value, kind, node)
         case SetType(element, _) | SeqType(element, _) | BagType(element, _, _):
@@ -68,6 +73,15 @@ def _collection(
     items = () if isinstance(value, Empty) else value
     if isinstance(items, str) or not hasattr(items, "__iter__"):
         body.fail(Code.DECLARATION, f"{value!r} is not a collection", node, "write empty()")
+    if isinstance(items, deque) and items.maxlen is not None:
+        advice = f"write `deque()`, and after an append `if len(q) > {items.maxlen}: q.popleft()`"
+        body.fail(Code.DECLARATION, "`maxlen` is outside the language", node, advice)
+    if isinstance(items, Iterator):
+        body.fail(Code.DECLARATION, "an iterator can be read only once", node, "write `list(...)`")
+    if isinstance(items, set | frozenset):
+        if isinstance(kind, SeqType) and items:
+            body.fail(Code.ORDER, "a set has no order", node, "write `[...]`, or `sorted(...)`")
+        items = sorted(items, key=repr)  # Hashes of strings differ from run to run.
     args = tuple(plain_value(body, item, element, node) for item in items)
     op = {SetType: Op.SET, SeqType: Op.SEQ, BagType: Op.BAG}[type(kind)]
     span = body.span(node)
@@ -84,7 +98,7 @@ def _record(body: Body, value: Any, kind: RecordType | UnionType, node: ast.expr
             pairs = zip(value, variant.fields, strict=True)
             args = tuple(plain_value(body, item, field, node) for item, (_, field) in pairs)
             return Apply(variant, Op.RECORD, args, span=body.span(node))
-        if dataclasses.is_dataclass(value) and type(value).__name__ == variant.name:
+        if is_record_class(type(value)) and type(value).__name__ == variant.name:
             args = tuple(
                 plain_value(body, getattr(value, name), field, node)
                 for name, field in variant.fields

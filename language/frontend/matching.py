@@ -8,8 +8,8 @@ from collections.abc import Sequence
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, If, Local, Op, Stmt
-from ..ir.types import BOOL, OptionType, RecordType, Type, UnionType
-from . import construct
+from ..ir.types import BOOL, OptionType, RecordType, SeqType, Type, UnionType, is_tuple
+from . import construct, texts, tuples
 from .context import Body, Lost
 from .expressions import condition, expression, field_of, key_of, narrow_to, unify
 from .flow import Flow
@@ -113,9 +113,37 @@ def pattern(body: Body, node: ast.pattern, subject: Expr, source: ast.expr) -> M
             return _equal(body, expression(body, value), subject, node, source)
         case ast.MatchOr(patterns=patterns):
             return _either(body, patterns, subject, source)
+        case ast.MatchStar(name=name):
+            return Matched([], {name: subject} if name else {})
+        case ast.MatchSequence():
+            return _sequence(body, node, subject, source)
         case ast.MatchClass():
             return _record(body, node, subject, source)
     body.fail(Code.SUBSET, "this pattern is outside the language", node)
+
+
+def _sequence(body: Body, node: ast.MatchSequence, subject: Expr, source: ast.expr) -> Matched:
+    tests, inner = _present(body, subject, node)
+    count = len(node.patterns)
+    star = next((at for at, p in enumerate(node.patterns) if isinstance(p, ast.MatchStar)), None)
+    if isinstance(inner.type, SeqType):
+        fits, items = tuples.spread(inner, count, star, body.span(node))
+        tests.append(fits)
+    elif tuples.is_positional(inner.type):
+        wanted = star is not None and ast.unparse(node.patterns[star]) != "*_"
+        items = tuples.gathered(body, inner, count, star, source if wanted else None)
+        if len(items) != count:
+            return Matched([construct.truth(False)], {}, CONTRADICTION)
+    else:
+        body.fail(Code.TYPE, f"{describe(subject.type)} is not a tuple or a list", node)
+    names: dict[str, Expr] = {}
+    for inside, item in zip(node.patterns, items, strict=True):
+        matched = pattern(body, inside, item, source)
+        if matched.narrowed is CONTRADICTION:
+            return matched
+        tests.extend(matched.tests)
+        names.update(matched.names)
+    return Matched(tests, names, None if inner is subject else inner.type)
 
 
 def _none(body: Body, node: ast.pattern, subject: Expr) -> Matched:
@@ -136,7 +164,9 @@ def _present(body: Body, subject: Expr, node: ast.AST) -> tuple[list[Expr], Expr
 
 def _equal(body: Body, value: Expr, subject: Expr, node: ast.pattern, source: ast.expr) -> Matched:
     tests, inner = _present(body, subject, node)
-    left, right = unify(body, inner, value, source)
+    left, right = unify(
+        body, texts.comparable(body, inner, value), texts.comparable(body, value, inner), source
+    )
     shown = inner.type if tests else None
     return Matched([*tests, construct.comparison(Op.EQ, left, right, body.span(node))], {}, shown)
 
@@ -160,12 +190,19 @@ def _either(body: Body, patterns: list[ast.pattern], subject: Expr, source: ast.
 
 def _record(body: Body, node: ast.MatchClass, subject: Expr, source: ast.expr) -> Matched:
     tests, inner = _present(body, subject, node)
-    (kind,) = classes_of(body, node.cls)
+    kind, *others = classes_of(body, node.cls)
+    if others:
+        advice = f"write `case _ if isinstance(x, {ast.unparse(node.cls)}):`, or a case for each"
+        body.fail(Code.SUBSET, "this pattern stands for several classes", node, advice)
     span = body.span(node)
     if isinstance(inner.type, UnionType) and kind in inner.type.variants:
         tests.append(Apply(BOOL, Op.IS, (inner,), name=kind.name, span=span))
         inner = Apply(kind, Op.NARROW, (inner,), span=span)
-    elif isinstance(inner.type, RecordType | UnionType) and inner.type != kind:
+    elif (
+        isinstance(inner.type, RecordType | UnionType)
+        and inner.type != kind
+        and not is_tuple(inner.type)
+    ):
         # Ruled out by what was tested before: the arm is never taken.
         return Matched([construct.truth(False)], {}, CONTRADICTION)
     elif inner.type != kind:

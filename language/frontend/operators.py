@@ -29,9 +29,10 @@ from ..ir.types import (
     SeqType,
     SetType,
     Type,
+    is_string,
     is_subtype,
 )
-from . import construct, eager, enumerations, tuples
+from . import construct, eager, enumerations, members, texts, tuples
 from .aliases import is_range, require_hashable
 from .comprehensions import as_sequence, as_set, element_type
 from .context import Body
@@ -115,6 +116,7 @@ def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: as
             args = coerce(body, left, kinds[0], node), coerce(body, right, kinds[1], node)
             total = SeqType(element, kinds[0].capacity + kinds[1].capacity)
             return Apply(total, Op.CONCAT, args, span=span)
+    texts.require_no_string(body, node, left, right)
     message = f"no such operator between {describe(left.type)} and {describe(right.type)}"
     body.fail(Code.TYPE, message, node, enumerations.apart(body, left.type, right.type))
 
@@ -176,7 +178,8 @@ def _equality(
         left, right = right, left
     a = expression(body, left)
     b = expression_hinted(body, right, a.type) if _needs_hint(right) else expression(body, right)
-    a, b = unify(body, a, b, node)
+    tuples.require_same_class(body, a, b, node)
+    a, b = unify(body, texts.comparable(body, a, b), texts.comparable(body, b, a), node)
     if identity and not _is_interned(a.type):
         message = f"`is` compares objects, and equal values of {describe(a.type)} may be two"
         body.fail(Code.TYPE, message, node, "write `==` or `!=`")
@@ -187,6 +190,8 @@ def _is_interned(kind: Type) -> bool:
     """True where CPython has one object for each value, so that `is` means `==`."""
     if isinstance(kind, OptionType):
         return _is_interned(kind.inner)
+    if is_string(kind):
+        return False
     return (
         kind == BOOL or isinstance(kind, EnumType | NodeType) or is_subtype(kind, IntType(-5, 256))
     )
@@ -222,6 +227,7 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
             return contains(body, collection, element, value, left, node)
         case MapType():
             body.fail(Code.TYPE, "a map has every key", node, "compare the value at the key")
+    texts.require_no_string(body, node, collection)
     body.fail(Code.TYPE, f"{describe(collection.type)} is not a collection", right)
 
 
@@ -276,7 +282,9 @@ def ordered(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr
             body.fail(Code.ORDER, f"the nodes of {sort.name} have no order", node, advice)
         case NodeType():
             return Apply(BOOL, op, (a, b), span=span)
-        case RecordType() if tuples.is_positional(a.type):
+        case RecordType():
+            if not tuples.is_positional(a.type):
+                members.require_order(body, a.type, node)
             return tuples.order(body, op, a, b, node)
         case EnumType():
             return enumerations.order(body, op, a, b, node)

@@ -80,6 +80,8 @@ def _values(body: Body, call: ast.Call, given: dict[str, ast.expr], leading: lis
                 node = given[name]
                 value = expression_stored(body, node, variable.type)
                 value = coerce(body, value, variable.type, node, name)
+            elif variable.unset:
+                body.fail(Code.CALL, f"{name} has no initial value", call, f"add `{name}=...`")
             else:
                 value = plain_value(body, variable.initial, variable.type, call)
             values.append(Do(value.type, tuple(leading), value) if leading else value)

@@ -71,13 +71,9 @@ def _split(body: Body, target: ast.Tuple | ast.List, value: Expr) -> list[tuple[
         if isinstance(value.type, RecordType):
             advice = f"read its fields by name, or write `class {value.type.name}(NamedTuple):`"
         body.fail(Code.TYPE, f"{describe(value.type)} cannot be unpacked here", target, advice)
-    items, star, wanted = tuples.parts(value), _star(target), len(target.elts)
-    if star is not None and len(items) >= wanted - 1:
-        rest = slice(star, star + len(items) - wanted + 1)
-        gathered = tuples.make(items[rest])
-        if ast.unparse(target.elts[star]) != "*_":
-            gathered = tuples.as_list(tuples.as_sequence(body, gathered, target))
-        items[rest] = [gathered]
+    star, wanted = _star(target), len(target.elts)
+    used = star is not None and ast.unparse(target.elts[star]) != "*_"
+    items = tuples.gathered(body, value, wanted, star, target if used else None)
     if len(items) != wanted:
         body.fail(Code.TYPE, f"{wanted} targets for {describe(value.type)}", target)
     inner = [one.value if isinstance(one, ast.Starred) else one for one in target.elts]

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, Op, Span
-from ..ir.types import OptionType, RecordType, SeqType, Type, is_tuple, tuple_of
+from ..ir.types import BOOL, IntType, OptionType, RecordType, SeqType, Type, is_tuple, tuple_of
 from . import construct, eager, expressions
 from .context import Body
 from .typing_rules import describe
@@ -110,6 +110,23 @@ def alike(body: Body, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr, Ex
     return left, right
 
 
+def require_same_class(body: Body, left: Expr, right: Expr, node: ast.expr) -> None:
+    """Refuse `==` between a list, a tuple and a deque, which is False whatever they hold."""
+    one, other = _class(left), _class(right)
+    if one and other and one != other:
+        advice = "write `list(a) == list(b)`"
+        body.fail(Code.TYPE, f"in Python no {one} is equal to any {other}", node, advice)
+
+
+def _class(value: Expr) -> str:
+    while isinstance(value, Apply) and value.op is Op.COERCE:
+        value = value.args[0]
+    kind = value.type.inner if isinstance(value.type, OptionType) else value.type
+    if isinstance(value, Apply) and value.op is Op.CONCAT:
+        return getattr(kind, "spelled", "") or _class(value.args[0])
+    return kind.spelled if isinstance(kind, SeqType) else "tuple" if is_positional(kind) else ""
+
+
 def _unnamed(whole: Expr) -> Expr:
     return whole if is_tuple(whole.type) else make(_all_parts(whole), whole.span)
 
@@ -156,11 +173,18 @@ def order(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     pairs = list(zip(parts(left), parts(right), strict=True))
     if not pairs:
         return construct.truth(op is Op.LE, span)
+    pairs = [(_ranked(a), _ranked(b)) for a, b in pairs]
     result = ordered(body, op, *pairs.pop(), node)
     for a, b in reversed(pairs):
         same = construct.comparison(Op.EQ, *expressions.unify(body, a, b, node), span)
         result = construct.conditional(same, result, ordered(body, Op.LT, a, b, node), span)
     return result
+
+
+def _ranked(item: Expr) -> Expr:
+    if item.type != BOOL:
+        return item
+    return construct.conditional(item, Const(IntType(0, 1), 1), Const(IntType(0, 1), 0))
 
 
 def as_list(sequence: Expr) -> Expr:
@@ -185,3 +209,15 @@ def spread(sequence: Expr, count: int, star: int | None, span: Span) -> tuple[Ex
             items.append(Apply(kind.element, Op.AT, (sequence, index), span=span))
     op, least = (Op.EQ, count) if star is None else (Op.LE, count - 1)
     return construct.comparison(op, number(least), construct.size(sequence), span), items
+
+
+def gathered(
+    body: Body, whole: Expr, count: int, star: int | None, use: ast.expr | None
+) -> list[Expr]:
+    """The parts of a tuple for `count` targets. The starred one gets a list, if it has a `use`."""
+    items = parts(whole)
+    if star is not None and len(items) >= count - 1:
+        rest = slice(star, star + len(items) - count + 1)
+        taken = make(items[rest])
+        items[rest] = [taken if use is None else as_list(as_sequence(body, taken, use))]
+    return items

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import combinations
+
 from ..ir.types import (
     ANY_INT,
     INT,
@@ -22,6 +24,7 @@ from ..ir.types import (
     strings,
     tuple_of,
 )
+from ..records import confusable
 
 
 def fits(source: Type, target: Type) -> bool:
@@ -89,12 +92,14 @@ def _option(inner: Type | None) -> Type | None:
     return None if inner is None else OptionType(inner)
 
 
-def _union(a: Type, b: Type) -> Type:
+def _union(a: Type, b: Type) -> Type | None:
     variants = {}
     for kind in (a, b):
         for variant in kind.variants if isinstance(kind, UnionType) else (kind,):
             assert isinstance(variant, RecordType)
             variants[variant.name] = variant
+    if any(confusable(*pair) for pair in combinations(variants.values(), 2)):
+        return None
     return UnionType(tuple(variants[name] for name in sorted(variants)))
 
 

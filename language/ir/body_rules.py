@@ -38,7 +38,7 @@ from .signatures import (
     fits,
 )
 from .type_text import shown
-from .types import BOOL, BoolType, EnumType, IntType, MapType, OptionType, SeqType, Type
+from .types import BOOL, BoolType, EnumType, IntType, MapType, NodeType, OptionType, SeqType, Type
 
 Scope = dict[str, Type]
 """The locals that are bound for certain, with their types."""
@@ -290,6 +290,8 @@ def _constant_fits(expr: Const) -> bool:
             return isinstance(value, bool)
         case IntType(low, high):
             return isinstance(value, int) and not isinstance(value, bool) and low <= value <= high
+        case NodeType():
+            return value == 0
         case EnumType(_, members):
             return value in members
         case OptionType():

@@ -37,6 +37,7 @@ from .types import (
     EnumType,
     IntType,
     MapType,
+    NodeType,
     OptionType,
     RecordType,
     SeqType,
@@ -85,7 +86,9 @@ class Expressions:
                 return frame.variables[expr.name]
             case Const():
                 if isinstance(expr.type, EnumType):
-                    return self.universe.enums[expr.type.name][str(expr.value)]
+                    return self.universe.member(expr.type.name, str(expr.value))
+                if isinstance(expr.type, NodeType):
+                    return self.universe.nodes[expr.type.sort.name][0]
                 return expr.value
             case Comprehension():
                 return self._comprehension(expr, frame)

@@ -100,7 +100,10 @@ class TrapKind(Enum):
 
 @dataclass(frozen=True)
 class Const:
-    """A literal: bool, int, the name of an enumeration's member, or None for an option."""
+    """A literal: bool, int, the name of an enumeration's member, or None for an option.
+
+    The node 0 stands only in an initial value that `start` replaces before it is read.
+    """
 
     type: Type
     value: bool | int | str | None

@@ -60,6 +60,7 @@ from .types import (
     BoolType,
     EnumType,
     IntType,
+    NodeType,
     RecordType,
     Type,
 )
@@ -174,7 +175,7 @@ def _constant(expr: Const) -> Node:
             return Atom(f"{name}::{value}")
         case IntType(low, high), value if low == high:
             return Atom(str(value))
-        case IntType(), value:
+        case IntType() | NodeType(), value:
             return form("const", str(value), type_node(expr.type))
     return form("none", type_node(expr.type))
 

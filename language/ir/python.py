@@ -121,7 +121,7 @@ class PythonWriter(ABC):
         """Translate an expression, writing the statements that it needs first."""
         match expr:
             case Const(EnumType(name), str(member)):
-                return self.constant(self.universe.enums[name][member])
+                return self.constant(self.universe.member(name, member))
             case Const(_, value):
                 return repr(value)
             case Local(_, name):

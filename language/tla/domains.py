@@ -161,7 +161,7 @@ def is_value(words: Vocabulary, kind: Type, term: Term) -> Term:
         case OptionType(inner):
             return disjunction(Infix("=", term, NONE), is_value(words, inner, term))
         case RecordType(_, fields):
-            parts = (is_value(words, k, Dot(term, words.field(kind, f))) for f, k in fields)
+            parts = (is_value(words, k, words.part(kind, term, f)) for f, k in fields)
             return conjunction(*parts)
         case SetType(element) | SeqType(element):
             name = words.names.bound("x")
@@ -212,7 +212,7 @@ def before(words: Vocabulary, kind: Type, a: Term, b: Term) -> Term:
         case RecordType(_, fields):
             made: Term = FALSE
             for name, inner in reversed(fields):
-                one, other = (Dot(term, words.field(kind, name)) for term in (a, b))
+                one, other = (words.part(kind, term, name) for term in (a, b))
                 same = conjunction(Infix("=", one, other), made)
                 made = disjunction(before(words, inner, one, other), same)
             return made

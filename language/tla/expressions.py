@@ -85,6 +85,9 @@ class Expressions(ABC):
                 return TRUE if value else FALSE
             case EnumType(), str(member):
                 return self.words.literal(member)
+            case NodeType(sort), _:
+                nodes = Bound(self.words.names.bound("n"), Name(self.words.sorts[sort.name]))
+                return Quantified("CHOOSE", nodes, TRUE)
             case _, None:
                 return NONE
             case _, int(value) if abs(value) > LARGEST:
@@ -126,7 +129,7 @@ class Expressions(ABC):
                 return args[0]
             case Op.FIELD:
                 assert isinstance(kinds[0], RecordType)
-                return Dot(args[0], self.words.field(kinds[0], expr.name))
+                return self.words.part(kinds[0], args[0], expr.name)
             case Op.IS:
                 return Infix("=", Dot(args[0], self.words.tag), self.words.literal(expr.name))
             case Op.RECORD:

@@ -50,7 +50,7 @@ _BINDS = {
     "\\cup": (80, 80), "\\cap": (80, 80), "\\": (80, 80), "..": (90, 90),
     "+": (100, 100), "(+)": (100, 100), "%": (100, 110), "-": (110, 110), "(-)": (110, 110),
     "SUBSET": (100, 130), "UNION": (100, 130), "DOMAIN": (100, 130),
-    "*": (130, 130), "\\div": (130, 130), "\\o": (130, 130),
+    "*": (130, 130), "\\div": (130, 130), "\\o": (130, 130), "\\X": (100, 130),
 }  # fmt: skip
 """The precedence range of each operator in the parser SANY.
 
@@ -59,7 +59,7 @@ An operand without brackets binds more tightly than its operator, whatever is ta
 _NEGATIVE = (
     95  # in brackets beside arithmetic, though `-` alone binds more tightly than `+` and `%`
 )
-_CHAINS = {"\\cup", "\\cap", "+", "*", "(+)", "\\o"}  # operators of which several need no brackets
+_CHAINS = {"\\cup", "\\cap", "+", "*", "(+)", "\\o", "\\X"}  # several of one need no brackets
 
 
 def lines(term: Term, room: int = WIDTH) -> list[str]:

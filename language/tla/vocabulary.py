@@ -18,6 +18,7 @@ the same names and of types that do not compare, those of the second have other 
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import partial, reduce
 from typing import TypeVar
 
 from ..ir.nodes import SpecIR
@@ -35,11 +36,12 @@ from ..ir.types import (
     Sort,
     Type,
     UnionType,
+    is_tuple,
 )
 from ..ir.walk import types_of
 from .library import NAMES
 from .names import KEYWORDS, Names, distinct, free
-from .terms import Call, Listed, Name, Record, Term
+from .terms import At, Call, Dot, Infix, Listed, Name, Record, Term
 
 NONE = Name("None")
 T = TypeVar("T")
@@ -73,7 +75,11 @@ class Vocabulary:
         records = {kind.name: kind for kind in kinds if isinstance(kind, RecordType)}
         unions = {kind for kind in kinds if isinstance(kind, UnionType)}
         members = {name for kind in kinds if isinstance(kind, EnumType) for name in kind.members}
-        plain = {name: name for name in {*members, *records} if name.isascii()}
+        plain = {
+            name: name
+            for name in {*members, *records}
+            if name.isascii() and name.isprintable() and not {*name} & {*'"\\@'}
+        }
         self._texts = plain | distinct(sorted({*members, *records} - set(plain)), plain)
         named = {
             *(kind.name for kind in kinds if isinstance(kind, EnumType)),
@@ -115,12 +121,22 @@ class Vocabulary:
         """The TLA+ name of a record's field."""
         return self._fields[kind.name][name]
 
+    def part(self, kind: RecordType, whole: Term, name: str) -> Term:
+        """A field of a record, or an item of a tuple."""
+        if is_tuple(kind):
+            return At(whole, Name(str(int(name[1:]) + 1)))
+        return Dot(whole, self.field(kind, name))
+
     def record(self, kind: RecordType, values: Iterable[Term]) -> Term:
         """The record that has these values."""
+        if is_tuple(kind):
+            return Listed("<<", tuple(values), ">>")
         return Record(self.tagged(kind, values, self.literal(kind.name)))
 
     def records(self, kind: RecordType, sets: Iterable[Term]) -> Term:
         """The set of the records whose fields are in these sets."""
+        if is_tuple(kind):
+            return _product(list(sets))
         return Record(self.tagged(kind, sets, Listed("{", (self.literal(kind.name),), "}")), " :")
 
     def tagged(self, kind: RecordType, parts: Iterable[T], name: T) -> tuple[tuple[str, T], ...]:
@@ -140,6 +156,14 @@ class Vocabulary:
                 for field, inner in later.fields:
                     if not _compare(inner, kinds[ours[field]]):
                         ours[field] = free(f"{ours[field]}_{later.name}", taken)
+
+
+def _product(sets: list[Term]) -> Term:
+    """The tuples whose items are in these sets. An inner product has a name, so it stays nested."""
+    if len(sets) < 2:
+        places = Infix("..", Name("1"), Name(str(len(sets))))
+        return Listed("[", (Infix("->", places, sets[0] if sets else Name("BOOLEAN")),), "]")
+    return reduce(partial(Infix, "\\X"), sets)
 
 
 def _compare(one: Type, other: Type) -> bool:

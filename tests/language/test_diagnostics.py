@@ -69,6 +69,6 @@ def test_an_error_is_shown_with_file_line_caret_and_help(tmp_path: Path) -> None
     block = next(part for part in shown.split("\n\n") if '"ü"' in part).splitlines()
     assert block[0].startswith("error[Q201]: ")
     assert block[1].endswith("subset_spec.py:48:26")
-    assert block[3] == '48 |         self.up[größe] = "ü" == größe  #! Q201 "ü"'
-    assert block[4] == "   | " + " " * 25 + "^^^"
+    assert block[3] == '48 |         self.up[größe] = f"ü" == größe  #! Q201 f"ü"'
+    assert block[4] == "   | " + " " * 25 + "^^^^"
     assert block[5].startswith("  = help: ")

@@ -24,7 +24,45 @@ from enum import Enum, StrEnum
 from typing import *
 from quorate.language import *
 Small = Annotated[int, between(0, 3)]
-#TYPES
+IDLE = "idle"
+class Color(Enum):
+    RED = "r"
+    GREEN = "g"
+    def other(self):
+        return Color.GREEN if self is Color.RED else Color.RED
+class Role(StrEnum):
+    LEADER = "leader"
+    IDLE = "idle"
+@dataclass(frozen=True, order=True, slots=True)
+class Stamp:
+    time: Small
+    late: bool = False
+    @property
+    def double(self):
+        return 2 * self.time
+    def after(self, by=1) -> "Stamp":
+        return replace(self, time=self.time + by)
+    @classmethod
+    def first(cls):
+        return cls(0)
+class Vote(NamedTuple):
+    term: Small
+    value: Literal["x", "y"] | None = None
+class Point(NamedTuple):
+    x: Small
+    y: Small
+@dataclass(frozen=True)
+class Message:
+    term: Small
+    def weight(self):
+        return 1
+@dataclass(frozen=True)
+class Append(Message):
+    entries: tuple[Small, ...] = ()
+    seen: frozenset[Small] = field(default_factory=frozenset)
+    def weight(self):
+        return 5 + len(self.entries)
+ORIGIN = Point(0, 0)
 class Generated(Spec):
     nodes: Nodes
     out: Annotated[int, between(-1, 999)] = -1
@@ -40,6 +78,15 @@ class Generated(Spec):
     queue: deque[Small] = deque([1, 2])
     fixed: FrozenSet[Small] = frozenset({1})
     grid: list[list[Small]] = [[0] * 2 for _ in range(2)]
+    stamp: Stamp = Stamp(1)
+    vote: Vote = Vote(1, "x")
+    point: Point = Point(1, 2)
+    wire: set[Message] = {Message(1), Append(2, (1, 1))}
+    color: Color = Color.RED
+    role: Role = Role.IDLE
+    word: str = IDLE
+    phase: Literal["idle", "busy", 'a "b" %20'] = "busy"
+    words: set[str] = {"x", ""}
     def both(self) -> tuple[int, int]:
         return self.y, self.x + 7
     @invariant
@@ -76,8 +123,37 @@ TUPLES = [
     "self.path = (*self.path[1:], 0)\nself.path[0]",
     "self.path = ()\nself.path == ()",
     "self.fixed |= {self.y}\nlen(self.fixed)",
+    "match self.deep:\n case (False, _): t = 0\n case (_, (a, None)): t = a\n case _: t = 9\nt",
+    "match self.x, self.maybe:\n case _, (a, _): t = a\n case 1, *_: t = 7\n case _: t = 9\nt",
+    "match self.path:\n case [a]: t = a\n case [3, *r]: t = 5 + r[0]\n case _: t = 9\nt",
 ]
-TABLES = {"tuples": TUPLES}
+RECORDS = [
+    "self.stamp = self.stamp.after(by=2)\nself.stamp.double",
+    "Stamp.first() < self.stamp < Stamp(1, True) and not self.stamp > Stamp(1)",
+    "self.vote = self.vote._replace(value=None)\nself.vote == Vote(1)",
+    "term, value = self.vote\nterm == self.vote[0] and value == 'x'",
+    "self.point == self.pair and self.point != (1, 9) and ORIGIN < self.point < (1, 3)",
+    "self.pair = Point(3, 0)\nself.pair[0]",
+    "self.point in self.edges and Point(3, 3) not in self.edges",
+    "match self.point:\n case Point(0, _): t = 0\n case (a, b): t = b\nt",
+    "sum(m.weight() * m.term for m in self.wire)",
+    "self.wire.add(Append(0, self.path))\nsum(isinstance(m, Message) for m in self.wire)",
+    "Append(2, (1, 1)) in self.wire and Append(1) not in self.wire",
+]
+STRINGS = [
+    "self.word = self.phase\nself.word == 'busy'",
+    "self.phase = self.word\nself.phase == IDLE",
+    "self.phase = 'idle' if self.x == 1 else 'busy'\nself.phase in ('idle', 'other')",
+    "self.words.add(self.phase)\n'busy' in self.words and self.word not in self.words",
+    "self.phase < self.word <= 'idle'",
+    "t = 'b'\nif self.x == 1:\n t = 'a'\n(t, 2) < ('b', 0)",
+    "match self.phase:\n case 'idle' | 'x': t = 1\n case 'busy': t = 2\n case _: t = 3\nt",
+    "self.role == self.word and self.role != 'leader'",
+    "self.word = self.color.other().name\nself.word == 'GREEN' and self.color.value == 'r'",
+    "for c in Color:\n self.color = c\nself.color is Color.RED.other()",
+    "len(Color) + sum(c is self.color for c in Color)",
+]
+TABLES = {"tuples": TUPLES, "records": RECORDS, "strings": STRINGS}
 
 
 def step(name: str, body: str, right: int = 0) -> str:

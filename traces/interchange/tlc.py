@@ -73,6 +73,8 @@ class Writer:
                 return value.index + 1 if sort.ordered else value.name
             case OptionType(inner):
                 return NONE.text if value is None else self.value(value, inner)
+            case RecordType("tuple", fields):
+                return [self.value(value[at], of) for at, (_, of) in enumerate(fields)]
             case RecordType(_, fields):
                 values = (self.value(getattr(value, name), inner) for name, inner in fields)
                 return dict(self._words.tagged(kind, values, self._words.text(kind.name)))
@@ -105,6 +107,9 @@ class Writer:
                 return f'"{self._words.text(value.name)}"'
             case OptionType(inner):
                 return NONE.text if value is None else self._text(value, inner)
+            case RecordType("tuple", fields):
+                texts = [self._text(value[at], of) for at, (_, of) in enumerate(fields)]
+                return f"<<{', '.join(texts)}>>"
             case RecordType(name, fields):
                 texts = [self._text(getattr(value, field), inner) for field, inner in fields]
                 parts = self._words.tagged(kind, texts, f'"{self._words.text(name)}"')

@@ -40,6 +40,7 @@ from ...language.ir.types import (
     Type,
     UnionType,
 )
+from ...language.rows import Row
 from ...language.tla.vocabulary import Vocabulary
 from ...language.values import FrozenBag, FrozenMap, Node, Universe, Value, order_key
 from ..itf_values import Json, fail, integer, pairs, without_payload
@@ -111,6 +112,11 @@ class Reader:
                 return self._node(item, sort, where)
             case OptionType(inner):
                 return self._option(item, inner, where)
+            case RecordType("tuple", fields):
+                parts = _tuple(item)
+                if parts is None or len(parts) != len(fields):
+                    raise fail(where, f"a tuple of {len(fields)}", item)
+                return Row(*(self.value(parts[at], of, where) for at, (_, of) in enumerate(fields)))
             case RecordType():
                 return self._variant(item, (kind,), where)
             case UnionType(variants):
@@ -139,7 +145,7 @@ class Reader:
         found = self._meant(item, written) or self._meant(item, kind.members)
         if found is None:
             raise fail(where, "one of " + ", ".join(kind.members), item)
-        return self._universe.enums[kind.name][written.get(found, found)]
+        return self._universe.member(kind.name, written.get(found, found))
 
     def _meant(self, item: Json, names: Iterable[str]) -> str | None:
         """The name that a string or a model value stands for."""

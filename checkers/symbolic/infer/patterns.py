@@ -197,6 +197,8 @@ class Grammar:
             case (Ordered(parameter), IntType(low)) if low < self._low(parameter):
                 below = range(low, self._low(parameter))
                 found += [_Term(str(n), Const(target, n), kind) for n in below]
+            case EnumType("str", members), _:
+                found += [_Term(repr(m), Const(target, m), kind) for m in members]
             case EnumType(name, members), _:
                 found += [_Term(f"{name}.{m}", Const(target, m), kind) for m in members]
             case BoolType(), _:
@@ -228,7 +230,8 @@ class Grammar:
             case RecordType(_, fields), RecordType(_, own_fields):
                 for (name, inner), (_, own_inner) in zip(fields, own_fields, strict=True):
                     part = Apply(own_inner, Op.FIELD, (term.expr,), name)
-                    self._read(_Term(f"{term.text}.{name}", part, inner, term.holes), found)
+                    step = f"[{name[1:]}]" if kind.name == "tuple" else f".{name}"
+                    self._read(_Term(term.text + step, part, inner, term.holes), found)
             case _:
                 found.append(term)
 
@@ -264,7 +267,8 @@ class Grammar:
                 # Of two members, one is the other's negation.
                 for member in members[:1] if len(members) == 2 else members:
                     is_it = Apply(BOOL, Op.EQ, (term.expr, Const(own, member)))
-                    yield Pattern(f"{term.text} is {name}.{member}", is_it, term.holes)
+                    test = f"== {member!r}" if name == "str" else f"is {name}.{member}"
+                    yield Pattern(f"{term.text} {test}", is_it, term.holes)
             case OptionType(), OptionType():
                 none = Apply(BOOL, Op.IS_NONE, (term.expr,))
                 yield Pattern(f"{term.text} is None", none, term.holes)
@@ -352,6 +356,8 @@ class Grammar:
                 terms.append(part.moved(holes))
                 holes += len(part.holes)
             text = f"{kind.name}({', '.join(term.text for term in terms)})"
+            if kind.name == "tuple":
+                text = f"({' '.join(f'{term.text},' for term in terms)})"
             made = Apply(own, Op.RECORD, tuple(term.expr for term in terms))
             found.append(_Term(text, made, kind, tuple(h for part in combined for h in part.holes)))
         return found

@@ -6,6 +6,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+import z3
+
 from ....language.ir.nodes import (
     Apply,
     Bind,
@@ -123,6 +125,8 @@ class Expressions:
                 return bool(value)
             case EnumType(name, members):
                 return Individual(name, self.meanings.logic.members(kind)[members.index(value)])
+            case NodeType(sort):
+                return Individual(sort.name, z3.FreshConst(self.meanings.logic.sort(sort.name)))
             case OptionType():
                 return Optional(False, None)
             case Unsteady():
@@ -280,6 +284,12 @@ class Expressions:
                 return Optional(value.present, self._coerced(value.inner, inner, wanted))
             case _, OptionType(wanted):
                 return Optional(True, self._coerced(value, source, wanted))
+            case EnumType(_, ours), EnumType(_, theirs) if set(ours) <= set(theirs):
+                result = self._literal(target, ours[0])
+                for text in ours[1:]:
+                    found = self.meanings.equal(value, self._literal(source, text))
+                    result = self.meanings.chosen(found, self._literal(target, text), result)
+                return result
             case RecordType(name), UnionType():
                 place: Any = target.tag(name)
                 return Variants({place: (True, as_tuple(value))})

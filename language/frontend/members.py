@@ -1,0 +1,98 @@
+"""Methods, properties and order of the author's records and enumerations."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+from enum import Enum
+from types import FunctionType
+from typing import Any
+
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Expr, Op
+from ..ir.types import BOOL, EnumType, OptionType, RecordType, Type, UnionType
+from . import construct, eager
+from .context import Body, Constant
+from .expressions import constant, unify
+from .inlining import Target, inline_value
+
+
+def class_of(body: Body, kind: Type) -> Any:
+    """The class of a record or an enumeration; None for other types."""
+    if isinstance(kind, RecordType):
+        return body.shape.resolver.records.get(kind.name)
+    return body.shape.resolver.enums.get(kind.name) if isinstance(kind, EnumType) else None
+
+
+def defined(body: Body, kind: Type, name: str) -> Any:
+    """The author's method, property or constant of that name in a type's class; else None."""
+    cls = class_of(body, kind)
+    if cls is None or (isinstance(kind, RecordType) and kind.field(name) is not None):
+        return None
+    if name in ("_replace", "_asdict", "_make", "_fields") or name.startswith("__"):
+        return None
+    found = inspect.getattr_static(cls, name, None)
+    known = FunctionType, property, staticmethod, classmethod, int, str, Enum
+    return found if isinstance(found, known) else None
+
+
+def use(body: Body, base: Expr, node: ast.Attribute, call: ast.Call | None = None) -> Expr | None:
+    """The value of a property or of a method's call; None if the class has no such member."""
+    kind = base.type.inner if isinstance(base.type, OptionType) else base.type
+    kinds = kind.variants if isinstance(kind, UnionType) else (kind,)
+    if any(defined(body, one, node.attr) is None for one in kinds):
+        return None
+    if kind is not base.type:
+        body.fail(Code.NONE, "this may be None here", node.value, "guard it: `if x is not None`")
+    if not isinstance(kind, UnionType):
+        return eager.after(body, [base], _of_one(body, base, node, call))
+    span = body.span(node)
+    arms = [_of_one(body, Apply(v, Op.NARROW, (base,), span=span), node, call) for v in kinds]
+    result = arms.pop()
+    for variant, arm in zip(kind.variants, arms, strict=False):
+        test = Apply(BOOL, Op.IS, (base,), name=variant.name, span=span)
+        result = construct.conditional(test, *unify(body, arm, result, node), span)
+    return result
+
+
+def _of_one(body: Body, base: Expr, node: ast.Attribute, call: ast.Call | None) -> Expr:
+    found = defined(body, base.type, node.attr)
+    if isinstance(found, FunctionType | staticmethod | classmethod) != (call is not None):
+        advice = f"write `{ast.unparse(node)}{'' if call else '()'}`"
+        body.fail(Code.CALL, f"{node.attr!r} is {'not ' if call else ''}a method", node, advice)
+    if isinstance(found, int | str | Enum):
+        return constant(body, found, node)
+    function = found.fget if isinstance(found, property) else getattr(found, "__func__", found)
+    assert function is not None
+    name = body.unit.fresh("_receiver")
+    first = (
+        []
+        if isinstance(found, staticmethod)
+        else [ast.copy_location(ast.Name(name, ast.Load()), node)]
+    )
+    made = ast.Call(node, [*first, *(call.args if call else ())], call.keywords if call else [])
+    body.names[name] = (
+        Constant(class_of(body, base.type)) if isinstance(found, classmethod) else base
+    )
+    try:
+        return inline_value(
+            body, Target(function, None, None), ast.copy_location(made, call or node)
+        )
+    finally:
+        del body.names[name]
+
+
+def with_receiver(call: ast.Call) -> ast.Call:
+    """`x.f(a)` with the arguments of `f(x, a)`."""
+    assert isinstance(call.func, ast.Attribute)
+    return ast.copy_location(
+        ast.Call(call.func, [call.func.value, *call.args], call.keywords), call
+    )
+
+
+def require_order(body: Body, kind: RecordType, node: ast.expr) -> None:
+    """Refuse `<` of a dataclass that does not compare its fields."""
+    options = getattr(class_of(body, kind), "__dataclass_params__", None)
+    if options is None or not options.order:
+        advice = "declare it with `@dataclass(frozen=True, order=True)`" if options else ""
+        body.fail(Code.TYPE, f"{kind.name} has no order", node, advice)

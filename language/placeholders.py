@@ -1,0 +1,43 @@
+"""Values for variables that `@start` has not set yet. No step ever reads one."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .adopt import Each, Empty
+from .annotations import Resolver
+from .ir.types import (
+    BoolType,
+    EnumType,
+    IntType,
+    MapType,
+    NodeType,
+    OptionType,
+    RecordType,
+    Type,
+    UnionType,
+)
+from .rows import assembled
+from .values import Node
+
+
+def placeholder(kind: Type, resolver: Resolver) -> Any:
+    """Some initial value of a type."""
+    match kind:
+        case BoolType():
+            return False
+        case IntType(low, high):
+            return min(max(0, low), high)
+        case EnumType(name, (first, *_)):
+            return first if name == "str" else resolver.enums[name][first]
+        case NodeType(sort):
+            return Node(sort, 0)
+        case OptionType():
+            return None
+        case RecordType(name, fields):
+            return assembled(resolver.records[name], [placeholder(k, resolver) for _, k in fields])
+        case UnionType(variants):
+            return placeholder(variants[0], resolver)
+        case MapType(_, value):
+            return Each(placeholder(value, resolver))
+    return Empty()
