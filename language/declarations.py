@@ -242,8 +242,12 @@ class Run:
     """The context of a method under the interpreter: its choices and record checks."""
 
     def __init__(
-        self, choose: Callable[[list[Any]], Any], records: Callable[[str], Destination | None]
+        self,
+        choose: Callable[[list[Any]], Any],
+        records: Callable[[str], Destination | None],
+        while_limit: int | None = None,
     ) -> None:
+        self.while_limit = while_limit  # None when a spec is stepped by hand
         self.choose = choose
         self.records = records
 
@@ -264,6 +268,11 @@ def running(run: Run) -> Iterator[None]:
 def record_place(name: str) -> Destination | None:
     """The type of a record in the spec that is running, if there is one."""
     return _runs[-1].records(name) if _runs else None
+
+
+def current_run() -> Run | None:
+    """The run of the reference interpreter; None when a spec is stepped by hand."""
+    return _runs[-1] if _runs and _runs[-1].while_limit is not None else None
 
 
 def require(condition: object) -> None:

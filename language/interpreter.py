@@ -19,6 +19,7 @@ from .declarations import Mark, Run, choose, is_record, mark_of, running
 from .domains import is_value, values_of
 from .failures import Disabled, LeftOut
 from .frozen import NoSuchIndexError
+from .instrumented import while_limit
 from .ir.nodes import Kind, TrapKind
 from .ir.types import Type, cardinality
 from .labels import Label, Transition, Trap, Trapped
@@ -53,6 +54,7 @@ class Reference:
         self._actions = actions
         self._properties = properties
         self._refinements = refinements
+        self._while_limit = while_limit(shape) or 1
         self.left_out = 0
 
     def initial_states(self) -> list[State | Trap]:
@@ -131,7 +133,7 @@ class Reference:
         while True:
             chooser = _Chooser(script)
             try:
-                with running(Run(chooser.choose, self._shape.record_place)):
+                with running(Run(chooser.choose, self._shape.record_place, self._while_limit)):
                     outcome: State | Trap = _trapping(run)
             except Trapped as error:
                 yield tuple(chooser.chosen), error.trap
@@ -149,7 +151,8 @@ class Reference:
         """The predicate of a property; `after` for step properties."""
         function = self._properties[property_name]
         states = [state] if after is None else [state, after]
-        return bool(self._evaluated(lambda: function(*map(self._live, states))))
+        value = self._evaluated(lambda: function(*map(self._live, states)))
+        return bool(value) or hasattr(function, "only_asserts")  # set by the front end
 
     def demands(self, property_name: str, state: State) -> bool:
         """True if a property must remain reachable from a state."""
@@ -173,7 +176,7 @@ class Reference:
         def no_choice(options: list[Any]) -> Any:
             raise TypeError("choose() belongs in an action or in start")
 
-        with running(Run(no_choice, self._shape.record_place)):
+        with running(Run(no_choice, self._shape.record_place, self._while_limit)):
             return _trapping(run)
 
     def _live(self, state: State) -> Any:

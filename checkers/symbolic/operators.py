@@ -54,6 +54,9 @@ class Operators:
         if expr.op in _NUMERIC:
             return _NUMERIC[expr.op](*(_number(arg) for arg in args))
         match expr.op:
+            case Op.CHECK:
+                self._note(TrapKind(expr.name), expr, bits.negation(as_bit(args[0])))
+                return args[0]
             case Op.NOT:
                 return bits.negation(as_bit(args[0]))
             case Op.EQ:

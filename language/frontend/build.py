@@ -17,6 +17,7 @@ from ..diagnostics import Code, Diagnostics
 from ..ir.drawing import to_try
 from ..ir.nodes import (
     Action,
+    Apply,
     Expr,
     Kind,
     Local,
@@ -31,10 +32,11 @@ from ..ir.nodes import (
     Variable,
 )
 from ..ir.types import BoolType, Sort
+from ..ir.walk import find
 from ..shape import DeclarationError, DeclarationErrors, Method, Shape, shape_of
 from ..spec import Spec
-from . import construct, starting
-from .context import Body, Skip, SpecObject, Unit, open_body
+from . import construct, returns, starting
+from .context import Body, Restart, Skip, SpecObject, Unit, open_body
 from .initial import plain_value
 from .inlining import value_of, without_docstring
 from .methods import check_methods
@@ -165,7 +167,12 @@ class Builder:
         return self.attempt(build) or ()
 
     def predicate(
-        self, function: Callable[..., Any], owner: type | None, states: int = 1
+        self,
+        function: Callable[..., Any],
+        owner: type | None,
+        states: int = 1,
+        *,
+        claim: bool = False,
     ) -> Expr | None:
         """The value of a property or constraint; with 0 `states`, of an assumption."""
 
@@ -179,9 +186,12 @@ class Builder:
                 body.fail(Code.DECLARATION, message, body.node)
             for argument in later:
                 body.names[argument.arg] = SpecObject(after=True)
+            if claim and not returns.has_value(body.node):
+                return returns.asserting(body)
             value = value_of(body)
             if not isinstance(value.type, BoolType):
-                body.fail(Code.TYPE, f"{function.__name__}() must return a bool", body.node)
+                advice = "write `return bool(...)`, `return all(...)` or a comparison"
+                body.fail(Code.TYPE, f"{function.__name__}() must return a bool", body.node, advice)
             return value
 
         return self.attempt(build)
@@ -192,7 +202,8 @@ class Builder:
         """A named property."""
         assert isinstance(mark.kind, PropertyKind)
         states = 2 if mark.kind.of_steps else 1
-        predicate = self.predicate(function, owner, states)
+        claim = mark.kind in (PropertyKind.ALWAYS, PropertyKind.STEP)
+        predicate = self.predicate(function, owner, states, claim=claim)
         if predicate is None:
             return None
         by = self._by(mark, name, owner) if mark.kind is PropertyKind.ALWAYS_POSSIBLE else ()
@@ -243,6 +254,9 @@ def _round(unit: Unit, build: Callable[[Unit, Diagnostics], R]) -> tuple[R | Non
         result = build(unit, sink)
     except Skip:
         pass
+    except Restart:
+        unit.types, unit.hints, unit.followed = {}, {}, {}
+        return _round(unit, build)
     except RecursionError:
         advice = "split it: use locals and helpers"
         sink.error(Code.SIZE, "this is nested too deeply", unit.place, advice)
@@ -263,7 +277,7 @@ class _Declared(Body):
     def __init__(self, builder: Builder, unit: Unit, sink: Diagnostics, span: Any) -> None:
         self.shape, self.sources, self.sink = builder.shape, builder.sources, sink
         self.unit, self.names, self.narrowed = unit, {}, {}
-        self._place = span
+        self._place, self.failed = span, set()
 
     def span(self, node: ast.AST) -> Any:
         """The declaration, whatever the node."""
@@ -324,7 +338,7 @@ def _never(action: Action) -> bool:
         and not statement.beyond
         and construct.is_false(statement.condition)
         for statement in action.body
-    )
+    ) and not any(one.op is Op.CHECK for one in find(action, Apply))
 
 
 def _restricted(found: Property, actions: set[str]) -> Property:

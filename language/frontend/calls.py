@@ -30,9 +30,10 @@ from ..ir.types import (
 )
 from ..records import default_of
 from ..rows import is_record_class
-from . import construct, eager, members, texts, tuples
+from . import construct, eager, members, refusals, texts, tuples
 from .comprehensions import as_sequence, as_set, fold_bool, fold_int, set_comprehension, source_of
 from .context import Body, Constant
+from .effects import is_helper
 from .expressions import (
     coerce,
     expression,
@@ -75,6 +76,7 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
     if builtin is not None:
         _refuse_keywords(body, value, node)
         return builtin(body, node, expected)
+    refusals.refuse_call(body, value, node)
     if texts.builds(value):
         texts.refuse_building(body, node)
     if isinstance(value, typing.NewType):
@@ -85,7 +87,7 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
         return inline_value(body, Target(value.__func__, None, None), members.with_receiver(node))
     if is_record_class(value):
         return _record(body, value, node)
-    if isinstance(value, types.FunctionType):
+    if is_helper(value):
         return inline_value(body, Target(value, None, None), node)
     name = getattr(value, "__name__", ast.unparse(node.func))
     advice = "a spec calls its own helpers, records, and any all len sum min max isinstance range"

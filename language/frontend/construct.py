@@ -74,7 +74,7 @@ def junction(op: Op, args: Sequence[Expr], span: Span | None = None) -> Expr:
 def may_trap(expr: Expr) -> bool:
     """False only if evaluation obviously cannot trap."""
     if isinstance(expr, Apply):
-        checked = expr.op in (Op.AT, Op.FLOORDIV, Op.MOD)  # NARROW follows a test, and never does
+        checked = expr.op in (Op.AT, Op.CHECK, Op.FLOORDIV, Op.MOD)  # NARROW follows a test
         coerced = expr.op is Op.COERCE and not is_subtype(expr.args[0].type, expr.type)
         return checked or coerced or any(map(may_trap, expr.args))
     return not isinstance(expr, Const) and hasattr(expr, "body")

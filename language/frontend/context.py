@@ -8,15 +8,22 @@ import contextlib
 import dataclasses
 import inspect
 from collections.abc import Callable, Iterator
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from ..annotations import AnnotationError, evaluated
 from ..diagnostics import Code, Diagnostics
-from ..ir.nodes import Expr, Span
+from ..ir.nodes import Expr, Local, Span
 from ..ir.types import ANY_INT, RecordType, Type
 from ..shape import Shape
 from .source import SourceError, SourceFile, Sources
 from .typing_rules import join
+
+if TYPE_CHECKING:
+    from .loops import Loop
+
+
+class Restart(Exception):
+    """A local that began as None has got its type, so the unit is translated again."""
 
 
 class Skip(Exception):
@@ -66,6 +73,7 @@ class Unit:
         self.followed: dict[str, Type] = {}  # all that was stored, by a round that followed it
         self.flow: dict[str, Type] | None = None  # in that round: what locals hold at this point
         self.place: Span | None = None  # of the function, for errors without a node
+        self.optional: dict[tuple[Span, ...], Type] = {}  # see `optionals.py`
         self.begin()
 
     def begin(self) -> None:
@@ -74,6 +82,9 @@ class Unit:
         self.endless = False  # a type will grow in every round
         self.flow = None if self.flow is None else {}
         self.names: dict[str, int] = {}
+        self.bound: set[str] = set()  # locals that were stored to, on any way
+        self.blank: dict[str, tuple[Span, ...]] = {}  # locals that were only given None
+        self.assertions = 0
         self.defined: set[str] = set()
         self.aliases: dict[str, frozenset[str]] = {}
         self.stale: dict[str, Span | None] = {}
@@ -91,6 +102,10 @@ class Unit:
         self.flow = None
         self.types |= self.followed
 
+    def is_blank(self, value: Expr) -> bool:
+        """True for a local that can only be None."""
+        return isinstance(value, Local) and value.name in self.blank
+
     def type_of(self, local: str, bound: Type) -> Type:
         """The type of a local at this point, or `bound` if nothing is stored to it."""
         return (self.types if self.flow is None else self.flow).get(local, bound)
@@ -102,6 +117,7 @@ class Unit:
 
     def store(self, local: str, kind: Type) -> Type | None:
         """Note that a value of a type is stored to a local: the type it has there, None if none."""
+        self.bound.add(local)
         known = self.types.get(local)
         if self.flow is not None:
             known = self.hints.get(local)
@@ -170,14 +186,21 @@ class Body:
     # Locals that `sequencing` has introduced, with the expressions that they stand for.
     interim: dict[str, ast.expr] = dataclasses.field(default_factory=dict)
     stale_at_return: dict[str, Span | None] = dataclasses.field(default_factory=dict)
+    site: tuple[Span, ...] = ()  # the calls that lead here
+    loop: Loop | None = None  # the innermost loop with jumps
+    errors: int = 0  # statements that were given up
+    failed: set[str] = dataclasses.field(default_factory=set)  # what those store to, or narrow
 
     def span(self, node: ast.AST) -> Span:
         """The place of a node."""
         return self.file.span(node)
 
     def fail(self, code: Code, message: str, node: ast.AST, advice: str = "") -> NoReturn:
-        """Note an error and give up on the statement."""
-        self.sink.error(code, message, self.span(node), advice)
+        """Note an error and give up on the statement. Follow-up errors are dropped."""
+        named = (ast.unparse(part) for part in ast.walk(node) if isinstance(part, ast.expr))
+        follows = code in (Code.NAME, Code.NONE, Code.TYPE, Code.CALL) and self.sink.all()
+        if not (follows and not self.failed.isdisjoint(named)):
+            self.sink.error(code, message, self.span(node), advice)
         raise Skip
 
     def global_value(self, name: str) -> Constant | None:

@@ -8,7 +8,7 @@ from ..ir.nodes import Apply, Bind, Do, Expr, Op, Stmt
 from ..ir.walk import parts_of
 from .context import Body
 
-_FAILING = Op.AT, Op.FLOORDIV, Op.MOD
+_FAILING = Op.AT, Op.CHECK, Op.FLOORDIV, Op.MOD
 
 
 def evaluated(body: Body, operands: Iterable[Expr]) -> list[Stmt]:

@@ -29,7 +29,7 @@ from ..ir.types import (
     is_subtype,
 )
 from ..rows import is_record_class
-from . import construct, enumerations, texts, tuples
+from . import construct, enumerations, refusals, texts, tuples
 from .context import Body, Constant, Lost, Meaning, SpecObject
 from .scopes import assigned_names
 from .typing_rules import describe, fits, join
@@ -65,6 +65,8 @@ def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = ""
     if expr.type is target or expr.type == target:
         return expr
     span = body.span(node)
+    if isinstance(target, OptionType) and body.unit.is_blank(expr):
+        return construct.none(target, span)
     if (
         isinstance(expr, Const)
         and expr.value is None
@@ -155,6 +157,9 @@ def unify(body: Body, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr, Ex
     """Both as values of the least common type."""
     left, right = tuples.alike(body, left, right, node)
     common = join(left.type, right.type)
+    for one, other in ((left, right.type), (right, left.type)):
+        if body.unit.is_blank(one):
+            common = other if isinstance(other, OptionType) else OptionType(other)
     if common is None:
         message = f"{describe(left.type)} and {describe(right.type)} have no common type"
         body.fail(Code.TYPE, message, node, enumerations.apart(body, left.type, right.type))
@@ -276,6 +281,8 @@ def constant(body: Body, value: Any, node: ast.expr, expected: Type | None = Non
             from .initial import plain_value
 
             return plain_value(body, value, body.record(type(value), node), node)
+        case float():
+            refusals.refuse_float(body, node)
         case Nodes():
             return construct.domain(NodeType(value.sort), span)
     if value is None:
@@ -287,6 +294,8 @@ def constant(body: Body, value: Any, node: ast.expr, expected: Type | None = Non
 def _literal(body: Body, node: ast.Constant, expected: Type | None) -> Expr:
     if node.value is None or isinstance(node.value, bool | int | str):
         return constant(body, node.value, node, expected)
+    if isinstance(node.value, float):
+        refusals.refuse_float(body, node)
     what = type(node.value).__name__
     advice = "use a str" if what == "bytes" else "use ints"
     body.fail(Code.SUBSET, f"a {what} is outside the language", node, advice)
@@ -372,8 +381,9 @@ def _spec_attribute(body: Body, base: SpecObject, node: ast.Attribute) -> Expr:
     if isinstance(plain, bool | int | str | Enum):
         return constant(body, plain, node)  # a class attribute that is no variable
     if isinstance(plain, property):
-        advice = f"write a method, and call it: `self.{name}()`"
-        body.fail(Code.SUBSET, f"the property {name!r} is outside the language", node, advice)
+        from .inlining import property_value
+
+        return property_value(body, base, node)
     if callable(plain):
         body.fail(Code.SUBSET, f"the method {name!r} as a value is outside the language", node)
     known = ", ".join([*shape.variables, *shape.parameters])

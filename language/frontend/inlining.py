@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import dataclasses
 import inspect
+import re
 import types
 from collections.abc import Callable, Mapping
 from functools import lru_cache
@@ -16,6 +17,7 @@ from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import ANY_INT, BOOL, OptionType, Type
 from ..ir.walk import state_written
 from .aliases import note_alias
+from .closures import capture
 from .context import Body, Constant, Meaning, SpecObject, open_body
 from .effects import effects_of, is_helper
 from .expressions import condition, constant, expression, expression_hinted, meaning
@@ -83,12 +85,14 @@ def child_body(body: Body, target: Target, node: ast.Call) -> Body:
         body.fail(Code.RECURSION, message, node, "write some of them into their callers")
     if target.function in body.calls:
         message = f"{target.function.__name__} calls itself"
-        advice = "write a loop or a comprehension over a finite collection"
+        advice = "helpers are inlined, so write a loop: `while ...:` or `for ... in ...:`"
         body.fail(Code.RECURSION, message, node, advice)
     child = open_body(
         body.shape, body.sources, body.sink, body.unit, target.function, target.owner, (body, node)
     )
     child.calls = (*body.calls, target.function)
+    child.site = (*body.site, body.span(node))
+    capture(child)
     return child
 
 
@@ -206,19 +210,19 @@ def inline_value(body: Body, target: Target, node: ast.Call, *, tested: bool = F
 
 def value_of(child: Body) -> Expr:
     """The value of a function whose parameters are bound: its return expression, or a Do."""
+    from .returns import is_test, returning
+
     statements = without_docstring(child.node)
     expected = _return_type(child)
     if child.tested and expected is not None:
         expected = BOOL
     match statements:
         case [ast.Return(value=ast.expr() as value)] if not effects_of(child, value):
-            if child.tested:
+            if is_test(child, value):
                 return condition(child, value)
             if expected is None:
                 return expression(child, value)
             return expression_hinted(child, value, expected)
-    from .statements import returning
-
     return returning(child, statements, expected)
 
 
@@ -255,7 +259,7 @@ def inline_procedure(body: Body, target: Target, node: ast.Call) -> list[Stmt]:
 
 def inline_effects(body: Body, target: Target, node: ast.Call) -> tuple[list[Stmt], Expr]:
     """A call of a helper for both its effects and its value."""
-    from .statements import returning
+    from .returns import returning
 
     child = child_body(body, target, node)
     child.effects, child.guards = body.effects, body.guards
@@ -272,8 +276,21 @@ def _returned(body: Body, child: Body, statements: list[Stmt]) -> None:
         forget_variable(body, variable)
 
 
+def property_value(body: Body, spec: SpecObject, node: ast.Attribute) -> Expr:
+    """Inline a `@property` of the spec."""
+    owner = next(one for one in body.shape.spec.__mro__ if node.attr in vars(one))
+    call = ast.copy_location(ast.Call(node, [], []), node)
+    return inline_value(body, Target(vars(owner)[node.attr].fget, owner, spec), call)
+
+
+def reads_property(body: Body, key: str) -> bool:
+    """True if a narrowed path goes through a `@property`, which may read any variable."""
+    names = re.findall(r"\.(\w+)", key)
+    return any(isinstance(getattr(body.shape.spec, name, None), property) for name in names)
+
+
 def forget_variable(body: Body, variable: str) -> None:
     """Drop what tests have shown of a state variable that is stored to."""
     for key in list(body.narrowed):
-        if f".{variable}" in key:
+        if f".{variable}" in key or reads_property(body, key):
             del body.narrowed[key]

@@ -46,6 +46,8 @@ def _learn_each(body: Body, tests: list[ast.expr], outcome: bool) -> dict[str, T
     try:
         for test in tests:
             learnt.update(learn(body, test, outcome))
+            if contradictory(learnt):
+                break
             body.narrowed = {**body.narrowed, **learnt}
     finally:
         body.narrowed = before
@@ -57,11 +59,12 @@ def _compared(body: Body, left: ast.expr, right: ast.expr, equal: bool) -> dict[
     key = key_of(left)
     if key is None:
         return {}
-    kind = expression(body, left).type
+    value = expression(body, left)
+    kind = value.type
     if not isinstance(kind, OptionType):
         return {}
     if isinstance(right, ast.Constant) and right.value is None:
-        return {} if equal else {key: kind.inner}
+        return {} if equal else {key: CONTRADICTION if body.unit.is_blank(value) else kind.inner}
     if equal and not isinstance(expression(body, right).type, OptionType):
         return {key: kind.inner}
     return {}

@@ -32,7 +32,7 @@ from ..ir.types import (
     is_string,
     is_subtype,
 )
-from . import construct, eager, enumerations, members, texts, tuples
+from . import construct, eager, enumerations, members, refusals, texts, tuples
 from .aliases import is_range, require_hashable
 from .comprehensions import as_sequence, as_set, element_type
 from .context import Body
@@ -96,6 +96,8 @@ def binary_operator(body: Body, node: ast.BinOp, expected: Type | None) -> Expr:
 def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """A binary operator on translated operands."""
     kind = type(operator)
+    if kind is ast.Div:
+        refusals.refuse_division(body, node)
     span = body.span(node)
     if kind is ast.Add and tuples.is_positional(left.type) and tuples.is_positional(right.type):
         return tuples.joined(left, right, span)
@@ -182,7 +184,12 @@ def _equality(
     a, b = unify(body, texts.comparable(body, a, b), texts.comparable(body, b, a), node)
     if identity and not _is_interned(a.type):
         message = f"`is` compares objects, and equal values of {describe(a.type)} may be two"
-        body.fail(Code.TYPE, message, node, "write `==` or `!=`")
+        body.fail(
+            Code.TYPE,
+            message,
+            node,
+            f"write `{ast.unparse(left)} == {ast.unparse(right)}`, or `!=`",
+        )
     return construct.comparison(Op.EQ, a, b, span)
 
 

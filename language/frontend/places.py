@@ -20,7 +20,7 @@ from ..ir.nodes import (
 )
 from ..ir.traps import place_name
 from ..ir.types import BagType, IntType, MapType, OptionType, SeqType, SetType, Type
-from . import construct
+from . import construct, refusals
 from .context import Body, Constant, SpecObject
 from .effects import ANYWHERE, own_effects
 from .expressions import (
@@ -132,6 +132,7 @@ def change_statement(body: Body, node: ast.Call) -> list[Stmt]:
     if isinstance(found, Constant) and found.value is declarations.within:
         return _within(body, node)
     if isinstance(found, Constant):
+        refusals.refuse_call(body, found.value, node)
         message = f"{ast.unparse(node.func)}() is outside the language as a statement"
         body.fail(
             Code.SUBSET, message, node, "a guard is require(...); state is changed by methods"

@@ -38,9 +38,36 @@ def _stored(node: ast.AST) -> Iterator[str]:
             yield name
         case ast.MatchAs(name=str() as name) | ast.MatchStar(name=str() as name):
             yield name
+        case ast.FunctionDef(name=name):
+            yield name
+            return
     if not isinstance(node, _SCOPES):
         for child in ast.iter_child_nodes(node):
             yield from _stored(child)
+
+
+@lru_cache(maxsize=4096)
+def own_statements(node: ast.AST) -> tuple[ast.AST, ...]:
+    """The statements in a function at any depth, without those of inner functions."""
+    found: list[ast.AST] = []
+    for child in ast.iter_child_nodes(node):
+        if isinstance(child, ast.stmt | ast.match_case) and not isinstance(child, ast.FunctionDef):
+            found += [child, *own_statements(child)]
+    return tuple(found)
+
+
+def tested_in(statement: ast.stmt) -> Iterator[str]:
+    """The expressions that a statement may narrow, as text."""
+    for node in ast.walk(statement):
+        match node:
+            case (
+                ast.Compare(left=value, comparators=[ast.Constant(value=None)])
+                | ast.Call(func=ast.Name(id="isinstance"), args=[value, _])
+                | ast.UnaryOp(op=ast.Not(), operand=value)
+            ):
+                yield ast.unparse(value)
+            case ast.BoolOp():
+                yield from map(ast.unparse, node.values)
 
 
 def attributes_changed(nodes: Sequence[ast.stmt]) -> set[str] | None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import ast
 import copy
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import count
 from typing import Any, TypeVar
 
@@ -18,7 +18,7 @@ from ..diagnostics import Code
 from ..ir.nodes import Bind, Expr, Stmt
 from . import construct, statements
 from .aliases import may_be_live
-from .context import Body
+from .context import Body, Lost
 from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
 from .expressions import expression, meaning
 from .inlining import helper_of, inline_effects
@@ -62,6 +62,24 @@ def sequenced(body: Body, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
         case ast.Delete(targets=[target]) if order.inside(target):
             return edited(node, targets=[order.path(target, set())])
     return node
+
+
+def conjuncts(body: Body, test: ast.expr, out: list[Stmt]) -> Iterator[ast.expr]:
+    """Split a test that ends the step into pure parts. The effects of each go to `out` first."""
+    both = isinstance(test, ast.BoolOp) and isinstance(test.op, ast.And)
+    for part in _operands(test) if both and effects_of(body, test) else [test]:
+        yield _Order(body, out).test(part)
+
+
+def new_name(body: Body, node: ast.expr, stem: str = "value") -> ast.Name:
+    """A new local for the value of an expression."""
+    code = body.function.__code__
+    taken = {*body.names, *code.co_names, *code.co_varnames, *code.co_cellvars, *code.co_freevars}
+    names = (f"{stem}{number}" for number in count(1))
+    name = next(n for n in names if n not in taken)
+    body.interim[name] = node
+    body.names[name] = Lost(node.lineno)  # taken, but without a value yet
+    return located(ast.Name(name, ast.Load()), node)
 
 
 def edited(node: N, **fields: Any) -> N:
@@ -110,16 +128,8 @@ class _Order:
         remaining = sequenced(self.body, node, self.out)
         self.out += statements.statement(self.body, remaining)
 
-    def name(self, node: ast.expr) -> ast.Name:
-        """A new local for the value of an expression."""
-        body, code = self.body, self.body.function.__code__
-        taken = {*body.interim, *body.names, *code.co_names, *code.co_varnames, *code.co_cellvars}
-        name = next(name for n in count(1) if (name := f"value{n}") not in taken)
-        body.interim[name] = node
-        return located(ast.Name(name, ast.Load()), node)
-
     def saved(self, node: ast.expr) -> ast.Name:
-        name = self.name(node)
+        name = new_name(self.body, node)
         self.emit(_store(name, node))
         return name
 
@@ -149,9 +159,8 @@ class _Order:
             case ast.Call() if not self.inside(value) or statements.is_call_of(body, value, print):
                 return node
             case ast.Call(args=[test]) if statements.is_call_of(body, value, declarations.require):
-                both = isinstance(test, ast.BoolOp) and isinstance(test.op, ast.And)
-                for part in _operands(test) if both else [test]:
-                    self.emit(edited(node, value=edited(value, args=[self.test(part)])))
+                for part in conjuncts(body, test, self.out):
+                    self.emit(edited(node, value=edited(value, args=[part])))
                 return located(ast.Pass(), node)
             case ast.Call():
                 return edited(node, value=self.call(value))
@@ -212,7 +221,7 @@ class _Order:
             case ast.UnaryOp(op=ast.Not()):
                 return edited(node, operand=self.test(node.operand))
             case ast.IfExp(test, then, orelse):
-                name = self.name(node)
+                name = new_name(body, node)
                 self.emit(located(ast.If(test, [_store(name, then)], [_store(name, orelse)]), node))
                 return name
             case ast.BoolOp():

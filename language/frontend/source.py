@@ -125,7 +125,7 @@ def _index(file: SourceFile, tree: ast.AST, scope: str = "") -> SourceFile:
         elif isinstance(node, ast.ClassDef):
             file.classes[scope + node.name] = node
             inner = f"{scope}{node.name}."
-        if isinstance(node, ast.stmt):
+        if isinstance(node, ast.stmt | ast.match_case):
             _index(file, node, inner)
     return file
 

@@ -15,7 +15,6 @@ from ..ir.nodes import (
     Change,
     Choose,
     Const,
-    Do,
     Expr,
     For,
     If,
@@ -26,8 +25,20 @@ from ..ir.nodes import (
     Stmt,
 )
 from ..ir.traps import place_name
-from ..ir.types import BOOL, OptionType, RecordType, SetType, Type, UnionType
-from . import construct, eager, sequencing, targets, tuples
+from ..ir.types import OptionType, RecordType, SetType, Type, UnionType
+from . import (
+    assertions,
+    closures,
+    construct,
+    eager,
+    loops,
+    optionals,
+    refusals,
+    returns,
+    sequencing,
+    targets,
+    tuples,
+)
 from .aliases import is_copy, is_python_set, may_be_live, note_alias, note_element
 from .comprehensions import element_type, set_comprehension, source_of
 from .context import Body, Constant, Lost, Skip, SpecObject
@@ -38,18 +49,17 @@ from .expressions import (
     expression,
     expression_hinted,
     expression_stored,
-    is_none,
     key_of,
     meaning,
     translate,
 )
 from .flow import Flow
 from .following import passes
-from .inlining import bind_local
+from .inlining import bind_local, reads_property
 from .narrowing import contradictory, learn
 from .operators import binary
 from .places import assign, change_statement, mutate, place
-from .scopes import assigned_in, assigned_names, attributes_changed, attributes_in
+from .scopes import assigned_in, assigned_names, attributes_changed, attributes_in, tested_in
 from .truths import is_only_tested
 from .typing_rules import describe, fits, most_elements
 
@@ -58,9 +68,9 @@ Result = str | None
 
 
 def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[Stmt], bool]:
-    """Translate statements in a row; True where every way through ends in `return`.
+    """Translate statements in a row; True where every way through ends in a jump.
 
-    Statements after a branch that may return are translated inside its arms, so that control stays
+    Statements after a branch that may jump are translated inside its arms, so that control stays
     structured.
     """
     out: list[Stmt] = []
@@ -69,15 +79,16 @@ def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[S
         for position, written in enumerate(nodes):
             try:
                 node = sequencing.sequenced(body, written, out)
-                if isinstance(node, ast.Return):
-                    out.extend(_return(body, node, result))
-                    return out, True
-                if _returns(node):
+                if loops.jumps(node):
                     statements, ended = _branch(body, node, nodes[position + 1 :], result)
                     out.extend(statements)
                     return out, ended
                 done = statement(body, node)
             except Skip:
+                body.errors += 1
+                body.failed.update(assigned_in([written]), tested_in(written))
+                if isinstance(written, ast.Return):
+                    return out, True
                 continue
             out.extend(done)
             if any(isinstance(s, Require) and construct.is_false(s.condition) for s in done):
@@ -85,30 +96,6 @@ def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[S
     finally:
         body.unit.dead = dead
     return out, False
-
-
-@lru_cache(maxsize=4096)
-def _returns(node: ast.stmt) -> bool:
-    inner = (ast.FunctionDef, ast.Lambda)
-    return any(isinstance(n, ast.Return) for n in ast.walk(node) if not isinstance(n, inner))
-
-
-def _return(body: Body, node: ast.Return, result: Result) -> list[Stmt]:
-    body.stale_at_return.update(body.unit.stale)
-    if result is None:
-        if node.value is None or is_none(node.value):
-            return []
-        if len(body.calls) == 1:
-            advice = "write `return`; to disable the step, write `require(...)`"
-            body.fail(Code.EFFECT, "an action returns no value", node, advice)
-        unused = expression(body, node.value)
-        return [Bind(body.unit.fresh("unused"), unused.type, unused, unused.span)]
-    if node.value is None:
-        body.fail(Code.EFFECT, "this helper returns a value elsewhere, but none here", node)
-    if body.tested:
-        return [_bind(body, result, condition(body, node.value), node.value)]
-    value = expression_hinted(body, node.value, body.unit.hints.get(result))
-    return [_bind(body, result, value, node.value)]
 
 
 def _branch(
@@ -121,35 +108,24 @@ def _branch(
             from .matching import match_statement
 
             return match_statement(body, node, rest, result)
-    advice = "use any(...), all(...), min(...) or choose(...)"
-    body.fail(Code.SUBSET, "a return inside a loop is outside the language", node, advice)
-
-
-def returning(body: Body, nodes: Sequence[ast.stmt], expected: Type | None) -> Do:
-    """The value of a helper with several statements."""
-    result = body.unit.fresh("result")
-    if expected is not None:
-        body.unit.hint(result, expected)
-    unit, names, grown = body.unit, dict(body.names), len(body.unit.grown)
-    taken, ruled_out = dict(unit.names), set(unit.ruled_out)
-    statements, ended = block(body, nodes, result)
-    if set(unit.grown[grown:]) == {result} and not body.effects and not body.sink.all():
-        # Nothing has read the result yet, so repeating this helper saves a round of the unit.
-        del unit.grown[grown:]
-        body.names, body.narrowed, unit.names, unit.ruled_out = names, {}, taken, ruled_out
-        statements, ended = block(body, nodes, result)
-    if not ended:
-        name = body.node.name
-        body.fail(Code.EFFECT, f"{name}() does not return a value on every way through", body.node)
-    kind = body.unit.type_of(result, BOOL)
-    return Do(kind, tuple(statements), Local(kind, result))
+        case ast.For() | ast.While():
+            return loops.loop(body, node, rest, result)
+        case ast.Return():
+            return returns.leave(body, node, result), True
+        case ast.Break() | ast.Continue():
+            return loops.jump(body, node), True
+    return [*statement(body, node), *assertions.no_result(result)], True
 
 
 def statement(body: Body, node: ast.stmt) -> list[Stmt]:
-    """Translate one statement that does not return."""
+    """Translate one statement that does not jump."""
     match node:
         case ast.Pass() | ast.Expr(value=ast.Constant()):
             return []
+        case ast.Expr(value=ast.Call(func=ast.Name(id="print")) as call) if is_call_of(
+            body, call, print
+        ):
+            return assertions.printed(body, call)
         case ast.Expr(value=ast.Call() as call):
             return change_statement(body, call)
         case ast.Assign(targets=[target], value=value):
@@ -160,37 +136,22 @@ def statement(body: Body, node: ast.stmt) -> list[Stmt]:
             return _augmented(body, node)
         case ast.If():
             return _if(body, node, (), None)[0]
+        case ast.For() | ast.While() if not loops.is_plain(body, node):
+            return loops.loop(body, node, (), None)[0]
         case ast.For():
             return _for(body, node)
         case ast.Match():
             from .matching import match_statement
 
             return match_statement(body, node, (), None)[0]
-        case ast.Assert(test=test):
-            # For type checkers, which do not learn from require().
-            if not construct.is_true(condition(body, test)):
-                advice = "a guard is require(...); what must always hold is an @invariant"
-                message = "this assertion is not shown by what comes before"
-                body.fail(Code.SUBSET, message, node, advice)
+        case ast.Assert() | ast.Raise():
+            return assertions.claim(body, node)
+        case ast.FunctionDef():
+            closures.define(body, node)
             return []
-    what = _NAMES.get(type(node), type(node).__name__.lower())
-    body.fail(Code.SUBSET, f"{what} is outside the language", node, _HELP.get(type(node), ""))
-
-
-_NAMES = {
-    ast.Expr: "an expression without effect",
-    ast.Assign: "an assignment to several targets",
-    ast.AnnAssign: "a declaration without value",
-    ast.FunctionDef: "a function within a function",
-}
-_HELP = {
-    ast.While: "use `for` over a finite collection, or another action for each round",
-    ast.Break: "use any(...), choose(...), or a condition in the loop",
-    ast.Continue: "put the rest of the loop under an `if`",
-    ast.Raise: "a guard is require(...)",
-    ast.Try: "guard with require(...) or if",
-    ast.Assign: "write one assignment a line",
-}
+        case ast.AnnAssign(target=ast.Name(), value=None):
+            return []
+    refusals.refuse_statement(body, node)
 
 
 def is_call_of(body: Body, node: ast.expr, function: object) -> bool:
@@ -291,6 +252,7 @@ def _assign_local(body: Body, target: ast.Name, value: Expr, annotated: Type | N
 def _bind(body: Body, name: str, value: Expr, node: ast.expr) -> Stmt:
     """Bind a local; its type grows to hold the value."""
     unit = body.unit
+    value = optionals.typed(body, name, value, node)
     kind = unit.store(name, value.type)
     if kind is None:
         known = unit.types.get(name, value.type)
@@ -449,8 +411,6 @@ def _unreached(body: Body, nodes: Sequence[ast.stmt], result: Result) -> list[St
 
 
 def _for(body: Body, node: ast.For) -> list[Stmt]:
-    if node.orelse:
-        body.fail(Code.SUBSET, "`else` on a loop is outside the language", node)
     bound = targets.names_in(node.target)
     source = source_of(body, node.iter)
     if is_python_set(body, node.iter):
@@ -465,6 +425,7 @@ def _for(body: Body, node: ast.For) -> list[Stmt]:
         body.names = dict(names)
         targets.bind(body, node.target, local)
         flow = Flow(body)
+        loops.begin_pass(body, node, flow)
         flow.enter({})
         body.narrowed = _stable(body, node)
         note_element(body.unit, local.name, local.type, source)
@@ -508,6 +469,8 @@ def _stable(body: Body, loop: ast.For) -> dict[str, Type]:
     for key, kind in body.narrowed.items():
         names, attributes = _words(key)
         of_spec = bool(names & specs)
+        if of_spec and written != set() and reads_property(body, key):
+            continue
         if not names & stored and not (of_spec and (written is None or attributes & written)):
             kept[key] = kind
     return kept

@@ -134,6 +134,8 @@ def bool_operator(body: Body, node: ast.BoolOp, expected: Type | None) -> Expr:
 
 def _either(body: Body, first: Expr, second: Expr, node: ast.BoolOp) -> Expr:
     span, is_or = body.span(node), isinstance(node.op, ast.Or)
+    if body.unit.is_blank(first):
+        return second if is_or else first
 
     def select(kept: Expr) -> Expr:
         test = _truth(body, kept, node)

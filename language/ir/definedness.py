@@ -264,6 +264,8 @@ def has_value(expr: Apply, known: Known) -> bool:
             return isinstance(kind, IntType) and not kind.low <= 0 <= kind.high
         case Op.COERCE:
             return fitting(known.plain(expr.args[0]), expr.args[0].type, expr.type, known)
+        case Op.CHECK:
+            return False
         case Op.AT:
             return _is_there(known.plain(expr.args[0]), known.plain(expr.args[1]), known)
     return True

@@ -175,6 +175,10 @@ class Expressions:
                 if args[1] == 0:
                     raise Trapped(trap_at(TrapKind.DIVISION, expr))
                 return args[0] // args[1] if expr.op is Op.FLOORDIV else args[0] % args[1]
+            case Op.CHECK:
+                if not args[0]:
+                    raise Trapped(trap_at(TrapKind(expr.name), expr))
+                return True
             case Op.AT:
                 try:
                     return args[0][args[1]]

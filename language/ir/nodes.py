@@ -33,6 +33,7 @@ class Op(Enum):
     NOT = "not"  # bool -> bool
     AND = "and"  # bool+ -> bool, short-circuit
     OR = "or"  # bool+ -> bool, short-circuit
+    CHECK = "check"  # bool -> True; on False traps with the kind in `name`, ASSERT or LIMIT
     EQ = "eq"  # T, T -> bool: of the same type (the front end coerces)
     LT = "lt"  # int, int | ordered node, ordered node | enum, enum -> bool
     LE = "le"
@@ -95,6 +96,8 @@ class TrapKind(Enum):
     EMPTY = "empty"  # the minimum or maximum of nothing
     NARROW = "narrow"  # None, or another variant, where a value was needed
     DIVISION = "division"  # division by zero
+    ASSERT = "assert"  # an `assert` that fails, or a `raise`: a violation, not an error
+    LIMIT = "limit"  # a `while` that exceeds its limit
     MISSING = "missing"  # remove of an element that is not there, pop from an empty sequence
 
 
@@ -131,7 +134,7 @@ class Var:
 
 @dataclass(frozen=True)
 class Apply:
-    """An operator applied. `name` is the field or variant for FIELD and IS, else empty.
+    """An operator applied. `name` is the field or variant for FIELD and IS; see CHECK too.
 
     `label` says what a trap is about (the variable or field whose bound is checked).
     """

@@ -158,6 +158,10 @@ class PythonWriter(ABC):
                 return f"{args[0]}[{args[1]}]"
             case Op.IS:
                 return f"(type({args[0]}) is {self._class(expr.name)})"
+            case Op.CHECK:
+                with self.below(f"if not {args[0]}:"):
+                    self.write(self.trap(TrapKind(expr.name), expr))
+                return "True"
             case Op.NARROW:
                 return self._narrowed(expr, args[0])
             case Op.LT | Op.LE if not isinstance(expr.args[0].type, IntType):

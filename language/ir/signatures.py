@@ -189,10 +189,11 @@ _ARITY = {
     **dict.fromkeys((Op.INTERSECTION, Op.DIFFERENCE, Op.CONTAINS, Op.GET, Op.AT, Op.TAKE), 2),
     **dict.fromkeys((Op.DROP, Op.CONCAT, Op.COUNT), 2),
     **dict.fromkeys((Op.IF, Op.WITH), 3),
+    Op.CHECK: 1,
     Op.DOMAIN: 0,
 }
 
-_NAMED = (Op.FIELD, Op.IS)
+_NAMED = (Op.FIELD, Op.IS, Op.CHECK)
 
 
 def natural_type(op: Op, args: Sequence[Type], name: str = "") -> Type | None:
@@ -206,7 +207,9 @@ def natural_type(op: Op, args: Sequence[Type], name: str = "") -> Type | None:
     if (op in _NAMED) != bool(name):
         raise IllTypedError(f"{op.value} {'needs a' if op in _NAMED else 'has no'} name")
     match op:
-        case Op.NOT | Op.AND | Op.OR:
+        case Op.CHECK if name not in ("assert", "limit"):
+            raise IllTypedError(f"check is named assert or limit, not {name}")
+        case Op.NOT | Op.AND | Op.OR | Op.CHECK:
             _require(bool(args) and all(arg == BOOL for arg in args), op, args)
             return BOOL
         case Op.NEG:

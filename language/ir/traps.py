@@ -8,6 +8,10 @@ from __future__ import annotations
 
 from ..labels import Trap
 from .nodes import Apply, Assign, Comprehension, Expr, Index, Key, Mutate, Op, Path, TrapKind, Var
+from .walk import find
+
+ASSERTIONS = "assertions"
+"""The name under which results and manifests list the assertions of a spec's steps."""
 
 _MESSAGES = {
     TrapKind.BOUND: "a value of {} leaves its declared bound",
@@ -23,7 +27,24 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
     """The trap of a kind raised at a node."""
     subject = _subject(kind, node)
     line = None if node.span is None else node.span.line
+    if kind in (TrapKind.ASSERT, TrapKind.LIMIT):
+        return failed_check(kind, subject, line)
     return Trap(kind, subject, _MESSAGES[kind].format(subject), line)
+
+
+def failed_check(kind: TrapKind, label: str, line: int | None) -> Trap:
+    """The trap of a CHECK, whose label is the source of a claim or the limit of a loop."""
+    where = "" if line is None else f" in line {line}"
+    if kind is TrapKind.ASSERT:
+        return Trap(kind, label, f"`{label}`{where}", line)
+    more = 4 * int(label) if label.isdecimal() else "..."
+    advice = f"if it does end, write `while_limit = {more}` in the class"
+    return Trap(kind, "while", f"the `while`{where} goes on after {label} rounds; {advice}", line)
+
+
+def has_assertions(root: object) -> bool:
+    """True if a piece of IR has an `assert` or a `raise`."""
+    return any(one.op is Op.CHECK and one.name == "assert" for one in find(root, Apply))
 
 
 def _subject(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> str:

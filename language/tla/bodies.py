@@ -6,7 +6,7 @@ as terms over the state before the step. Choices nest what comes after them.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import assert_never
 
@@ -19,6 +19,7 @@ from ..ir.nodes import (
     Choose,
     Const,
     Do,
+    Expr,
     For,
     If,
     Key,
@@ -29,7 +30,7 @@ from ..ir.nodes import (
     Stmt,
 )
 from ..ir.types import BagType, BoolType, SeqType, SetType
-from ..ir.walk import has_choice, state_written, statements_of
+from ..ir.walk import children, find, has_choice, state_written, statements_of
 from .expressions import Expressions, one_copy, with_copy
 from .loops import Changed, Rounds
 from .scope import Scope
@@ -38,6 +39,7 @@ from .terms import (
     TRUE,
     Becomes,
     Call,
+    IfThenElse,
     Infix,
     Junction,
     Listed,
@@ -66,8 +68,21 @@ class Bodies(Expressions):
     def done(self, expr: Do, scope: Scope) -> Term:
         """The value of an inlined helper."""
         inner = scope.branch()
-        self.run(expr.body, inner)
-        return self.value(expr.result, inner)
+        checks, value = self.run(expr.body, inner), self.value(expr.result, inner)
+        if checks == TRUE:
+            return value
+        return checks if value == TRUE else IfThenElse(checks, value, FALSE)
+
+    def _checks(self, stmt: Stmt, scope: Scope) -> Iterator[Term]:
+        """Conditions that force the assertions of a statement, since TLC evaluates lazily."""
+        for part in children(stmt):
+            if isinstance(part, Stmt) or all(one.op is not Op.CHECK for one in find(part, Apply)):
+                continue
+            if isinstance(part, Expr):
+                value = self.value(part, scope)
+                yield value if getattr(part, "op", None) is Op.CHECK else Infix("=", value, value)
+            else:
+                yield from self._checks(part, scope)
 
     # --- With choices: the whole predicate ---
 
@@ -126,6 +141,7 @@ class Bodies(Expressions):
         """Follow the statements; answers what they require."""
         required: list[Term] = []
         for stmt in body:
+            required += self._checks(stmt, scope)
             match stmt:
                 case Require(condition):
                     required.append(self.value(condition, scope))

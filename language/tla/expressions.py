@@ -5,7 +5,8 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from typing import assert_never
 
-from ..ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Var
+from ..ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, TrapKind, Var
+from ..ir.traps import trap_at
 from ..ir.types import (
     BagType,
     BoolType,
@@ -106,6 +107,10 @@ class Expressions(ABC):
                 return conjunction(*args)
             case Op.OR:
                 return _one_of(expr, args)
+            case Op.CHECK:
+                text = trap_at(TrapKind(expr.name), expr).message.replace("\\", "/")
+                text = text.encode("ascii", "replace").decode()
+                return Call("Assert", (args[0], Name(f'"{text}"')))
             case Op.NOT:
                 return negation(args[0])
             case Op.IF:

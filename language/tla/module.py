@@ -40,7 +40,7 @@ _MODULES = {
     "Sequences": ("Len(", "Append(", "Head(", "Tail(", "SubSeq(", "\\o", "Seq("),
     "Bags": ("EmptyBag", "SetToBag(", "(+)", "(-)", "BagIn(", "CopiesIn(", "BagCardinality(",
              "BagToSet("),
-    "TLC": ("Permutations(",),
+    "TLC": ("Permutations(", "Assert("),
 }  # fmt: skip
 
 _NO_DEADLOCK = (

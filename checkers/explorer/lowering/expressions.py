@@ -232,6 +232,10 @@ def _predicate(cx: Context, expr: Apply) -> Bit | None:
     """Operators that give a bool, None for others."""
     fn = cx.fn
     match expr.op:
+        case Op.CHECK:
+            holds = condition(cx, expr.args[0])
+            fn.when(fn.negated(holds), cx.refuse(TrapKind(expr.name), expr))
+            return holds
         case Op.NOT:
             return fn.negated(condition(cx, expr.args[0]))
         case Op.EQ:

@@ -102,7 +102,7 @@ def _defined(expr: Apply, facts: Facts) -> bool:
             # A collection that is converted is built anew, and its layout may run out of room.
             rebuilt = isinstance(inner, Collection | MapType) and inner != source.type
             return is_subtype(source.type, expr.type) and not rebuilt
-        case Op.AT:
+        case Op.AT | Op.CHECK:
             return False
     return _has_room(expr.type)
 

@@ -1,0 +1,101 @@
+"""`assert`, `raise` and `print`. Their texts are left to CPython (see `instrumented.py`)."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterable
+
+from .. import instrumented
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Bind, Const, Expr, Op, Stmt, TrapKind
+from ..ir.types import BOOL, OptionType, Type
+from ..ir.walk import rewritten
+from . import construct, sequencing
+from .context import Body
+from .effects import effects_of
+from .expressions import condition
+from .narrowing import contradictory, learn
+
+_NO_RESULT = Const(BOOL, False)
+
+
+class Limit(ast.Assert):
+    """The check that a `while` is within its limit."""
+
+
+def always_fails(node: ast.AST) -> bool:
+    """True for `raise` and `assert False`."""
+    if isinstance(node, ast.Assert):
+        return isinstance(node.test, ast.Constant) and not node.test.value
+    return isinstance(node, ast.Raise)
+
+
+def instrument(body: Body) -> None:
+    """Prepare the function under translation for the reference interpreter."""
+    while (outer := getattr(body.function, "enclosing", None)) is not None:
+        body = outer
+    instrumented.instrument(body.function, "\n".join(body.file.lines))
+
+
+def claim(body: Body, node: ast.Assert | ast.Raise) -> list[Stmt]:
+    """Translate `assert` or `raise`."""
+    if isinstance(node, Limit):
+        limit = str(instrumented.while_limit(body.shape))
+        return [_check(body, condition(body, node.test), node, TrapKind.LIMIT, limit)]
+    body.unit.assertions += 1
+    _require_text(body, [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause])
+    test = node.test if isinstance(node, ast.Assert) else ast.Constant(False)
+    if isinstance(test, ast.Tuple) and test.elts:
+        advice = f"write `assert {', '.join(map(ast.unparse, test.elts[:2]))}`"
+        body.fail(Code.TYPE, "a tuple is always true", test, advice)
+    out: list[Stmt] = []
+    for part in sequencing.conjuncts(body, test, out):
+        holds = condition(body, part)
+        if not construct.is_true(holds):  # Otherwise it is there for type checkers.
+            out.append(_check(body, holds, node, TrapKind.ASSERT, instrumented.text_of(node)))
+            learnt = learn(body, part, True)
+            body.narrowed = {**body.narrowed, **({} if contradictory(learnt) else learnt)}
+    if out:
+        instrument(body)
+    return out
+
+
+def _check(body: Body, test: Expr, node: ast.stmt, kind: TrapKind, label: str) -> Stmt:
+    span = body.span(node)
+    check = Apply(BOOL, Op.CHECK, (test,), kind.value, label, span)
+    return Bind(body.unit.fresh("checked"), BOOL, check, span)
+
+
+def printed(body: Body, node: ast.Call) -> list[Stmt]:
+    """Translate `print(...)`, which does nothing in a check."""
+    _require_text(body, [*node.args, *(keyword.value for keyword in node.keywords)])
+    instrument(body)
+    return []
+
+
+def _require_text(body: Body, parts: Iterable[ast.expr | None]) -> None:
+    for part in parts:
+        if part is not None and effects_of(body, part):
+            message = "a message is only computed when it is shown, so it cannot have effects"
+            advice = f"write `shown = {ast.unparse(part)}` on the line before"
+            body.fail(Code.EFFECT, message, part, advice)
+
+
+def no_result(result: str | None) -> list[Stmt]:
+    """Bind the result of a helper after a statement that always traps, as the verifier demands."""
+    return [] if result is None else [Bind(result, BOOL, _NO_RESULT)]
+
+
+def with_results(statements: tuple[Stmt, ...], kind: Type) -> tuple[Stmt, ...]:
+    """Give the statements of `no_result` the type of the result, once that is known."""
+    if kind == BOOL:
+        value: Expr = construct.truth(False)
+    elif isinstance(kind, OptionType):
+        value = construct.none(kind)
+    else:
+        value = Apply(kind, Op.NARROW, (construct.none(OptionType(kind)),))
+    return rewritten(
+        statements,
+        Bind,
+        lambda one: Bind(one.name, kind, value) if one.value is _NO_RESULT else one,
+    )

@@ -1,0 +1,74 @@
+"""Functions defined inside a function. They are inlined, and read the locals around them."""
+
+from __future__ import annotations
+
+import ast
+from types import CellType, CodeType, FunctionType
+from typing import Any
+
+from ..diagnostics import Code
+from .context import Body, Constant
+from .scopes import assigned_names
+
+
+def define(body: Body, node: ast.FunctionDef) -> None:
+    """Bind the name of an inner function."""
+    outer: Any = body.function
+    advice = f"make it a method: `def {node.name}(self, ...)`"
+    defaults = [one.value for one in node.args.defaults if isinstance(one, ast.Constant)]
+    if node.decorator_list or len(defaults) < len(node.args.defaults) or node.args.kwonlyargs:
+        message = "an inner function takes plain parameters, literal defaults and no decorator"
+        body.fail(Code.SUBSET, message, node, advice)
+    if not _dominates(body.node, node):
+        message = f"{node.name!r} does not stand for this function wherever it is used"
+        body.fail(Code.NAME, message, node, advice)
+    codes = (one for one in outer.__code__.co_consts if isinstance(one, CodeType))
+    code = next(
+        (c for c in codes if (c.co_firstlineno, c.co_name) == (node.lineno, node.name)), None
+    )
+    if code is None:
+        body.fail(Code.SUBSET, "this function is never defined", node, "remove it")
+    for name in sorted(_shadowed(body.node).intersection(code.co_freevars)):
+        message = f"{node.name}() reads {name!r}, which a comprehension around a call binds too"
+        body.fail(Code.NAME, message, node, "use another name in the comprehension")
+    cells = dict(zip(outer.__code__.co_freevars, outer.__closure__ or (), strict=True))
+    closure = tuple(cells.get(name, CellType(Unassigned)) for name in code.co_freevars)
+    made: Any = FunctionType(code, outer.__globals__, node.name, tuple(defaults), closure)
+    made.enclosing = body
+    body.names[node.name] = Constant(made)
+
+
+class Unassigned:
+    """Stands for a local of the enclosing function that has no value yet."""
+
+
+def capture(child: Body) -> None:
+    """Give an inner function the locals around it, as they are at the call."""
+    outer = getattr(child.function, "enclosing", None)
+    if outer is not None:
+        free = child.function.__code__.co_freevars
+        child.names.update({name: outer.names[name] for name in free if name in outer.names})
+        child.narrowed = {n: outer.narrowed[n] for n in free if n in outer.narrowed}
+        child.failed = outer.failed.intersection(free)
+
+
+def _dominates(function: ast.FunctionDef, inner: ast.FunctionDef) -> bool:
+    """True if the name has no other value, and is only used in the block that defines it."""
+    blocks = (getattr(n, part, None) for n in ast.walk(function) for part in ("body", "orelse"))
+    block = next(one for one in blocks if isinstance(one, list) and inner in one)
+    uses = (n for n in ast.walk(function) if isinstance(n, ast.Name) and n.id == inner.name)
+    within = all(block[0].lineno <= use.lineno <= block[-1].end_lineno for use in uses)
+    return within and assigned_names(function)[inner.name] == 1
+
+
+def _shadowed(function: ast.FunctionDef) -> set[str]:
+    """The names bound by comprehensions and lambdas that use an inner function."""
+    inner = {node.name for node in ast.walk(function) if isinstance(node, ast.FunctionDef)}
+    found: set[str] = set()
+    for scope in ast.walk(function):
+        if isinstance(scope, ast.Lambda) or hasattr(scope, "generators"):
+            names = [node for node in ast.walk(scope) if isinstance(node, ast.Name)]
+            if any(name.id in inner for name in names):
+                found.update(name.id for name in names if isinstance(name.ctx, ast.Store))
+                found.update(node.arg for node in ast.walk(scope) if isinstance(node, ast.arg))
+    return found

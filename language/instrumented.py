@@ -1,0 +1,150 @@
+"""Runs `assert`, `raise`, `while` and `print` under the reference interpreter.
+
+A function that has one of them gets its code compiled again, with calls into this module. That
+keeps assertions under `python -O`, ends endless loops and silences `print`. Outside a check the
+function behaves as it is written.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import io
+import sys
+import warnings
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from functools import lru_cache
+from types import CodeType
+from typing import TYPE_CHECKING, Any
+
+from .declarations import current_run
+from .failures import abridged
+from .ir.nodes import TrapKind
+from .ir.traps import failed_check
+from .labels import Trapped
+from .plain import plain
+
+if TYPE_CHECKING:
+    from .shape import Shape
+
+WHILE_LIMIT = 32
+"""Rounds of a `while` loop, at most, unless the spec sets `while_limit`."""
+
+MOST_ROUNDS = 5_000
+"""The largest `while_limit`."""
+
+_HOOKS = "__quorate__"
+_listeners: list[io.StringIO] = []
+
+
+def while_limit(shape: Shape) -> Any:
+    """The value that a spec gives to `while_limit`; None if that is a state variable."""
+    if "while_limit" in shape.variables:
+        return None
+    return shape.parameters.get("while_limit", getattr(shape.spec, "while_limit", WHILE_LIMIT))
+
+
+def text_of(node: ast.Assert | ast.Raise) -> str:
+    """The source of a claim on one line, as the IR labels it."""
+    return " ".join(ast.unparse(node).replace('"', "'").split())
+
+
+def instrument(function: Any, source: str) -> None:
+    """Replace the code of a function, given the text of its file."""
+    old = function.__code__
+    function.__globals__[_HOOKS] = sys.modules[__name__]
+    function.__code__ = _compiled(source, old.co_filename)[old.co_firstlineno, old.co_name]
+
+
+@lru_cache(maxsize=16)
+def _compiled(source: str, path: str) -> dict[tuple[int, str], CodeType]:
+    with warnings.catch_warnings(action="ignore"):  # The import has shown them.
+        tree = ast.fix_missing_locations(_Rewriter().visit(ast.parse(source)))
+        codes = [compile(tree, path, "exec", dont_inherit=True, optimize=0)]
+    for code in codes:
+        codes.extend(one for one in code.co_consts if isinstance(one, CodeType))
+    return {(code.co_firstlineno, code.co_name): code for code in codes}
+
+
+def _hook(function: Callable[..., Any], *args: ast.expr | str | int) -> ast.expr:
+    called = ast.Attribute(ast.Name(_HOOKS, ast.Load()), function.__name__, ast.Load())
+    return ast.Call(called, [a if isinstance(a, ast.expr) else ast.Constant(a) for a in args], [])
+
+
+def _deferred(value: ast.expr | None) -> ast.expr:
+    # Other functions of the file are compiled too, and a lambda cannot await.
+    if value is None or any(
+        isinstance(n, ast.Await | ast.comprehension) and getattr(n, "is_async", 1)
+        for n in ast.walk(value)
+    ):
+        value = ast.Constant(None)
+    return ast.Lambda(ast.arguments([], [], None, [], [], None, []), value)
+
+
+class _Rewriter(ast.NodeTransformer):
+    def visit_Assert(self, node: ast.Assert) -> ast.stmt:
+        claim = text_of(ast.Assert(node.test))
+        node.msg = _hook(_fail, text_of(node), claim, node.lineno, _deferred(node.msg))
+        return node
+
+    def visit_Raise(self, node: ast.Raise) -> ast.stmt:
+        claim = text_of(ast.Raise(node.exc.func) if isinstance(node.exc, ast.Call) else node)
+        node.exc = _hook(_fail, text_of(node), claim, node.lineno, _deferred(node.exc))
+        return node
+
+    def visit_While(self, node: ast.While) -> list[ast.stmt]:
+        self.generic_visit(node)
+        name = f"@rounds{node.lineno}"
+        counted = _hook(_next_round, ast.Name(name, ast.Load()), node.lineno)
+        node.body.insert(0, ast.Assign([ast.Name(name, ast.Store())], counted))
+        first = ast.Assign([ast.Name(name, ast.Store())], ast.Constant(0))
+        return [ast.copy_location(first, node), node]
+
+    def visit_Expr(self, node: ast.Expr) -> ast.stmt:
+        match node.value:
+            case ast.Call(func=ast.Name(id="print") as function):
+                node.value = _hook(_say, function, _deferred(node.value))
+        return node
+
+
+def _fail(text: str, claim: str, line: int, message: Callable[[], object]) -> object:
+    """End a checked step with a trap. Outside a check, return the message or the exception."""
+    if current_run() is None:
+        return claim if (given := message()) is None else given
+    try:
+        given = message()
+        told = "" if given is None or isinstance(given, type) else str(given)
+    except Exception as error:  # noqa: BLE001 - the claim fails, whatever its message does
+        told = f"its message raises {error!r}"
+    trap = failed_check(TrapKind.ASSERT, claim, line)
+    whole = f"{trap.message}: {plain(abridged(told, 1000))}" if told else trap.message
+    raise Trapped(replace(trap, subject=text, message=whole))
+
+
+def _next_round(done: int, line: int) -> int:
+    run = current_run()
+    if run is not None and done == run.while_limit:
+        raise Trapped(failed_check(TrapKind.LIMIT, str(done), line))
+    return done + 1
+
+
+def _say(function: object, call: Callable[[], object]) -> None:
+    if function is not print or current_run() is None:
+        call()
+    elif _listeners:
+        with contextlib.redirect_stdout(_listeners[-1]), contextlib.redirect_stderr(_listeners[-1]):
+            try:
+                call()
+            except Exception as error:  # noqa: BLE001 - printing never changes a step
+                _listeners[-1].write(f"print raises {error!r}\n")
+
+
+@contextlib.contextmanager
+def listening() -> Iterator[io.StringIO]:
+    """Collect what steps print under the reference interpreter."""
+    _listeners.append(io.StringIO())
+    try:
+        yield _listeners[-1]
+    finally:
+        _listeners.pop()
