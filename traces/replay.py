@@ -19,7 +19,7 @@ from .adapter import IGNORE, AnyAdapter, Control, Named
 from .awaiting import strict_awaiting
 from .compare import Difference, state_differences, unified
 from .compared import Compared, shows_anything, unshown_lines
-from .run import UNAIMED, Apart, Run, Stopped
+from .run import UNAIMED, Apart, Run, Stopped, with_strings
 from .show import step_text
 from .shows import Shown, shows, variables_read
 from .tears import crashed, steps_from
@@ -244,7 +244,9 @@ class _Implementation:
 
     def replay(self, flaws: tuple[str, ...]) -> ReplayResult:
         calls = Apart(self.limit)
-        run = Run(self.adapter, self.trace.variables, calls, self.limit)
+        run = Run(
+            self.adapter, self.trace.variables, calls, self.limit, texts=with_strings(self.ir)
+        )
         with strict_awaiting():
             try:
                 result = changed(self._steps(run, flaws), compared=run.compared)

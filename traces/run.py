@@ -10,7 +10,9 @@ from concurrent.futures import Future, wait
 from typing import Any, Protocol, TypeVar, cast
 
 from ..language.counting import counted
-from ..language.ir.nodes import Kind
+from ..language.ir.nodes import Kind, SpecIR
+from ..language.ir.types import is_string
+from ..language.ir.walk import types_of
 from ..language.labels import Label
 from .adapter import (
     Adapter,
@@ -151,7 +153,8 @@ class Run:
     """One session of an adapter. Methods raise Stopped when the run ends.
 
     The adapter receives copies of values. `patience` is the time to wait after each step for a
-    `Settles` session to become quiet. `compared` records the variables it shows.
+    `Settles` session to become quiet. `compared` records the variables it shows. `texts` are the
+    variables that may hold strings.
     """
 
     def __init__(
@@ -161,7 +164,9 @@ class Run:
         calls: Calls,
         patience: float,
         compared: Compared | None = None,
+        texts: frozenset[str] = frozenset(),
     ) -> None:
+        self._texts = texts
         # `Waiter` awaits coroutines, so asynchronous sessions need no special handling.
         self._adapter = cast(Adapter, adapter)
         self._variables = variables
@@ -312,7 +317,9 @@ class Run:
         """A run that goes on by itself from here."""
         session = self._session
         assert isinstance(session, Forks)
-        copied = Run(self._adapter, self._variables, self._calls, self._patience, self.compared)
+        copied = Run(
+            self._adapter, self._variables, self._calls, self._patience, self.compared, self._texts
+        )
         copied._hold(self._calls("fork", session.fork))
         return copied
 
@@ -353,7 +360,7 @@ class Run:
         """Return the projected state. Raises Stopped on a difference or on extra effects."""
         found = self.compared.differences(expected, shown)
         if found:
-            _refuse_text(expected, shown)
+            _refuse_text(expected, {n: v for n, v in shown.items() if n not in self._texts})
         if effects:
             reason = f"beyond the spec's step it did: {', '.join(effects)}"
             raise Stopped(Outcome.UNEXPECTED_EFFECT, reason, found)
@@ -372,6 +379,11 @@ def _done(what: str, result: object) -> None:
     """Raise Stopped if a method returned without running its body, as a generator does."""
     if kind := never_ran(result):
         raise Stopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that is never run")
+
+
+def with_strings(ir: SpecIR) -> frozenset[str]:
+    """The variables that may hold strings."""
+    return frozenset(v.name for v in ir.variables if any(map(is_string, types_of(v.type))))
 
 
 def _refuse_text(expected: Named, shown: Named) -> None:

@@ -176,7 +176,9 @@ class Drive:
     def _started(self, position: int) -> Run:
         """Start a new session. Copying one would hide state that sessions share by mistake."""
         compared = self.done.compared
-        run = Run(self.adapter, self.ground.names, self.calls, self.patience, compared)
+        run = Run(
+            self.adapter, self.ground.names, self.calls, self.patience, compared, self.ground.texts
+        )
         try:
             run.start(self.parameters, self.flaws, self.ground.at(position))
         except Stopped:

@@ -12,7 +12,7 @@ from ...language.labels import Label, Trap, Trapped
 from ...language.semantics import Semantics
 from ...language.values import State
 from ...traces.adapter import Named
-from ...traces.run import UNAIMED
+from ...traces.run import UNAIMED, with_strings
 from ...traces.tears import crashed
 from ...traces.why_not import FalseGuard, false_guards
 from ..explorer.graph import Graph
@@ -50,6 +50,7 @@ class Ground:
         self.graph = graph
         self.moves = moves
         self.names = tuple(variable.name for variable in graph.instance.ir.variables)
+        self.texts = with_strings(graph.instance.ir)
         self.state = lru_cache(_KEPT)(self._state)
         self.labels = lru_cache(_KEPT)(graph.labels)
         every: dict[Label, None] = {}

@@ -84,7 +84,7 @@ class Stretch:
 
     def _copied(self, start: int) -> bool:
         """Return True if sessions can be copied, which trying forbidden steps requires."""
-        run = Run(self.adapter(), self._ground.names, Here(), STEP)
+        run = Run(self.adapter(), self._ground.names, Here(), STEP, texts=self._ground.texts)
         try:
             run.start(self._parameters, self.instance.flaws, self._ground.at(start))
             return run.forks

@@ -82,8 +82,8 @@ def _truth(body: Body, value: Expr, node: ast.expr) -> Expr:
             inside = _truth(body, Apply(inner, Op.NARROW, (value,), span=span), node)
             return construct.junction(Op.AND, [present, inside], span)
         case EnumType():
-            members = body.shape.resolver.enums[kind.name]
-            false = [Const(kind, name) for name in kind.members if not members[name]]
+            member = body.shape.universe.member
+            false = [Const(kind, name) for name in kind.members if not member(kind.name, name)]
             tests = [construct.comparison(Op.EQ, value, one, span) for one in false]
             return construct.negation(construct.junction(Op.OR, tests, span), span)
         case NodeType():

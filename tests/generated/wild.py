@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
+from quorate.tests.generated import python_types
 from quorate.tests.generated.names import Below
 from quorate.tests.generated.sources import Source
 
@@ -41,6 +42,7 @@ class Wild(Source):
     """Expressions by kind: `names` has what can be read of each, variables and locals."""
 
     helper = "more"
+    typed = ""  # the declaration of a variable from `python_types`, if there is one
 
     def __init__(self, below: Below, fuel: int) -> None:
         super().__init__(below, fuel)
@@ -102,6 +104,8 @@ class Wild(Source):
 
     def bool_(self, depth: int) -> str:
         """A condition; sizes are in it at times."""
+        if self.typed and self.below(3) == 0:
+            return f"({python_types.filled(self, self.typed, condition=True)})"
         if self._leaf(depth):
             return "({})".format(
                 self.leaf(
@@ -184,6 +188,8 @@ class Wild(Source):
     # --- Statements ---
 
     def _simple(self) -> str:
+        if self.typed and self.below(2):
+            return python_types.filled(self, self.typed, condition=False)
         change = partial(self.one, "add", "discard")
         node, small = partial(self.node, 1), partial(self.small, 1)
         fitting = "{{a for a in {} if 0 <= a <= self.size}}"
@@ -263,10 +269,14 @@ def wild_source(below: Below, fuel: int = 120) -> str:
         'Small = Annotated[int, between(0, "size")]',
         "Signed = Annotated[int, between(-1, 2)]",
         f"@record\nclass {made.record}:\n    {first}: Small\n    {second}: bool",
+        python_types.HEADER,
         "class Generated(Spec):",
         "    nodes: Nodes",
         "    size: int = parameter(2, at_least=1)",
     ]
+    if below(3) == 2:
+        made.typed = made.one(*python_types.KINDS)
+        lines.append(f"    typed: {made.typed}")
     kinds = list(VARIABLES)
     for _ in range(2 + below(3)):
         kind = kinds.pop(below(len(kinds)))

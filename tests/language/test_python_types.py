@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pickle
 import sys
 from textwrap import indent
 from types import ModuleType
@@ -11,11 +12,15 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.checkers.symbolic.bmc import search
-from quorate.language import Instance
+from quorate.checkers.validation.patterns import Reader
+from quorate.checkers.validation.sharing import shared
+from quorate.language import Instance, SpecErrors
 from quorate.language.ir.parser import parse_ir
 from quorate.language.ir.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.sources import instance_of
+from quorate.traces.itf_values import ValueCodec
+from quorate.traces.show import show
 
 SOURCE = """
 from collections import deque
@@ -141,6 +146,7 @@ RECORDS = [
     "Append(2, (1, 1)) in self.wire and Append(1) not in self.wire",
 ]
 STRINGS = [
+    "sum(1 for w in self.words if w)",
     "self.word = self.phase\nself.word == 'busy'",
     "self.phase = self.word\nself.phase == IDLE",
     "self.phase = 'idle' if self.x == 1 else 'busy'\nself.phase in ('idle', 'other')",
@@ -190,3 +196,70 @@ def test_every_engine_computes_what_plain_python_does(table: str) -> None:
         assert taken.target[0] == taken.target[1], body
     assert explore(made, once=True).verdict is Verdict.HOLDS
     assert not search(made, max_depth=2).violations
+
+
+def test_values_are_shown_as_in_python_and_survive_files() -> None:
+    made = instance([])
+    (state,) = made.reference().initial_states()
+    codec, shown = ValueCodec(made.universe), {}
+    for variable, value in zip(made.ir.variables, state, strict=True):
+        shown[variable.name] = show(value)
+        item = codec.encode(value, variable.type)
+        for again in (
+            codec.decode(item, variable.type, ""),
+            codec.recognise(codec.describe(value), ""),
+            Reader(made.universe).read(item, variable.type, "").value,
+            pickle.loads(pickle.dumps(value)),
+            shared(value),
+        ):
+            assert (again, show(again)) == (value, show(value))
+    assert shown["deep"] == "(True, (3, None))"
+    assert shown["vote"] == "Vote(term=1, value='x')"
+
+
+SMALL = """
+from dataclasses import field
+from quorate.language import *
+NAMES = [f"n{i}" for i in range(2)]
+class Generated(Spec):
+    "A docstring is no value."
+    nodes: Nodes
+    leader: Node
+    word: "str"
+    log: list[bool] = field(default_factory=list)
+    @start
+    def begin(self, node: Node, word: str):
+        self.log.append(word == "a")
+        self.leader, self.word = node, word
+    @action
+    def move(self, node: Node):
+        within(self.log[0], "nor is this")
+        self.leader = node
+    @invariant
+    def unshared(self):
+        return len(self.log) == 1
+"""
+
+
+def test_parameters_of_start_choose_among_nodes_and_named_strings() -> None:
+    made = instance_of(SMALL, 2)
+    states = made.reference().initial_states()
+    assert states == made.evaluator().initial_states()
+    assert [word for _, word, _ in states] == ["a", "n0", "n1"] * 2
+    assert not verify(made.ir)
+    assert parse_ir(print_ir(made.ir)) == made.ir
+    assert explore(made, symmetry=True, once=True).distinct_states == 3
+    assert not search(made, max_depth=1).violations
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "reason"),
+    [
+        ('word == "a"', "self.leader == node", "'leader' may have no value"),
+        ("word: str)", "word: str, n: int)", "too many values|bounds"),
+        ("list[bool]", "list", "type of its elements"),
+    ],
+)
+def test_an_unclear_start_is_refused(old: str, new: str, reason: str) -> None:
+    with pytest.raises(SpecErrors, match=reason):
+        instance_of(SMALL.replace(old, new))

@@ -1,0 +1,62 @@
+"""Templates for wild specs: tuples, dataclasses, NamedTuples, strings and enumerations."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+HEADER = """
+from dataclasses import dataclass, field, replace
+from enum import Enum
+from typing import Literal, NamedTuple
+class Hue(Enum):
+    RED = "b"
+    BLUE = "a"
+class Spot(NamedTuple):
+    at: Small
+    word: Literal["a", "c"] = "a"
+@dataclass(frozen=True, order=True)
+class Mark:
+    at: Small
+    on: bool = False
+    def moved(self, to):
+        return replace(self, at=to)
+"""
+
+KINDS = {
+    "tuple[Small, Small] = (0, 1)": (
+        "V = (SMALL, V[0])", "V = V[::-1]", "V = (INT, SMALL)", "p, q = V; V = q, SMALL",
+        "?V < (INT, INT)", "?V[INT] == 1", "?INT in V",
+    ),
+    "set[tuple[Node, Small]] = field(default_factory=set)": (
+        "V.add((NODE, SMALL))", "V = {(p, SMALL) for p, q in V if q != INT}",
+        "p, q = choose(V); V.remove((p, q))", "?(NODE, INT) in V",
+    ),
+    "tuple[Small, ...] = (1,)": (
+        "V = (V + (SMALL,))[-2:]", "V = ()", "p, *ps = V; V = (*ps, p)", "?V == (INT,)",
+    ),
+    "Spot = Spot(0)": (
+        "V = V._replace(at=INT)", "V = Spot(SMALL, WORD)", "p, w = V; V = Spot(SMALL, w)",
+        "?V <= (INT, WORD)", "?V == (INT, WORD)",
+    ),
+    "Mark = Mark(0)": ("V = V.moved(SMALL)", "V = Mark(SMALL, BOOL)", "?V > Mark(INT, BOOL)"),
+    'str = "c"': ("V = WORD", "V = choose(('a', 'b'))", "?V < WORD", "?V in ('a', WORD)", "?not V"),
+    'frozenset[Literal["", "a", "c"]] = frozenset()': ("V |= {WORD}", "V -= {WORD}", "?WORD in V"),
+    "Hue = Hue.RED": ("V = choose(Hue)", "?V.value == WORD", "?any(h is V and BOOL for h in Hue)"),
+}  # fmt: skip
+"""Declarations, each with statements and, after `?`, conditions on such a variable `V`."""
+
+
+def filled(made: Any, declaration: str, *, condition: bool) -> str:
+    """A statement or a condition on the variable `typed`, with parts from a `Wild`."""
+    options = [one for one in KINDS[declaration] if one.startswith("?") is condition]
+    parts = {
+        "V": lambda: "self.typed",
+        "INT": lambda: made.int_(0),
+        "SMALL": lambda: made.small(1),
+        "BOOL": lambda: f"({made.int_(0)} > 0)",
+        "NODE": lambda: made.node(0),
+        "WORD": lambda: f"('a' if {made.int_(0)} > 0 else {made.one('c', 'c', '')!r})",
+    }
+    text = made.one(*options).removeprefix("?")
+    return re.sub(rf"\b({'|'.join(parts)})\b", lambda found: parts[found[0]](), text)
