@@ -12,7 +12,8 @@ from functools import partial
 from operator import eq
 
 from ..language.instance import Instance
-from ..language.ir.nodes import Property, Refinement
+from ..language.ir.nodes import Property, PropertyKind, Refinement, TrapKind
+from ..language.ir.traps import ASSERTIONS
 from ..language.labels import Label, Transition, Trap, Trapped
 from ..language.semantics import Semantics
 from ..language.values import State
@@ -122,6 +123,8 @@ class Confirmation:
         for step in self.reference.successors(run.last):
             if isinstance(step.target, Trap):
                 ending = TrapStep(step.label, step.target)
+                if step.target.kind is TrapKind.ASSERT:
+                    return self.trace(run, ASSERTIONS, "assertion", ending), step.target
                 return self.trace(run, "bounds", "bounds", ending), step.target
         raise self.disagreement("a step leaves a bound", run.last)
 
@@ -141,6 +144,11 @@ class Confirmation:
         name, trap = found
         trace = self.trace(run, "bounds", "bounds")
         note = f"{name} cannot be evaluated: {trap.message}"
+        if trap.kind is TrapKind.ASSERT:
+            claims = (PropertyKind.ALWAYS, PropertyKind.STEP)
+            own = any(one.name == name and one.kind in claims for one in self.properties)
+            trace = self.trace(run, name if own else ASSERTIONS, "assertion")
+            note = f"{name} fails: {trap.message}"
         return replace(trace, meta=replace(trace.meta, note=note)), trap, name
 
     def _valueless(self, state: State, after: State | None) -> tuple[str, Trap] | None:

@@ -39,7 +39,8 @@ class Violation:
     """A failed property.
 
     `kind` is `always`, `step`, `refinement`, `always_possible`, `deadlock`, `bounds` (a value out
-    of range or an undefined expression) or `sometimes` (an unreachable witness). Only `sometimes`
+    of range or an undefined expression) or `sometimes` (an unreachable witness). A failed `assert`
+    has the kind `assertion`, and the name of its invariant or else `assertions`. Only `sometimes`
     and a failing initial state have no trace. A failed proof has the kind `inductive`: see
     `CheckResult.unproved`.
     """

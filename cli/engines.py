@@ -91,6 +91,11 @@ class _Job:
     limits: Limits
     progress: Progress
 
+    @property
+    def named(self) -> tuple[str, ...]:
+        """The properties that the command names, without `assertions`: those are always checked."""
+        return tuple(n for n in self.settings.given.properties if n in self.model.properties)
+
 
 def _explore(job: _Job) -> CheckResult:
     from ..checkers.explorer import explore
@@ -121,7 +126,7 @@ def _stateful(job: _Job) -> CheckResult:
         return search(
             job.instance,
             properties=job.settings.properties,
-            named=job.settings.given.properties,
+            named=job.named,
             budget=Budget(limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0),
             against=against,
             progress=job.progress.say,
@@ -161,7 +166,7 @@ def _bmc(job: _Job) -> CheckResult:
     return search(
         job.instance,
         properties=job.settings.properties,
-        named=job.settings.given.properties,
+        named=job.named,
         max_depth=job.limits.max_depth,
         time_limit=job.limits.time_limit,
         progress=job.progress.say,
@@ -171,7 +176,7 @@ def _bmc(job: _Job) -> CheckResult:
 def _induction(job: _Job) -> CheckResult:
     from ..checkers.symbolic.induction import prove
 
-    named = job.settings.given.properties
+    named = job.named
     return prove(
         job.instance,
         properties=named or job.model.inductive or job.settings.properties,
@@ -191,7 +196,7 @@ def _prove(job: _Job) -> CheckResult:
     return prove(
         job.instance,
         lambda sizes: build(model, {**settings.parameters, **sizes}, settings.flaws),
-        properties=settings.given.properties or model.inductive or invariants,
+        properties=job.named or model.inductive or invariants,
         time_limit=job.limits.time_limit,
         progress=job.progress.say,
         announce=job.progress.tell,

@@ -10,6 +10,7 @@ from rich.text import Text
 
 from ..checkers.result import CheckResult, Reach, Verdict, Violation
 from ..language.counting import counted
+from ..traces.printing import printed
 from ..traces.render import console_for, render
 from ..traces.trace import Setting
 from .expectations import surprises
@@ -212,7 +213,11 @@ def _counterexample(report: CheckReport, violation: Violation, console: Console)
     if violation.trace is None:
         console.print(Text(f"{violation.property}: {violation.message}", style="bold red"))
         return
-    render(violation.trace, console)
+    # States of an implementation may be none of the spec's.
+    own = report.limits.against is None
+    render(
+        violation.trace, console, printed=printed(violation.trace, report.instance) if own else None
+    )
     if not violation.trace.claim:
         console.print(Text(f"\n{violation.message}", style="bold red"))
     for line in _next(report, violation):

@@ -16,6 +16,7 @@ from ..traces import itf
 from ..traces.adapter import Adapter
 from ..traces.continuation import goes_on
 from ..traces.document import Document, read_document
+from ..traces.printing import printed
 from ..traces.reading import Mark, Reading, of_correct, reading
 from ..traces.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
 from ..traces.show import step_text
@@ -297,6 +298,9 @@ def _print(loaded: Loaded, result: ReplayResult, against: str | None, told: Read
     colour = {Status.HOLDS: "green", Status.INCONCLUSIVE: "yellow"}.get(status_of(result), "red")
     word = result.outcome.value.replace("_", " ")
     tell(f"{loaded.path}\n  {about}{claim}, {counted(len(loaded.trace), 'state')}")
+    for step, lines in printed(loaded.trace, loaded.instance).items():
+        for line in lines if step <= result.step + 1 else ():
+            tell(f"  {step:>3} > {line}")
     tell(f"  {word}", fg=colour if told is None else None, bold=True, nl=False)
     # The recorded outcome applies only to code with the trace's flaws switched on.
     correct = against is not None and against.endswith(CORRECT)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..language.failures import UsageError
+from ..language.ir.traps import ASSERTIONS
 from ..traces.trace import Setting
 from ..traces.trace import stored as stored  # has always been found here, too
 from .bounds import Bounds, bounds_of
@@ -101,13 +102,14 @@ def settle(
     lent = shown and entry is None and bool(given.flaws)
     bounds = bounds_of(model, given.flaws, given.properties) if lent else None
     names = given.properties or _claimed(model, entry, given, bounds)
+    implied = {DEADLOCK, *({ASSERTIONS} - model.properties.keys())}
     for name in names or ():
-        if name not in model.properties and name != DEADLOCK:
+        if name not in model.properties and name not in implied:
             raise unknown(f"property of {model.name}", name, [*model.properties, DEADLOCK])
     return Settings(
         parameters=_lent(model, entry or first, bounds) | dict(given.parameters),
         flaws=chosen,
-        properties=None if names is None else tuple(n for n in names if n != DEADLOCK),
+        properties=None if names is None else tuple(n for n in names if n not in implied),
         deadlock=DEADLOCK in (names or ()),
         symmetry=_symmetry(given, entry, bounds),
         entry=entry,
@@ -153,7 +155,9 @@ def _claimed(
     """The properties to check where none is named; None: all."""
     lender = bounds.entry if bounds else entry
     listed = None if lender is None else lender.properties
-    if bounds and (given.parameters or not set(listed or ()) <= {*model.properties, DEADLOCK}):
+    if bounds and (
+        given.parameters or not set(listed or ()) <= {*model.properties, DEADLOCK, ASSERTIONS}
+    ):
         listed = None
     names = model.usual if listed is None else listed
     if names is None or not (given.changes and model.instances):

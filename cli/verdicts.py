@@ -131,7 +131,8 @@ def recall(question: Question, meaning: Meaning, trace_dir: Path) -> Known | Non
         return Known(
             remembered(question.model, question.settings, question.limits, result), {}, earlier=True
         )
-    same_places = entry["places"] == meaning.places or found["verdict"] != Verdict.ERROR.value
+    trapped = any(one["kind"] in ("bounds", "assertion") for one in found["violations"])
+    same_places = entry["places"] == meaning.places or not trapped
     if entry["names"] != meaning.names or not same_places:
         return None
     if entry["surroundings"] != question.surroundings():

@@ -17,6 +17,7 @@ from dataclasses import replace
 from functools import lru_cache
 from types import CodeType
 from typing import TYPE_CHECKING, Any
+from weakref import WeakSet
 
 from .declarations import current_run
 from .failures import abridged
@@ -33,6 +34,9 @@ WHILE_LIMIT = 32
 
 MOST_ROUNDS = 5_000
 """The largest `while_limit`."""
+
+printing: WeakSet[type] = WeakSet()
+"""The specs in which the front end has met a `print`."""
 
 _HOOKS = "__quorate__"
 _listeners: list[io.StringIO] = []
@@ -138,6 +142,13 @@ def _say(function: object, call: Callable[[], object]) -> None:
                 call()
             except Exception as error:  # noqa: BLE001 - printing never changes a step
                 _listeners[-1].write(f"print raises {error!r}\n")
+
+
+def discard_output() -> None:
+    """Drop what was printed so far, because a step is run again with other choices."""
+    if _listeners:
+        _listeners[-1].seek(0)
+        _listeners[-1].truncate()
 
 
 @contextlib.contextmanager

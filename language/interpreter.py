@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from typing import Any, TypeVar
 
+from . import instrumented
 from .adopt import check, freeze
 from .annotations import evaluated
 from .collections import Set
@@ -19,7 +20,6 @@ from .declarations import Mark, Run, choose, is_record, mark_of, running
 from .domains import is_value, values_of
 from .failures import Disabled, LeftOut
 from .frozen import NoSuchIndexError
-from .instrumented import while_limit
 from .ir.nodes import Kind, TrapKind
 from .ir.types import Type, cardinality
 from .labels import Label, Transition, Trap, Trapped
@@ -54,19 +54,29 @@ class Reference:
         self._actions = actions
         self._properties = properties
         self._refinements = refinements
-        self._while_limit = while_limit(shape) or 1
+        self._while_limit = instrumented.while_limit(shape) or 1
         self.left_out = 0
 
     def initial_states(self) -> list[State | Trap]:
         """The initial states: the declared values, after `start` where the spec has one."""
+        return [outcome for _, outcome in self._outcomes(self._begin)]
 
-        def begin() -> State:
-            live = self._shape.spec(**self._shape.parameters)
-            for method in self._with_role("start"):
-                method.function(live, *map(choose, self._start_values(method)))
-            return live._state()
+    def _begin(self) -> State:
+        live = self._shape.spec(**self._shape.parameters)
+        for method in self._with_role("start"):
+            method.function(live, *map(choose, self._start_values(method)))
+        return live._state()
 
-        return [outcome for _, outcome in self._outcomes(begin)]
+    def printed(self, state: State, label: Label | None) -> str:
+        """The output of `print` in a step from a state or, without a label, in the start to it."""
+        if self._shape.spec not in instrumented.printing:
+            return ""
+        with instrumented.listening() as heard:
+            if label is None:
+                found = any(outcome == state for _, outcome in self._outcomes(self._begin))
+            else:
+                found = any(step.label.is_told_as(label) for step in self._told(state, label))
+            return heard.getvalue() if found else ""
 
     def _start_values(self, method: Method) -> Iterator[list[Value]]:
         """All values of each parameter of a `start` method."""
@@ -86,6 +96,9 @@ class Reference:
 
     def taken(self, state: State, label: Label) -> list[Transition]:
         """The successors with the label's action and parameters."""
+        return list(self._told(state, label))
+
+    def _told(self, state: State, label: Label) -> Iterable[Transition]:
         parameters = self._actions.get(label.action)
         if parameters is None or [n for n, _ in parameters] != [n for n, _ in label.parameters]:
             return []
@@ -95,7 +108,7 @@ class Reference:
         if not all(is_value(v, k, universe) for v, k in zip(binding, kinds, strict=True)):
             return []
         method = next(m for m in self._with_role("action") if m.name == label.action)
-        return list(self._taken(method, self._live(state), [binding]))
+        return self._taken(method, self._live(state), [binding])
 
     def _taken(
         self, method: Method, before: Any, bindings: Iterable[tuple[Value, ...]]
@@ -132,6 +145,7 @@ class Reference:
         script: list[int] = []
         while True:
             chooser = _Chooser(script)
+            instrumented.discard_output()
             try:
                 with running(Run(chooser.choose, self._shape.record_place, self._while_limit)):
                     outcome: State | Trap = _trapping(run)

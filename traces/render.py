@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from io import StringIO
 from typing import IO
 
@@ -56,10 +56,18 @@ def render(
     *,
     participants: Participants | None = None,
     full: bool = False,
+    printed: Mapping[int, list[str]] | None = None,
 ) -> None:
-    """Print a trace: header, steps, diagram, claim. `full` shows unchanged variables too."""
+    """Print a trace: header, steps, diagram, claim. `full` shows unchanged variables too.
+
+    `printed` has the spec's own output by step.
+    """
     unicode = (console.encoding or "").lower().startswith("utf")
-    for line in (*_header(trace), *_steps(trace, full), *_diagram(trace, participants, unicode)):
+    for line in (
+        *_header(trace),
+        *_steps(trace, full, printed or {}),
+        *_diagram(trace, participants, unicode),
+    ):
         if not unicode:
             line = _ascii(line)
         console.print(line, soft_wrap=True)
@@ -106,19 +114,25 @@ def _header(trace: Trace) -> Iterator[Text]:
 # -- steps ----------------------------------------------------------------------------------------
 
 
-def _steps(trace: Trace, full: bool) -> Iterator[Text]:
+def _steps(trace: Trace, full: bool, printed: Mapping[int, list[str]]) -> Iterator[Text]:
+    def output(step: int) -> Iterator[Text]:
+        return (Text(f"     > {line}") for line in printed.get(step, ()))
+
     yield Text("")
     anywhere = trace.meta.property_kind == "inductive"
     yield Text("a state" if anywhere else "initial state", style=STEP)
+    yield from output(0)
     width = max((len(name) for name in trace.variables), default=0)
     for name, value in trace.named(0).items():
         yield Text(f"  {name:<{width}}  {show(value)}")
     for index, label in enumerate(trace.labels, start=1):
         yield Text.assemble((f"{index:>3}  ", FAINT), (step_text(label), STEP), _kind(label.kind))
+        yield from output(index)
         yield from _changes(trace, index, full)
     if trace.meta.trap is not None:
         step = step_text(trace.meta.trap.label)
         yield Text.assemble((f"{len(trace):>3}  ", FAINT), (step, BAD))
+        yield from output(len(trace))
         yield Text(f"     {trace.meta.trap.trap.message}", style=BAD)
     if trace.meta.forbidden is not None:
         step = step_text(trace.meta.forbidden)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from ..language.ir.evaluator import Evaluator
-from ..language.ir.nodes import Property, Refinement, SpecIR
+from ..language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ..language.ir.walk import state_read
 from ..language.labels import Trap, Trapped
 from ..language.semantics import Semantics
@@ -53,11 +53,13 @@ def shows(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) ->
     judge = _JUDGES.get(kind)
     if judge is None:
         return Shown(True, "the trace makes no claim")
-    if kind not in ("deadlock", "bounds"):
+    if kind not in ("deadlock", "bounds", "assertion"):
         _check_name(name, kind, ir)
     try:
         return judge(_Subject(trace, semantics, ir, universe))
     except Trapped as trapped:
+        if trapped.trap.kind is TrapKind.ASSERT and kind in ("always", "step"):
+            return Shown(True, f"{name} fails: {trapped.trap.message}")
         return Shown(None, f"{name} has no value in the last state: {trapped.trap.message}")
 
 
@@ -164,6 +166,23 @@ def _bounds(subject: _Subject) -> Shown:
     return Shown(False, f"{step_text(step.label)} does not fail in the last state")
 
 
+def _assertion(subject: _Subject) -> Shown:
+    """Check that an assertion fails: in the trace's last step, or else in a property."""
+    ir, semantics, step = subject.ir, subject.semantics, subject.trace.meta.trap
+    found: list[tuple[str, State | Trap] | None]
+    if step is None:
+        items = [one for one in ir.properties if one.name == subject.name] or ir.properties
+        ends = (subject.trace.states[-1:], subject.trace.states[-2:])
+        found = [valueless(semantics, items, ir.refinements, *states) for states in ends]
+    else:
+        taken = semantics.taken(subject.last, step.label)
+        found = [(step_text(t.label), t.target) for t in taken if t.label.is_told_as(step.label)]
+    for name, trap in filter(None, found):
+        if isinstance(trap, Trap) and trap.kind is TrapKind.ASSERT:
+            return Shown(True, f"{name} fails: {trap.message}")
+    return Shown(False, "no assertion fails at the end of the trace")
+
+
 def _valueless(subject: _Subject) -> Shown:
     """Check that a property traps at the end of a `bounds` trace that has no failing step."""
     ir, semantics, states = subject.ir, subject.semantics, subject.trace.states
@@ -257,6 +276,7 @@ _JUDGES: dict[str, _Judge] = {
     "sometimes_step": partial(_step, wanted=True),
     "deadlock": _deadlock,
     "bounds": _bounds,
+    "assertion": _assertion,
     "refinement": _refinement,
     "always_possible": _always_possible,
 }

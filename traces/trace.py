@@ -33,6 +33,7 @@ PROPERTY_KINDS = (
     "always_possible",
     "deadlock",
     "bounds",
+    "assertion",
     "refinement",
     "inductive",
 )
@@ -49,6 +50,7 @@ _CLAIMS = {
     "sometimes_step": "{} holds on the last step",
     "always_possible": "{} is out of reach from the last state",
     "deadlock": "no step is possible in the last state",
+    "assertion": "an assertion fails in the last state",
     "bounds": "a property or the constraint cannot be evaluated in the last state",
     "refinement": "the last step is not a step of {}",
     "inductive": "{} is broken by the last step, out of a state that need not be reachable",
@@ -90,7 +92,7 @@ class TraceMeta:
 
     1. `property` and `property_kind` are given both or not at all (a path without a claim).
     2. `property_kind` is one of `PROPERTY_KINDS`.
-    3. With `trap`, the kind is `bounds`; of that kind without one, `note` says what has no value.
+    3. With `trap`, the kind is `bounds` or `assertion`; without one, `note` says what fails.
     4. `forbidden` is a step that the spec does not have after the last state, and code has taken.
     """
 
@@ -116,8 +118,8 @@ class TraceMeta:
         if self.property_kind and self.property_kind not in PROPERTY_KINDS:
             allowed = ", ".join(PROPERTY_KINDS)
             raise TraceError(f"unknown property kind {self.property_kind!r}; allowed: {allowed}")
-        if self.trap is not None and self.property_kind != "bounds":
-            raise TraceError("a trace that ends in a trap is about 'bounds'")
+        if self.trap is not None and self.property_kind not in ("bounds", "assertion"):
+            raise TraceError("a trace that ends in a trap is about 'bounds' or an assertion")
         for name, value in self.parameters.items():
             if not isinstance(value, int | bool | str):
                 raise TraceError(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ..language.ir.nodes import Property, SpecIR
+from ..language.ir.nodes import Property, SpecIR, TrapKind
 from ..language.labels import Trapped
 from ..language.semantics import Semantics
 from ..language.values import State, Universe
@@ -57,6 +57,6 @@ def _of_property(
                 values.append(semantics.holds(item.name, states[index - 1], state))
             else:
                 values.append(None)
-        except Trapped:
-            values.append(None)
+        except Trapped as trapped:
+            values.append(False if trapped.trap.kind is TrapKind.ASSERT else None)
     return tuple(values)

@@ -13,8 +13,10 @@ from ...language.instance import Instance
 from ...language.ir.bounds import bounds_of
 from ...language.ir.evaluator import Evaluator
 from ...language.ir.nodes import For, Property, PropertyKind
+from ...language.ir.traps import ASSERTIONS
 from ...language.ir.walk import parts_of
 from ...traces.trace import Trace
+from .. import assertions
 from ..errors import InternalDisagreement, UsageError
 from ..memory import peak_memory
 from ..result import (
@@ -226,18 +228,15 @@ class Check:
         """A value outside its bound, or an expression without a value."""
         if finding.kind is Found.INITIAL_TRAP:
             trap = self.compiled.native.traps[finding.number - 1]
-            message = f"an initial state has no value: {trap.message}"
-            self._add(Violation("bounds", "bounds", None, message))
+            self._add(assertions.start_failure(self.compiled.instance, trap))
             return
         if finding.kind is Found.TRAP:
             trace, trap = self.witness.trap(self._path(finding.before, finding.level))
-            self._add(Violation("bounds", "bounds", trace, trap.message))
+            self._add(assertions.failure(trace))
             return
         level = finding.level - int(finding.kind is Found.STEP_TRAP)
         path = self._path(finding.before, level)
-        trace, trap, name = self.witness.property_trap(path)
-        message = f"{name} cannot be evaluated: {trap.message}"
-        self._add(Violation("bounds", "bounds", trace, message))
+        self._add(assertions.failure(self.witness.property_trap(path)[0]))
 
     def _decide(self, reason: Reason) -> None:
         """Verdicts of the properties that no finding decided."""
@@ -256,6 +255,8 @@ class Check:
         for refinement in self.compiled.refinements:
             if refinement.name not in self.properties:
                 self._holds_if(refinement.name, complete)
+        ir = self.compiled.instance.ir
+        self.properties |= assertions.answers(ir, self.violations, complete=complete)
         if self.options.deadlock and "deadlock" not in self.properties:
             self._holds_if("deadlock", complete)
 
@@ -318,7 +319,11 @@ class Check:
         verdict, why = self._verdict(reason)
         figures = self.search.figures
         actions = [action.name for action in self.compiled.native.spec.actions]
-        order = [*names_of(self.compiled.properties, self.compiled.refinements), "deadlock"]
+        order = [
+            *names_of(self.compiled.properties, self.compiled.refinements),
+            ASSERTIONS,
+            "deadlock",
+        ]
         return CheckResult(
             engine=ENGINE,
             verdict=verdict,

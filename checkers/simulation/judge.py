@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from enum import Enum
 
-from ...language.ir.nodes import Property, PropertyKind, SpecIR
+from ...language.ir.nodes import Property, PropertyKind, SpecIR, TrapKind
 from ...language.ir.walk import state_read
 from ...language.labels import Trapped
 from ...language.values import Universe
@@ -113,6 +113,8 @@ class Judge:
         except UnseenError:
             self._give_up(name, "it reads what the adapter does not show")
         except (Trapped, LookupError, AttributeError, TypeError, ValueError) as error:
+            if isinstance(error, Trapped) and error.trap.kind is TrapKind.ASSERT:
+                return name
             self._give_up(name, f"it has no value in a state that was reached: {error!r}")
         else:
             return None

@@ -15,6 +15,7 @@ from ...traces.compared import Compared, unshown_lines
 from ...traces.replay import ReplayResult, follow
 from ...traces.shows import shows
 from ...traces.trace import Outcome
+from ..assertions import failure
 from ..confirmation import Confirmation, Run
 from ..result import Violation
 from .stepper import BOUNDS, Observation
@@ -68,12 +69,9 @@ class Findings:
         """Confirm a failing run with the reference interpreter."""
         run = self._run(walk, confirmed=True)
         if finding.name == BOUNDS and finding.of_step:
-            trace, trap = self._confirmed.trap(run)
-            return Violation(BOUNDS, BOUNDS, trace, trap.message)
+            return failure(self._confirmed.trap(run)[0])
         if finding.name == BOUNDS:
-            trace, trap, name = self._confirmed.property_trap(run)
-            message = f"{name} cannot be evaluated: {trap.message}"
-            return Violation(BOUNDS, BOUNDS, trace, message)
+            return failure(self._confirmed.property_trap(run)[0])
         trace = self._confirmed.trace(run, finding.name, finding.kind)
         instance = self._instance
         shown = shows(trace, self._confirmed.reference, instance.ir, instance.universe)

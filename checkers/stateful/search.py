@@ -14,6 +14,7 @@ from ...language.ir.bounds import bounds
 from ...language.ir.nodes import PropertyKind, SpecIR
 from ...language.labels import Trap
 from ...traces.trace import Outcome
+from .. import assertions
 from ..explorer.compiled import chosen
 from ..memory import peak_memory
 from ..result import (
@@ -143,8 +144,7 @@ class RandomSearch:
         except Valueless:
             starts = self.instance.reference().initial_states()
             trap = next(one for one in starts if isinstance(one, Trap))
-            message = f"an initial state has no value: {trap.message}"
-            self.violations.append(Violation(BOUNDS, BOUNDS, None, message))
+            self.violations.append(assertions.start_failure(self.instance, trap))
             return False
 
     def _note(self, walk: Walk) -> None:
@@ -218,6 +218,7 @@ class RandomSearch:
         names += [item.name for item in self.ir.refinements]
         found = dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)
         found |= {finding.name: PropertyVerdict.REACHED for finding in self.witnesses}
+        found |= assertions.answers(self.ir, self.violations, complete=False)
         violated = {violation.property for violation in self.violations}
         return {n: PropertyVerdict.VIOLATED if n in violated else v for n, v in found.items()}
 

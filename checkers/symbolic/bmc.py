@@ -18,6 +18,7 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Property, PropertyKind
 from ...language.values import State
 from ...traces.trace import Trace
+from .. import assertions
 from ..confirmation import Confirmation
 from ..memory import peak_memory
 from ..result import (
@@ -156,8 +157,7 @@ class _Search:
             alone = Solver(self.clock, self.queries)
             alone.add(condition)
             if self._sure(alone.ask(f"the start: {trap.message}"), alone):
-                message = f"an initial state has no value: {trap.message}"
-                self.violations.append(Violation("bounds", "bounds", None, message))
+                self.violations.append(assertions.start_failure(self.instance, trap))
                 self.trapped = True
                 break
         if self._goes_on("an initial state", ()):
@@ -316,17 +316,15 @@ class _Search:
                 Violation(goal.item.name, goal.item.kind.value, trace, trace.claim)
             )
             return
-        if any(violation.kind == "bounds" for violation in self.violations):
+        if any(violation.kind in assertions.TRAP_KINDS for violation in self.violations):
             return
         self.trapped = True
         run = self.confirmed.run(self._states(goal.level))
         if goal.item is None and not goal.valueless:
-            trace, trap = self.confirmed.trap(run)
-            message = trap.message
+            trace = self.confirmed.trap(run)[0]
         else:
-            trace, trap, name = self.confirmed.property_trap(run)
-            message = f"{name} cannot be evaluated: {trap.message}"
-        self.violations.append(Violation("bounds", "bounds", trace, message))
+            trace = self.confirmed.property_trap(run)[0]
+        self.violations.append(assertions.failure(trace))
 
     # -- the answer --------------------------------------------------------------------------------
 
@@ -341,6 +339,11 @@ class _Search:
         if self.instance.ir.constraint is not None:
             what += " inside the constraint"
         covered = f"no run of {what} is longer than {self.depth}: all are covered"
+        answers = {p.name: self.found[p.name] for p in self.properties}
+        complete = self.covered and self.depth > 0
+        answers |= assertions.answers(
+            self.instance.ir, self.violations, complete=complete and not self.trapped
+        )
         return CheckResult(
             engine=ENGINE,
             verdict=verdict,
@@ -348,11 +351,11 @@ class _Search:
             depth=self.depth,
             seconds=self.clock.passed,
             peak_memory_bytes=peak_memory(),
-            properties={p.name: self.found[p.name] for p in self.properties},
+            properties=answers,
             violations=tuple(self.violations),
             not_checked=tuple(self._not_checked()),
             witnesses=self.lengths,
-            covered=covered if self.properties else f"{NOTHING_CLAIMED}: {covered}",
+            covered=covered if answers else f"{NOTHING_CLAIMED}: {covered}",
             queries=tuple(self.queries),
         )
 
@@ -376,8 +379,7 @@ class _Search:
             self.found[item.name] = verdict
 
     def _verdict(self, reason: str) -> tuple[Verdict, str]:
-        if self.trapped:
-            bounds = [v.message for v in self.violations if v.kind == "bounds"]
+        if bounds := [v.message for v in self.violations if v.kind == "bounds"]:
             return Verdict.ERROR, "; ".join(bounds)
         if self.violations:
             return Verdict.VIOLATED, reason

@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from ...language.counting import counted
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind
+from .. import assertions
 from ..confirmation import Confirmation
 from ..errors import UsageError
 from ..memory import peak_memory
@@ -60,7 +61,7 @@ def prove(
     """
     kinds = (PropertyKind.ALWAYS,)
     selection = select(instance.ir, properties, named, kinds, ENGINE)
-    if not selection.chosen:
+    if not selection.chosen and not assertions.asserts(instance.ir):
         raise UsageError(f"{instance.name}: there is no invariant to prove among what is checked")
     clock = Clock(time_limit or SECONDS)
     return _Proof(instance, selection, k, clock, progress).run()
@@ -86,7 +87,6 @@ class _Proof:
         self.confirmed = Confirmation(instance, ENGINE, selection.chosen)
         self.violations: list[Violation] = []
         self.unproved: list[Violation] = []
-        self.trapped = False
         self.depth = 0  # levels that were searched: none where there is no initial state
         self.open_bounds: list[str] = []  # actions that may leave a bound out of states allowed
 
@@ -125,7 +125,6 @@ class _Proof:
         self.queries += found.queries
         self.depth = found.depth
         self.violations += found.violations
-        self.trapped = found.verdict is Verdict.ERROR
         whole = found.verdict is Verdict.HOLDS or found.depth == self.k
         return "" if whole or found.violations else found.reason
 
@@ -163,10 +162,10 @@ class _Proof:
         found = left_bounds(self.instance, self.clock)
         if found is None:
             names = ", ".join(self.open_bounds)
-            return f"the conjuncts allow {names} to leave a bound; whether a run does is not known"
+            what = "fail" if assertions.asserts(self.instance.ir) else "leave a bound"
+            return f"the conjuncts allow {names} to {what}; whether a run does is not known"
         self.open_bounds.clear()
         self.violations += found
-        self.trapped = bool(found)
         return ""
 
     # -- the answer --------------------------------------------------------------------------------
@@ -178,7 +177,7 @@ class _Proof:
     def _result(self, reason: str) -> CheckResult:
         failed = [one for one in self.obligations if one.answer != "proved"]
         verdict = Verdict.INCONCLUSIVE
-        if self.trapped:
+        if any(one.kind == "bounds" for one in self.violations):
             verdict = Verdict.ERROR
             reason = "; ".join(v.message for v in self.violations if v.kind == "bounds")
         elif self.violations:
@@ -223,7 +222,7 @@ class _Proof:
         return {
             item.name: PropertyVerdict.VIOLATED if item.name in broken else usual
             for item in self.selection.chosen
-        }
+        } | assertions.answers(self.instance.ir, self.violations, complete=verdict is Verdict.HOLDS)
 
     def _not_checked(self) -> Iterator[str]:
         yield from self.selection.not_checked("properties other than invariants")

@@ -19,6 +19,7 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Property
 from ...language.labels import Trap, Trapped
 from ...language.values import State
+from ..assertions import TRAP_KINDS, failure
 from ..confirmation import Confirmation, Run
 from ..result import INTERRUPTED, Query, Verdict, Violation
 from . import bits
@@ -179,7 +180,7 @@ def left_bounds(instance: Instance, clock: Clock) -> list[Violation] | None:
         return None
     if found.reason == INTERRUPTED:
         raise KeyboardInterrupt
-    violations = [violation for violation in found.violations if violation.kind == "bounds"]
+    violations = [violation for violation in found.violations if violation.kind in TRAP_KINDS]
     return violations if violations or found.verdict is Verdict.HOLDS else None
 
 
@@ -215,6 +216,10 @@ def _violation(found: Broken, confirmed: Confirmation, run: Run) -> Violation:
     for label, state in zip(found.run.labels, found.run.states[1:], strict=True):
         run = run.then(label, state)
     item: Property = found.conjunct.item
+    try:
+        confirmed.reference.holds(item.name, run.last)
+    except Trapped:
+        return failure(replace(confirmed, properties=(item,)).property_trap(run)[0])
     trace = confirmed.state(run, item, holds=False)
     return Violation(item.name, item.kind.value, trace, trace.claim)
 

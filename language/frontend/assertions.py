@@ -70,6 +70,7 @@ def printed(body: Body, node: ast.Call) -> list[Stmt]:
     """Translate `print(...)`, which does nothing in a check."""
     _require_text(body, [*node.args, *(keyword.value for keyword in node.keywords)])
     instrument(body)
+    instrumented.printing.add(body.shape.spec)
     return []
 
 

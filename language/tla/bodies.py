@@ -23,6 +23,7 @@ from ..ir.nodes import (
     For,
     If,
     Key,
+    Local,
     Mutate,
     Op,
     Path,
@@ -57,6 +58,9 @@ from .terms import (
 )
 from .vocabulary import Vocabulary
 
+MOST_BRANCHES = 2_000
+"""Branches around choices, at most. Each repeats the rest of its step."""
+
 
 class Bodies(Expressions):
     """Translates bodies; `mark` is what a variable's name has where it is given its value."""
@@ -64,6 +68,7 @@ class Bodies(Expressions):
     def __init__(self, words: Vocabulary, mark: str = "'") -> None:
         super().__init__(words)
         self.mark = mark
+        self._branches = 0
 
     def done(self, expr: Do, scope: Scope) -> Term:
         """The value of an inlined helper."""
@@ -96,7 +101,17 @@ class Bodies(Expressions):
                     bound, inner = self.bind(binder, scope, places=True, admitted=True)
                     chosen = inner.closed(self.predicate(rest, inner, owed))
                     return conjunction(*parts, Quantified("\\E", bound, chosen))
+                case If(condition, then, orelse) if (
+                    has_choice((stmt,)) and (known := _flag(condition, scope)) is not None
+                ):
+                    if arm := then if known else orelse:
+                        return conjunction(*parts, self.predicate((*arm, *rest), scope, owed))
                 case If(condition, then, orelse) if has_choice((stmt,)) or self._apart(stmt, rest):
+                    self._branches += 1
+                    if self._branches > MOST_BRANCHES:
+                        line = "" if stmt.span is None else f"line {stmt.span.line}: "
+                        advice = "lower `while_limit`, or take one round in each step"
+                        raise UsageError(f"{line}too many choices in a row for TLA+; {advice}")
                     changing = set(owed) & state_written((stmt, *rest))
                     if has_choice((stmt,)) and not changing:
                         changing = set(owed)  # a choice that gives no variable a value is no step
@@ -263,6 +278,18 @@ class Bodies(Expressions):
         for ours, _, name, old in places:
             ours[name] = scope.held(name, after[old])
         return after.get(whole, whole) if isinstance(whole, Name) else whole
+
+
+def _flag(test: Expr, scope: Scope) -> bool | None:
+    """The value of a test of local flags, if it is the same in every state."""
+    match test:
+        case Local(_, name) if scope.locals[name] in (TRUE, FALSE):
+            return scope.locals[name] == TRUE
+        case Apply(_, Op.NOT, (inner,)) if (known := _flag(inner, scope)) is not None:
+            return not known
+        case Apply(_, Op.AND, args):
+            return next((one for arg in args if (one := _flag(arg, scope)) is not True), True)
+    return None
 
 
 def _never(required: Term) -> bool:

@@ -17,7 +17,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from ....language.counting import counted
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
-from ....language.ir.nodes import Property, PropertyKind
+from ....language.ir.nodes import Apply, Op, Property, PropertyKind
+from ....language.ir.walk import find
 from ...errors import InternalDisagreement, UsageError
 from ...memory import peak_memory
 from ...result import (
@@ -70,6 +71,7 @@ def prove(
     what is proved for all.
     """
     items = _invariants(instance, properties)
+    _refuse_checks(instance, items)
     clock = Clock(time_limit)
     found = lifted(instance, build, [item.name for item in items])
     by_name = {item.name: item for item in found.ir.properties}
@@ -85,6 +87,17 @@ def prove(
             " for the given sizes"
             + "".join(f"; {name} is a fixed number: {why}" for name, why in found.reasons.items())
         ) from None
+
+
+def _refuse_checks(instance: Instance, items: tuple[Property, ...]) -> None:
+    """Raise UsageError for `assert`, `raise` and `while`: a proof does not cover traps."""
+    for one in find((instance.ir.actions, instance.ir.start, items), Apply):
+        if one.op is Op.CHECK:
+            what = "`while`" if one.name == "limit" else f"`{one.label}`"
+            raise UsageError(
+                f"{instance.name} cannot be proved for any number: --engine {ENGINE} does not "
+                f"take {what} ({place_of(one.span)}); --engine induction does, for the given sizes"
+            )
 
 
 def _invariants(instance: Instance, names: Sequence[str]) -> tuple[Property, ...]:
