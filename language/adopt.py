@@ -18,6 +18,7 @@ from .ir.room import exceeds
 from .ir.types import (
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -127,6 +128,10 @@ def adopt(value: Any, place: Destination) -> Any:
     Raises `Trapped` (BOUND) where the value is outside the declared bounds, TypeError where it is
     not of the type at all.
     """
+    if type(place.type) is DictType:
+        from .live_dicts import Dict
+
+        return Dict(place, value)
     if isinstance(place.type, _IMMUTABLE):
         return check(value, place)
     from .collections import Bag, Map, Seq, Set
@@ -168,6 +173,10 @@ def check(value: Any, place: Destination) -> Value:
                 return value
         case OptionType(inner):
             return None if value is None else check(value, place.of(inner))
+        case DictType():
+            from .live_dicts import checked
+
+            return checked(value, place)
         case RecordType("tuple", fields):
             if isinstance(value, tuple) and len(value) == len(fields):
                 pairs = zip(value, fields, strict=True)

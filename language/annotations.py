@@ -15,14 +15,16 @@ from functools import lru_cache
 from itertools import combinations
 from typing import Annotated, Any
 
-from . import records
+from . import dict_annotations, records
 from .collections import Bag, Map, Nodes, Seq, Set
 from .declarations import AtMost, Between
+from .frozen_dicts import CLASSES
 from .ir.room import UNLIMITED, Room, Rooms, is_open, parts
 from .ir.types import (
     ANY_INT,
     BOOL,
     INT,
+    STRUCTURAL,
     BagType,
     EnumType,
     IntType,
@@ -37,7 +39,6 @@ from .ir.types import (
     UnionType,
     cardinality,
     is_string,
-    is_tuple,
     strings,
     tuple_of,
 )
@@ -103,8 +104,9 @@ class Resolver:
         self._variables_of = variables
         self.type_variables: Mapping[Any, Any] = {}
         self.enums: dict[str, type[Enum]] = {}
-        self.records: dict[str, type] = {"tuple": Row}
+        self.records: dict[str, type] = {"tuple": Row, **CLASSES}
         self.record_types: dict[str, RecordType] = {}
+        self.features: set[str] = set()  # those in use that need a pass of their own
         self.scaled: dict[str, str] = {}  # names in bounds of ints with * or //, and such a bound
         self.annotated: dict[tuple[ast.expr, type | None, bool], Type] = {}  # the front end's cache
         self._enum_types: dict[type[Enum], EnumType] = {}
@@ -133,6 +135,8 @@ class Resolver:
             return self._bounded(annotation)
         if origin in (typing.Union, types.UnionType):
             return self._union(typing.get_args(annotation), unbounded)
+        if bare in dict_annotations.ORIGINS:
+            return dict_annotations.resolved(self, annotation, None, hint=unbounded)
         if origin is Map:
             key, value = typing.get_args(annotation)
             return MapType(self._key(key), self.resolve(value))
@@ -310,7 +314,7 @@ class Resolver:
         variants: dict[str, RecordType] = {}
         for member, kind in zip(members, kinds, strict=True):
             for variant in kind.variants if isinstance(kind, UnionType) else (kind,):
-                if not isinstance(variant, RecordType) or is_tuple(variant):
+                if not isinstance(variant, RecordType) or variant.name in STRUCTURAL:
                     raise AnnotationError(
                         f"{_show(member)} in a union of records",
                         "a union joins records (and None); wrap the other type in a record",
@@ -346,6 +350,8 @@ class Resolver:
             raise AnnotationError(f"at_most({count}) leaves no room at all")
         origin = typing.get_origin(base)
         arguments = typing.get_args(base)
+        if origin in dict_annotations.ORIGINS:
+            return dict_annotations.resolved(self, base, count, hint=False)
         if origin in _SETS and arguments:
             return SetType(self._element(base), count, _SETS[origin])
         if origin in _SEQUENCES and arguments and (origin is not tuple or ... in arguments):

@@ -238,9 +238,36 @@ class Map(Live, Generic[K, V]):
     def __iter__(self) -> Iterator[K]:
         return iter(list(self._items))
 
-    def keys(self) -> list[K]:
-        """All keys, in the canonical order."""
-        return list(self._items)
+    def __contains__(self, key: object) -> bool:
+        return freeze(key) in self._items
+
+    def get(self, key: K, default: Any = None) -> Any:
+        """The value of a key, or the default for a value that is not of the key type."""
+        return self._items.get(freeze(key), default)
+
+    def setdefault(self, key: K, default: Any = None) -> V:
+        """The value of a key, which is always there."""
+        return self[key]
+
+    def update(self, other: Any = (), /, **named: V) -> None:
+        """Store the items of a dict, or some pairs."""
+        items: dict[Any, V] = dict(other, **named)
+        for key, value in items.items():
+            self[key] = value
+
+    def copy(self) -> dict[K, V]:
+        """A shallow copy that is Python's own."""
+        return dict(self._items)
+
+    def __or__(self, other: Mapping[K, V]) -> dict[K, V]:
+        return {**self._items, **other}
+
+    def __ror__(self, other: Mapping[K, V]) -> dict[K, V]:
+        return {**other, **self._items}
+
+    def keys(self) -> Set[K]:
+        """All keys."""
+        return Set(self._items)
 
     def values(self) -> list[V]:
         """The values, in the order of the keys."""

@@ -9,6 +9,7 @@ from itertools import product
 from .ir.types import (
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -87,6 +88,13 @@ def is_value(value: object, kind: Type, universe: Universe) -> bool:
             return value in universe.nodes[sort.name]
         case OptionType(inner):
             return value is None or is_value(value, inner, universe)
+        case DictType(key=key, value=inner):
+            if not (isinstance(value, FrozenMap) and _at_most(value, kind.capacity)):
+                return False
+            items = value.items()
+            return all(
+                is_value(k, key, universe) and is_value(v, inner, universe) for k, v in items
+            )
         case RecordType("tuple", fields) if isinstance(value, tuple) and len(value) != len(fields):
             return False
         case RecordType(name, fields):

@@ -236,6 +236,9 @@ def _trapping(run: Callable[[], R]) -> R:
         raise Trapped(Trap(TrapKind.DIVISION, "division", "division by zero")) from None
     except NoSuchIndexError as error:
         raise Trapped(Trap(TrapKind.INDEX, error.subject, str(error))) from None
+    except KeyError as error:  # of a built-in dict or set
+        message = f"there is no key {error} (KeyError)"
+        raise Trapped(Trap(TrapKind.MISSING, "key", message)) from None
     except IndexError as error:  # of a built-in tuple or list
         raise Trapped(Trap(TrapKind.INDEX, str(error).split()[0], str(error))) from None
     except ValueError as error:

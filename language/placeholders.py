@@ -8,6 +8,7 @@ from .adopt import Each, Empty
 from .annotations import Resolver
 from .ir.types import (
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -34,6 +35,8 @@ def placeholder(kind: Type, resolver: Resolver) -> Any:
             return Node(sort, 0)
         case OptionType():
             return None
+        case DictType():
+            return Empty()
         case RecordType(name, fields):
             return assembled(resolver.records[name], [placeholder(k, resolver) for _, k in fields])
         case UnionType(variants):

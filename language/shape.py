@@ -16,6 +16,7 @@ from .annotations import AnnotationError, Resolver, evaluated, node_class_of
 from .assumptions import Assumption, AssumptionError, require_assumptions, sentence
 from .collections import Nodes, OrderedNodes
 from .declarations import FlawDeclaration, InitialValue, Mark, ParameterDeclaration, mark_of
+from .dict_annotations import as_initial
 from .failures import UsageError
 from .flaws import with_flaws
 from .ir.nodes import Durability
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
     from .spec import Spec
 
 MAX_NODES = 64
+_CONSTANTS: tuple[object, ...] = (typing.ClassVar, typing.Final)
 
 
 class DeclarationError(Exception):
@@ -121,7 +123,7 @@ def attributes_of(spec: type[Spec]) -> list[Attribute]:
             continue
         hints = _own_hints(owner)
         for name in inspect.get_annotations(owner):
-            if typing.get_origin(hints[name]) is not typing.ClassVar:
+            if (typing.get_origin(hints[name]) or hints[name]) not in _CONSTANTS:
                 found[name] = Attribute(name, owner, hints[name], _value_of(spec, name))
     return list(found.values())
 
@@ -396,7 +398,7 @@ def _variable(attribute: Attribute, resolver: Resolver, starts: bool) -> Variabl
             "a parameter is `= parameter(...)`",
         )
     try:
-        kind = resolver.resolve(attribute.annotation)
+        kind = as_initial(resolver.resolve(attribute.annotation), value)
     except AnnotationError as error:
         raise DeclarationError(
             error.message, attribute.owner, attribute.name, error.advice

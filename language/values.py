@@ -16,6 +16,7 @@ hashable, and `order_key` orders them canonically, the same way in every engine.
 | set | frozenset |
 | sequence | tuple |
 | map | `FrozenMap` |
+| dict | `frozen_dicts.FrozenDict` |
 | bag | `FrozenBag` (element -> copies, at least 1) |
 """
 
@@ -129,6 +130,21 @@ class FrozenMap(Mapping[K, V]):
         """A copy with one key set."""
         return type(self)({**self._items, key: value})
 
+    def rank(self) -> tuple[Any, ...]:
+        """The `order_key` of the map."""
+        keys = sorted(self, key=order_key)
+        return (1, *((order_key(key), order_key(self[key])) for key in keys))
+
+    def copy(self) -> dict[K, V]:
+        """The items in a dict of Python's own."""
+        return dict(self._items)
+
+    def __or__(self, other: Mapping[K, Any]) -> dict[K, V]:
+        return {**self._items, **other}
+
+    def __ror__(self, other: Mapping[K, Any]) -> dict[K, V]:
+        return {**other, **self._items}
+
     def items(self) -> ItemsView[K, V]:
         """The dict's own view, which is much faster than that of `Mapping`."""
         return self._items.items()
@@ -199,8 +215,7 @@ def order_key(value: Value) -> tuple[Any, ...]:
             digits = ((order_key(element), copies) for element, copies in value.items())
             return (1, *sorted(digits, reverse=True))
         case FrozenMap():
-            keys = sorted(value, key=order_key)
-            return (1, *((order_key(key), order_key(value[key])) for key in keys))
+            return value.rank()
     if dataclasses.is_dataclass(value):
         fields = dataclasses.fields(value)
         return (1, type(value).__name__, *(order_key(getattr(value, f.name)) for f in fields))
@@ -222,8 +237,10 @@ class Universe:
     @classmethod
     def of(cls, spec: SpecIR) -> Universe:
         """Classes made up for an IR that came from text."""
+        from .frozen_dicts import CLASSES
+
         enums: dict[str, type[Enum]] = {}
-        records: dict[str, type] = {"tuple": Row}
+        records: dict[str, type] = {"tuple": Row, **CLASSES}
         for kind in types_of(spec):
             if isinstance(kind, EnumType) and kind.name != "str":
                 enums.setdefault(kind.name, _enum(kind))

@@ -14,7 +14,7 @@ from functools import lru_cache
 from ..collections import Seq, Set
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Comprehension, Do, Expr, Local, Op, Var
-from ..ir.types import BagType, MapType, OptionType, SeqType, SetType, Type
+from ..ir.types import BagType, DictType, MapType, OptionType, SeqType, SetType, Type
 from .context import Body, Unit
 from .scopes import assigned_names
 
@@ -28,7 +28,7 @@ def may_be_live(kind: Type) -> bool:
     """True if values of a type can be mutable collections. Fields of records are always frozen."""
     if isinstance(kind, OptionType):
         return may_be_live(kind.inner)
-    return isinstance(kind, SetType | SeqType | BagType | MapType)
+    return isinstance(kind, SetType | SeqType | BagType | MapType | DictType)
 
 
 def variables_shared(unit: Unit, expr: Expr) -> frozenset[str]:
@@ -49,6 +49,8 @@ def variables_shared(unit: Unit, expr: Expr) -> frozenset[str]:
             return variables_shared(unit, args[0])
         case Apply(_, Op.IF, (_, then, orelse)):
             return variables_shared(unit, then) | variables_shared(unit, orelse)
+        case Apply(DictType(value=inner), Op.WITH | Op.FIELD, args):
+            return _of_elements(unit, inner, *args)
         case Apply(_, Op.EACH, (value,)):
             return variables_shared(unit, value)
         case Apply(kind, op, args) if op in _ELEMENTS:

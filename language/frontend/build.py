@@ -37,6 +37,7 @@ from ..shape import DeclarationError, DeclarationErrors, Method, Shape, shape_of
 from ..spec import Spec
 from . import construct, returns, starting
 from .context import Body, Restart, Skip, SpecObject, Unit, open_body
+from .dict_encoding import encoded
 from .initial import plain_value
 from .inlining import value_of, without_docstring
 from .methods import check_methods
@@ -76,6 +77,8 @@ class Builder:
             if not sink.all():
                 unit.settle()
                 result, sink = _settled(unit, build)
+        if "dict" in self.shape.resolver.features and not sink.all():
+            result = encoded(_Declared(self, unit, sink, unit.place), result)
         self.sink.extend(sink)
         if sink.all():
             return None

@@ -12,10 +12,12 @@ from typing import Any
 from .. import declarations
 from ..collections import Seq, Set
 from ..diagnostics import Code
+from ..ir import dicts
 from ..ir.nodes import Apply, Expr, Fold, Op
 from ..ir.types import (
     BOOL,
     BagType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -30,7 +32,7 @@ from ..ir.types import (
 )
 from ..records import default_of
 from ..rows import is_record_class
-from . import construct, eager, members, refusals, texts, tuples
+from . import construct, dict_making, dict_reads, eager, members, refusals, texts, tuples
 from .comprehensions import as_sequence, as_set, fold_bool, fold_int, set_comprehension, source_of
 from .context import Body, Constant
 from .effects import is_helper
@@ -72,6 +74,8 @@ def call(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 
 
 def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None) -> Expr:
+    if (made := dict_making.called(body, value, node, expected)) is not None:
+        return made
     builtin = _builtin(value)
     if builtin is not None:
         _refuse_keywords(body, value, node)
@@ -111,6 +115,8 @@ def _builtin(value: Any) -> Builtin | None:
 
 def _collection_method(body: Body, function: ast.Attribute, node: ast.Call) -> Expr:
     base = expression(body, function.value)
+    if isinstance(base.type, DictType | MapType):
+        return dict_reads.method(body, base, node)
     texts.require_no_string(body, node, base)
     if function.attr == "_replace" and tuples.is_positional(base.type):
         return _replace(body, members.with_receiver(node), None, named=True)
@@ -122,10 +128,6 @@ def _collection_method(body: Body, function: ast.Attribute, node: ast.Call) -> E
         kind = IntType(0, base.type.copies)
         return Apply(kind, Op.COUNT, (base, value), span=body.span(node))
     advice = "changes such as add, remove, append are statements of their own"
-    if isinstance(base.type, MapType):
-        advice = (
-            "run over the keys, `for k in m`, and read `m[k]`; m.values() goes in any(...), say"
-        )
     message = f"{describe(base.type)} has no method {function.attr!r} with a value"
     body.fail(Code.CALL, message, node, advice)
 
@@ -207,6 +209,8 @@ def _len(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     collection = expression(body, argument)
     if tuples.is_positional(collection.type):
         return eager.after(body, [collection], construct.integer(len(tuples.parts(collection))))
+    if isinstance(collection.type, DictType):
+        return dicts.size(collection, body.span(node))
     if isinstance(collection.type, MapType):
         collection = construct.domain(collection.type.key)
     if not isinstance(collection.type, SetType | SeqType | BagType):
@@ -333,6 +337,8 @@ def _empty(body: Body, node: ast.Call, expected: Type | None) -> Expr:
             return Apply(expected, Op.SET, span=span)
         case SeqType(element, _):
             return Apply(SeqType(element, 0), Op.SEQ, span=span)
+        case DictType():
+            return dicts.empty(expected, span)
         case BagType():
             return Apply(expected, Op.BAG, span=span)
     advice = "store it in a variable, or compare len(...) with 0"
@@ -341,6 +347,9 @@ def _empty(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 
 def _each(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     (argument,) = arguments(body, node, 1)
+    if isinstance(expected, DictType):
+        value = expression_hinted(body, argument, expected.value)
+        return dict_making.each(body, value, expected, node)
     if not isinstance(expected, MapType):
         body.fail(Code.TYPE, "each(...) is the value of a map", node)
     value = expression_hinted(body, argument, expected.value)

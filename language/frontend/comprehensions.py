@@ -13,6 +13,7 @@ from ..ir.types import (
     BOOL,
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -21,7 +22,7 @@ from ..ir.types import (
     SetType,
     Type,
 )
-from . import construct, eager, enumerations, targets, tuples
+from . import construct, dict_reads, eager, enumerations, tables, targets, tuples
 from .aliases import require_hashable
 from .context import Body
 from .expressions import coerce, condition, expression, expression_hinted
@@ -31,7 +32,9 @@ from .typing_rules import describe, most_elements
 
 def source_of(body: Body, node: ast.expr) -> Expr:
     """Translate the source of a loop: a collection, the keys of a map, or a range."""
-    expr = tuples.as_sequence(body, expression(body, node), node)
+    expr = tables.in_order(body, node) or tuples.as_sequence(body, expression(body, node), node)
+    if isinstance(expr.type, DictType):
+        return dict_reads.keys_of(body, expr)
     if isinstance(expr.type, MapType):
         return construct.domain(expr.type.key, body.span(node))
     if isinstance(expr.type, SetType | SeqType | BagType):
@@ -115,26 +118,24 @@ def _map_view(body: Body, generator: ast.comprehension) -> tuple[Expr, tuple[str
     match generator.iter:
         case ast.Call(
             func=ast.Attribute(value=inner, attr="keys" | "values" | "items" as method), args=[]
-        ):
+        ) if not tables.named(body, inner):
             base = expression(body, inner)
-            if isinstance(base.type, MapType):
-                return construct.domain(base.type.key), (method, base)
+            if isinstance(base.type, MapType | DictType):
+                return dict_reads.keys_of(body, base), (method, base)
     return None
 
 
 def _bind_view(body: Body, target: ast.expr, view: tuple[str, Expr], key: Local) -> None:
     method, base = view
-    assert isinstance(base.type, MapType)
-    value = Apply(base.type.value, Op.GET, (base, key))
+    value = dict_reads.value_at(base, key)
     match method, target:
-        case "keys", ast.Name(id=name):
-            body.names[name] = key
-        case "values", ast.Name(id=name):
-            body.names[name] = value
-        case "items", ast.Tuple(elts=[ast.Name(id=first), ast.Name(id=second)]):
-            body.names[first], body.names[second] = key, value
+        case "items", ast.Tuple(elts=[first, second]):
+            targets.bind(body, first, key)
+            targets.bind(body, second, value)
+        case "items", _:
+            targets.bind(body, target, tuples.make([key, value]))
         case _:
-            body.fail(Code.SUBSET, f"the target does not fit .{method}()", target)
+            targets.bind(body, target, key if method == "keys" else value)
 
 
 def fold_bool(body: Body, fold: Fold, node: ast.GeneratorExp) -> Expr:
@@ -206,14 +207,20 @@ def set_comprehension(
 
 
 def dict_comprehension(body: Body, node: ast.DictComp, expected: Type | None) -> Expr:
-    """{k: f(k) for k in nodes}: a map, so over all keys."""
-    hint = expected.value if isinstance(expected, MapType) else None
+    """{k: f(k) for k in nodes}: a map if it runs over all keys, else a dict."""
+    from . import dict_making
+
+    known = isinstance(expected, MapType | DictType) and not dict_reads.is_blank(expected)
+    hint = getattr(expected, "value", None) if known else None
     with binders_of(body, node.generators) as binders:
         whole = len(binders) == 1 and binders[0].condition is None
         binder = binders[0]
         key = expression(body, node.key)
         domain = isinstance(binder.source, Apply) and binder.source.op is Op.DOMAIN
-        if not (whole and domain and key == Local(binder.type, binder.name)):
+        total = whole and domain and key == Local(binder.type, binder.name)
+        if not (total or isinstance(expected, MapType)):
+            return dict_making.comprehended(body, binders, key, node, expected)
+        if not total:
             advice = "write {k: ... for k in self.nodes}: a map has a value for every key"
             body.fail(Code.SUBSET, "this does not give every key a value", node, advice)
         value = expression_hinted(body, node.value, hint)

@@ -55,6 +55,16 @@ class Lost:
     line: int
 
 
+@dataclasses.dataclass(frozen=True)
+class Walked:
+    """The dict of a loop. `values`: the loop reads them too. `live`: it runs over no copy."""
+
+    whole: Expr
+    text: str
+    values: bool
+    live: bool
+
+
 Meaning = Expr | SpecObject | Constant | Lost
 
 
@@ -88,6 +98,7 @@ class Unit:
         self.defined: set[str] = set()
         self.aliases: dict[str, frozenset[str]] = {}
         self.stale: dict[str, Span | None] = {}
+        self.walked: dict[Span | None, list[Walked]] = {}  # by the place of the loop
         self.dead = 0  # within how many branches that these parameters rule out
         # The first statements of those that were translated, for their errors, here or before.
         self.ruled_out = set(self._ruled_out)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from ..ir.dicts import is_item
 from ..ir.nodes import Apply, Bind, Do, Expr, Op, Stmt
 from ..ir.walk import parts_of
 from .context import Body
@@ -16,7 +17,10 @@ def evaluated(body: Body, operands: Iterable[Expr]) -> list[Stmt]:
     return [
         Bind(body.unit.fresh("operand"), one.type, one, one.span)
         for one in operands
-        if any(isinstance(part, Apply) and part.op in _FAILING for part in parts_of(one))
+        if any(
+            isinstance(part, Apply) and (part.op in _FAILING or is_item(part))
+            for part in parts_of(one)
+        )
     ]
 
 

@@ -15,6 +15,7 @@ from ..ir.nodes import Apply, Comprehension, Const, Expr, Fold, Local, Op, Var
 from ..ir.types import (
     ANY_INT,
     BOOL,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -29,7 +30,7 @@ from ..ir.types import (
     is_subtype,
 )
 from ..rows import is_record_class
-from . import construct, enumerations, refusals, texts, tuples
+from . import construct, enumerations, refusals, tables, texts, tuples
 from .context import Body, Constant, Lost, Meaning, SpecObject
 from .scopes import assigned_names
 from .typing_rules import describe, fits, join
@@ -175,7 +176,8 @@ def meaning(body: Body, node: ast.expr) -> Meaning | None:
     if isinstance(node, ast.Attribute):
         base = meaning(body, node.value)
         if isinstance(base, Constant) and hasattr(base.value, node.attr):
-            return Constant(getattr(base.value, node.attr))
+            found = getattr(base.value, node.attr)
+            return None if callable(found) and tables.is_table(base.value) else Constant(found)
     return None
 
 
@@ -225,7 +227,7 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
 
 @cache
 def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
-    from . import calls, comprehensions, operators, truths
+    from . import calls, comprehensions, dict_making, operators, truths
 
     return {
         ast.Constant: _literal,
@@ -243,6 +245,7 @@ def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
         ast.JoinedStr: texts.refuse_building,
         ast.List: operators.list_display,
         ast.SetComp: comprehensions.set_comprehension,
+        ast.Dict: dict_making.display,
         ast.DictComp: comprehensions.dict_comprehension,
     }
 
@@ -251,7 +254,6 @@ SUBSET_NAMES = {
     "Lambda": "a lambda",
     "ListComp": "a list comprehension",
     "GeneratorExp": "a generator outside any(), all(), sum(), min(), max() and choose()",
-    "Dict": "a dict display",
     "Await": "await",
     "Yield": "yield",
     "YieldFrom": "yield",
@@ -285,6 +287,8 @@ def constant(body: Body, value: Any, node: ast.expr, expected: Type | None = Non
             refusals.refuse_float(body, node)
         case Nodes():
             return construct.domain(NodeType(value.sort), span)
+        case _ if tables.is_table(value):
+            return tables.table(body, value, node, expected)
     if value is None:
         body.fail(Code.TYPE, "None is not expected here", node)
     shown = getattr(value, "__name__", type(value).__name__)
@@ -378,7 +382,7 @@ def _spec_attribute(body: Body, base: SpecObject, node: ast.Attribute) -> Expr:
         value = constant(body, shape.parameters[name], node)
         return construct.opaque(value) if name in shape.unfolded else value
     plain = getattr(shape.spec, name, None)
-    if isinstance(plain, bool | int | str | Enum):
+    if isinstance(plain, bool | int | str | Enum) or tables.is_table(plain):
         return constant(body, plain, node)  # a class attribute that is no variable
     if isinstance(plain, property):
         from .inlining import property_value
@@ -397,7 +401,7 @@ def field_of(body: Body, base: Expr, node: ast.Attribute) -> Expr:
     if isinstance(base.type, OptionType):
         advice = "guard it: `if x is not None`"
         body.fail(Code.NONE, f"this may be None: it has no field {node.attr!r}", node.value, advice)
-    if isinstance(base.type, RecordType):
+    if type(base.type) is RecordType:
         kind = base.type.field(node.attr)
         if kind is not None:
             return Apply(kind, Op.FIELD, (base,), name=node.attr, span=span)
@@ -443,9 +447,15 @@ def _union_field(body: Body, base: Expr, union: UnionType, node: ast.Attribute) 
 
 
 def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
+    if (entry := tables.subscript(body, node)) is not None:
+        return entry
     base = expression(body, node.value)
     span = body.span(node)
     match base.type:
+        case DictType():
+            from .dict_reads import item
+
+            return item(body, base, node)
         case MapType(key, value):
             index = coerce(body, expression(body, node.slice), key, node.slice, label_of(base))
             return Apply(value, Op.GET, (base, index), label=label_of(base), span=span)

@@ -12,6 +12,7 @@ from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, Op
 from ..ir.types import (
     BagType,
+    DictType,
     MapType,
     NodeType,
     OptionType,
@@ -40,6 +41,10 @@ def plain_value(body: Body, value: Any, kind: Type, node: ast.expr) -> Expr:
             return Apply(kind, Op.COERCE, (plain_value(body, value, inner, node),), span=span)
         case NodeType() if isinstance(value, Node):
             return Const(kind, 0, span)  # A placeholder: no declaration can name a node.
+        case DictType():
+            from .dict_making import plain
+
+            return plain(body, value, kind, node)
         case MapType():
             return _map(body, value, kind, node)
         case SetType(element, _) | SeqType(element, _) | BagType(element, _, _):

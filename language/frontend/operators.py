@@ -20,6 +20,7 @@ from ..ir.nodes import (
 from ..ir.types import (
     BOOL,
     BagType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -32,7 +33,17 @@ from ..ir.types import (
     is_string,
     is_subtype,
 )
-from . import construct, eager, enumerations, members, refusals, texts, tuples
+from . import (
+    construct,
+    dict_making,
+    dict_reads,
+    eager,
+    enumerations,
+    members,
+    refusals,
+    texts,
+    tuples,
+)
 from .aliases import is_range, require_hashable
 from .comprehensions import as_sequence, as_set, element_type
 from .context import Body
@@ -99,6 +110,8 @@ def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: as
     if kind is ast.Div:
         refusals.refuse_division(body, node)
     span = body.span(node)
+    if kind is ast.BitOr and isinstance(left.type, DictType | MapType):
+        return dict_making.merged(body, left, right, node)
     if kind is ast.Add and tuples.is_positional(left.type) and tuples.is_positional(right.type):
         return tuples.joined(left, right, span)
     left, right = tuples.alike(body, left, right, node)
@@ -180,6 +193,8 @@ def _equality(
         left, right = right, left
     a = expression(body, left)
     b = expression_hinted(body, right, a.type) if _needs_hint(right) else expression(body, right)
+    if "dict" in body.shape.resolver.features:
+        a, b = dict_reads.comparable(body, a, b, node)
     tuples.require_same_class(body, a, b, node)
     a, b = unify(body, texts.comparable(body, a, b), texts.comparable(body, b, a), node)
     if identity and not _is_interned(a.type):
@@ -228,12 +243,12 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
         ]
         return eager.after(body, late, construct.junction(Op.OR, tests, span))
     collection = tuples.as_sequence(body, expression(body, right), right)
+    if isinstance(collection.type, DictType | MapType):
+        return dict_reads.contains(body, collection, left)
     value = expression(body, left)
     match collection.type:
         case SetType(element) | SeqType(element) | BagType(element):
             return contains(body, collection, element, value, left, node)
-        case MapType():
-            body.fail(Code.TYPE, "a map has every key", node, "compare the value at the key")
     texts.require_no_string(body, node, collection)
     body.fail(Code.TYPE, f"{describe(collection.type)} is not a collection", right)
 
@@ -289,7 +304,7 @@ def ordered(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr
             body.fail(Code.ORDER, f"the nodes of {sort.name} have no order", node, advice)
         case NodeType():
             return Apply(BOOL, op, (a, b), span=span)
-        case RecordType():
+        case RecordType() if not isinstance(a.type, DictType):
             if not tuples.is_positional(a.type):
                 members.require_order(body, a.type, node)
             return tuples.order(body, op, a, b, node)

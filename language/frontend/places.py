@@ -19,8 +19,8 @@ from ..ir.nodes import (
     Stmt,
 )
 from ..ir.traps import place_name
-from ..ir.types import BagType, IntType, MapType, OptionType, SeqType, SetType, Type
-from . import construct, refusals
+from ..ir.types import BagType, DictType, IntType, MapType, OptionType, SeqType, SetType, Type
+from . import construct, dict_reads, refusals
 from .context import Body, Constant, SpecObject
 from .effects import ANYWHERE, own_effects
 from .expressions import (
@@ -85,6 +85,11 @@ def _variable(body: Body, found: SpecObject, name: str, node: ast.expr) -> Path:
 def _inner(body: Body, outer: Path, index: ast.expr, node: ast.expr) -> Path:
     span = body.span(node)
     match outer.type:
+        case DictType() as kind:
+            at = dict_reads.key_for(body, kind, index)
+            if isinstance(getattr(node, "ctx", None), ast.Store):
+                coerce(body, at, kind.key, index)  # for its errors
+            return Path(outer.var, (*outer.steps, Key(at, partial=True)), kind.value, span)
         case MapType(key, value):
             at = coerce(body, expression(body, index), key, index, place_name(outer))
             return Path(outer.var, (*outer.steps, Key(at)), value, span)

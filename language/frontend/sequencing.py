@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 from .. import declarations
 from ..diagnostics import Code
 from ..ir.nodes import Bind, Expr, Stmt
-from . import construct, statements
+from . import construct, dict_changes, dict_loops, statements
 from .aliases import may_be_live
 from .context import Body, Lost
 from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
@@ -36,7 +36,7 @@ def valued(body: Body, node: ast.expr) -> tuple[list[Stmt], Expr] | None:
 
 def _method(body: Body, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
     """Translate a method that changes a collection and returns a value."""
-    return statements.popped(body, node)
+    return dict_changes.valued(body, node) or statements.popped(body, node)
 
 
 def sequenced(body: Body, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
@@ -46,7 +46,9 @@ def sequenced(body: Body, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
         case ast.If() if effects_of(body, node.test):
             return order.branch(node)
         case ast.For() if effects_of(body, node.iter):
-            return edited(node, iter=order.pure(node.iter))
+            return dict_loops.by_key(body, edited(node, iter=order.pure(node.iter)))
+        case ast.For():
+            return dict_loops.by_key(body, node)
         case ast.Match() if effects_of(body, node.subject):
             return edited(node, subject=order.pure(node.subject))
         case ast.Return(value=ast.expr() as value) if effects_of(body, value):
@@ -174,6 +176,7 @@ class _Order:
             if not effects_of(self.body, value):
                 return node
             whole = isinstance(value, ast.Call) and not isinstance(targets[0], ast.Tuple | ast.List)
+            whole = whole and getattr(getattr(value, "func", None), "attr", "") != "setdefault"
             return edited(node, value=self.call(value) if whole else self.pure(value))
         stores = {Effect(n.id) for t in targets for n in ast.walk(t) if isinstance(n, ast.Name)}
         value = self.pure(value)
@@ -215,6 +218,8 @@ class _Order:
             case ast.NamedExpr(target, value):
                 self.emit(_store(target, value))
                 return edited(target, ctx=ast.Load())
+            case ast.Call(ast.Attribute(attr="setdefault"), [_, *_]):
+                return self._entry(node)
             case ast.Call():
                 made = self.call(node)
                 return self.saved(made) if own_effects(body, node) else made
@@ -238,6 +243,14 @@ class _Order:
             case ast.Lambda():
                 return node
         return self._with_operands(node, set())
+
+    def _entry(self, node: ast.Call) -> ast.expr:
+        """Emit `d.setdefault(k, v)`, and return the path `d[k]`."""
+        made: Any = self.call(node)
+        key, *others = made.args
+        key = key if isinstance(key, ast.Name | ast.Constant) else self.saved(key)
+        self.emit(located(ast.Expr(edited(made, args=[key, *others])), node))
+        return located(ast.Subscript(made.func.value, key, ast.Load()), node)
 
     def _short_circuit(self, node: ast.BoolOp) -> ast.expr:
         first, others = self.pure(node.values[0]), _others(node)

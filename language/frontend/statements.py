@@ -30,6 +30,7 @@ from . import (
     assertions,
     closures,
     construct,
+    dict_changes,
     eager,
     loops,
     optionals,
@@ -119,6 +120,8 @@ def _branch(
 
 def statement(body: Body, node: ast.stmt) -> list[Stmt]:
     """Translate one statement that does not jump."""
+    if (changes := dict_changes.statement(body, node)) is not None:
+        return changes
     match node:
         case ast.Pass() | ast.Expr(value=ast.Constant()):
             return []

@@ -7,11 +7,13 @@ from collections.abc import Callable
 from functools import lru_cache
 
 from ..diagnostics import Code
+from ..ir import dicts
 from ..ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import (
     BOOL,
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -75,6 +77,8 @@ def _truth(body: Body, value: Expr, node: ast.expr) -> Expr:
         case SetType() | SeqType() | BagType():
             pair = unify(body, construct.integer(0), construct.size(value, span), node)
             return construct.comparison(Op.LT, *pair, span)
+        case DictType():
+            return _truth(body, dicts.size(value, span), node)
         case MapType():
             return construct.truth(cardinality(kind.key) > 0, span)
         case OptionType(inner):

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from itertools import combinations
 
+from ..ir.dicts import dict_of, has_slots, most_keys
+from ..ir.room import Room, room_of
 from ..ir.types import (
     ANY_INT,
+    BOOL,
     INT,
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -38,6 +42,11 @@ def fits(source: Type, target: Type) -> bool:
             return fits(a, b)
         case _, OptionType(b):
             return fits(source, b)
+        case MapType(k, a), DictType():
+            return fits(dict_of(k, a), target)
+        case DictType(), DictType():
+            inside = fits(source.key, target.key) and fits(source.value, target.value)
+            return _related(source, target) and (source.capacity == 0 or inside)
         case RecordType(), RecordType() if pairs := paired(source, target):
             return all(fits(*pair) for pair in pairs)
         case EnumType("str"), EnumType("str"):
@@ -68,6 +77,8 @@ def join(a: Type, b: Type) -> Type | None:
             return _option(join(a, y))
         case EnumType("str"), EnumType("str"):
             return strings((*a.members, *b.members))
+        case (DictType(), _) | (_, DictType()):
+            return _dicts(a, b)
         case RecordType(), RecordType() if pairs := paired(a, b):
             items = [item for pair in pairs if (item := join(*pair)) is not None]
             return tuple_of(items) if len(items) == len(pairs) else None
@@ -86,6 +97,26 @@ def join(a: Type, b: Type) -> Type | None:
             inner = join(x, y)
             return None if inner is None else MapType(k, inner)
     return None
+
+
+def _related(a: DictType, b: DictType) -> bool:
+    return not (a.family and b.family) or (a.family, a.default) == (b.family, b.default)
+
+
+def _dicts(one: Type, other: Type) -> Type | None:
+    a, b = (dict_of(k.key, k.value) if isinstance(k, MapType) else k for k in (one, other))
+    if not (isinstance(a, DictType) and isinstance(b, DictType) and _related(a, b)):
+        return None
+    family = (a.family, a.default) if a.family else (b.family, b.default)
+    a, b = (b, a) if a.capacity == 0 else (a, b)
+    key = a.key if b.capacity == 0 else join(a.key, b.key)
+    value = a.value if b.capacity == 0 and b.value == BOOL else join(a.value, b.value)
+    if key is None or value is None:
+        return None
+    most = max(most_keys(a), most_keys(b))
+    room = room_of(b) or room_of(a)
+    capacity = None if has_slots(key) and most else Room(most, room.key) if room else most
+    return dict_of(key, value, capacity, *family)
 
 
 def _option(inner: Type | None) -> Type | None:
@@ -128,6 +159,9 @@ def describe(kind: Type) -> str:
             return name
         case NodeType(sort):
             return f"node of {sort.name}"
+        case DictType(key=key, value=value, family=family):
+            inside = "" if kind.capacity == 0 else f"[{describe(key)}, {describe(value)}]"
+            return (family or "dict") + inside
         case OptionType(inner):
             return f"{describe(inner)} | None"
         case RecordType("tuple", fields):

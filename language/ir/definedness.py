@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from itertools import islice
 
+from . import dicts
 from .nodes import (
     Apply,
     Bind,
@@ -112,6 +113,8 @@ class Known:
             case Apply(op=Op.RANGE, args=(first, last)):
                 more = ((self.plain(first), 0, name), (name, 1, self.plain(last)))
                 known = known._ordered(more)
+            case source if whole := dicts.owner_of(source):
+                known = known._is(dicts.slot(whole, name), "", True)
         return known if binder.condition is None else known.after(binder.condition, True)
 
     def bound(self, name: str, value: Expr) -> Known:
@@ -266,6 +269,8 @@ def has_value(expr: Apply, known: Known) -> bool:
             return fitting(known.plain(expr.args[0]), expr.args[0].type, expr.type, known)
         case Op.CHECK:
             return False
+        case Op.GET if dicts.is_item(expr):
+            return known.is_of(known.plain(dicts.slot(*expr.args)), "", True)
         case Op.AT:
             return _is_there(known.plain(expr.args[0]), known.plain(expr.args[1]), known)
     return True

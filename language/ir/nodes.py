@@ -190,9 +190,10 @@ Expr = Const | Local | Var | Apply | Comprehension | Do
 
 @dataclass(frozen=True)
 class Key:
-    """A step of a path: the value of a map at a key."""
+    """A step of a path: the value of a map at a key. `partial`: of a dict, not yet encoded."""
 
     key: Expr
+    partial: bool = field(default=False, repr=False)
 
 
 @dataclass(frozen=True)

@@ -11,6 +11,7 @@ from enum import Enum
 from typing import TypeVar
 from urllib.parse import unquote
 
+from .dicts import dict_of
 from .nodes import (
     Action,
     Apply,
@@ -278,6 +279,8 @@ class _Spec:
                 return NodeType(self.sorts[name])
             case "option", 1:
                 return OptionType(self.type(parts[0]))
+            case "dict", 2 | 3:
+                return dict_of(self.type(parts[0]), self.type(parts[1]), _capacity(parts[2:]))
             case "tuple", _:
                 return tuple_of(map(self.type, parts))
             case "str", _:

@@ -57,6 +57,7 @@ from .sexpr import Atom, Form, Node, form, quoted, write
 from .signatures import natural_fold_type, natural_type
 from .type_text import string_word, type_node
 from .types import (
+    STRUCTURAL,
     BoolType,
     EnumType,
     IntType,
@@ -96,7 +97,7 @@ def _definitions(spec: SpecIR) -> list[EnumType | RecordType]:
     """The named types that a spec itself uses: enumerations, then records, inner ones first."""
     own = dataclasses.replace(spec, refinements=()), *(one.mapping for one in spec.refinements)
     found = (k for k in types_of(own, inner_first=True) if isinstance(k, EnumType | RecordType))
-    named = (kind for kind in found if kind.name not in ("tuple", "str"))
+    named = (kind for kind in found if kind.name not in STRUCTURAL)
     return sorted(named, key=lambda kind: isinstance(kind, RecordType))
 
 

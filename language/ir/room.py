@@ -16,6 +16,7 @@ from .types import (
     INT,
     INT_MAX,
     BagType,
+    DictType,
     IntType,
     MapType,
     OptionType,
@@ -115,4 +116,9 @@ def room_of(kind: Type) -> Room | None:
 
 def is_open(kind: Type) -> bool:
     """True if a type has a part without declared bounds. Its values must never be enumerated."""
-    return any(part == INT or room_of(part) is not None for part in parts(kind))
+    return any(part == INT or room_of(part) is not None or _is_loose(part) for part in parts(kind))
+
+
+def _is_loose(kind: Type) -> bool:
+    """True for a dict whose encoding has values that are none of the dict."""
+    return isinstance(kind, DictType) and kind.capacity is not None

@@ -361,6 +361,8 @@ class Rounds:
             match step:
                 case Key(key):
                     self._read(key, known)
+                    if step.partial:
+                        self._fails.append(place.span)
                     if not inside:
                         keys.append(known.plain(key))
                 case Index(index):

@@ -13,6 +13,9 @@ from .walk import find
 ASSERTIONS = "assertions"
 """The name under which results and manifests list the assertions of a spec's steps."""
 
+NO_KEY, NO_ELEMENT = "key of ", "element of "
+"""Beginnings of the label of a NARROW that stands for a look-up in a collection."""
+
 _MESSAGES = {
     TrapKind.BOUND: "a value of {} leaves its declared bound",
     TrapKind.INDEX: "{} has no element at this index",
@@ -29,6 +32,11 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
     line = None if node.span is None else node.span.line
     if kind in (TrapKind.ASSERT, TrapKind.LIMIT):
         return failed_check(kind, subject, line)
+    if kind is TrapKind.NARROW and subject.startswith(NO_KEY):
+        subject = subject.removeprefix(NO_KEY)
+        return Trap(TrapKind.MISSING, subject, f"{subject} has no such key", line)
+    if kind is TrapKind.NARROW and subject.startswith(NO_ELEMENT):
+        kind, subject = TrapKind.MISSING, subject.removeprefix(NO_ELEMENT)
     return Trap(kind, subject, _MESSAGES[kind].format(subject), line)
 
 

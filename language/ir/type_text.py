@@ -9,6 +9,7 @@ from .sexpr import Atom, Node, form, quoted, write
 from .types import (
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -34,6 +35,8 @@ def type_node(kind: Type) -> Node:
             return Atom("bool")
         case IntType(low, high):
             return form("int", str(low), str(high))
+        case DictType(key=key, value=value, capacity=capacity):
+            return form("dict", type_node(key), type_node(value), *_optional(capacity))
         case RecordType("tuple", fields):
             return form("tuple", *(type_node(inner) for _, inner in fields))
         case EnumType("str", members):

@@ -77,6 +77,21 @@ class RecordType:
 
 
 @dataclass(frozen=True)
+class DictType(RecordType):
+    """A partial map. Its one field is the encoding, so engines treat it as a record (`dicts.py`).
+
+    `family` is "dict", "defaultdict" or "Counter", and empty in a hint. The last two give the plain
+    value `default` for an absent key. Only the front end and the reference read these.
+    """
+
+    key: Type = BoolType()
+    value: Type = BoolType()
+    capacity: int | None = None
+    family: str = "dict"
+    default: object = dataclasses.field(default=None, hash=False)
+
+
+@dataclass(frozen=True)
 class UnionType:
     """One of at least two records, sorted by name: that order is the canonical one."""
 
@@ -141,6 +156,9 @@ BOOL = BoolType()
 ANY_INT = IntType(INT_MIN, INT_MAX)
 INT = IntType(-(2**63 - 1), 2**63 - 1)
 """A stored `int` without bounds. Without -2**63, negation is total and None fits the same word."""
+
+STRUCTURAL = ("tuple", "str", "dict", "boxed_dict", "sparse_dict")
+"""The names that stand for many records or enumerations."""
 
 COUNTLESS = 2**4096
 """The largest `cardinality`."""
@@ -244,6 +262,11 @@ def is_subtype(source: Type, target: Type) -> bool:
             return all(is_subtype(*pair) for pair in pairs)
         case EnumType("str"), EnumType("str"):
             return set(source.members) <= set(target.members)
+        case DictType(), DictType():
+            roomy = source.key == target.key and _roomy(source.capacity, target.capacity)
+            return source.capacity == 0 or (roomy and is_subtype(source.value, target.value))
+        case MapType(), DictType(capacity=None):
+            return source.key == target.key and is_subtype(source.value, target.value)
         case RecordType(), UnionType():
             return source in target.variants
         case UnionType(), UnionType():

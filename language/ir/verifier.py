@@ -22,6 +22,7 @@ from .nodes import Action, Property, PropertyKind, Refinement, SpecIR
 from .signatures import INTERMEDIATE_MAX, fits
 from .types import (
     BOOL,
+    STRUCTURAL,
     BagType,
     BoolType,
     EnumType,
@@ -141,7 +142,7 @@ def _type_definitions(spec: SpecIR, report: ProblemSink) -> None:
     for kind in types_of(spec):
         for problem in _malformed(kind, spec.sorts):
             report(problem)
-        if isinstance(kind, EnumType | RecordType) and kind.name not in ("tuple", "str"):
+        if isinstance(kind, EnumType | RecordType) and kind.name not in STRUCTURAL:
             if named.setdefault(kind.name, kind) != kind:
                 report(f"two types are called {kind.name!r}")
             if not kind.name.isidentifier() or kind.name == "bool":

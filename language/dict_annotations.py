@@ -1,0 +1,85 @@
+"""The types of `dict`, `defaultdict` and `Counter`, from annotations and initial values."""
+
+from __future__ import annotations
+
+import typing
+from collections import Counter, abc, defaultdict
+from dataclasses import replace
+from typing import Any
+
+from . import annotations
+from .adopt import Each, Empty
+from .ir.dicts import dict_of, has_slots
+from .ir.room import parts
+from .ir.types import BagType, DictType, IntType, MapType, Type, cardinality, tuple_of
+
+ORIGINS = (dict, defaultdict, Counter, abc.Mapping, abc.MutableMapping)
+
+
+def resolved(
+    resolver: annotations.Resolver, annotation: Any, capacity: int | None, *, hint: bool
+) -> DictType:
+    """The type of a dict annotation. A mere hint leaves the family to the value."""
+    origin, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
+    arguments += (int,) * (origin is Counter)
+    if len(arguments) != 2:
+        advice = f"write {origin.__name__}[Node{'' if origin is Counter else ', int'}], say"
+        message = f"{origin.__name__} needs the types of its contents"
+        raise annotations.AnnotationError(message, advice)
+    key, value = map(resolver.resolve, arguments)
+    if any(isinstance(part, DictType | BagType) for part in parts(key)):
+        raise annotations.AnnotationError("a dict or Bag as a key", "write a tuple or a frozenset")
+    if any(isinstance(part, BagType) for part in parts(value)):
+        raise annotations.AnnotationError("a Bag inside a dict", "write Map[..., Bag[...]]")
+    kind = growing(resolver, key, value)
+    if capacity is not None and capacity < cardinality(key):
+        kind = dict_of(key, value, capacity)
+    if hint:
+        return _hinted(kind)
+    return replace(kind, spelled=origin.__name__)
+
+
+def growing(resolver: annotations.Resolver, key: Type, value: Type) -> DictType:
+    """The type of a dict that has no declared bound."""
+    resolver.features.add("dict")
+    room = None if has_slots(key) else resolver.room("dict", tuple_of((key, value)))
+    return dict_of(key, value, room)
+
+
+def _hinted(kind: DictType) -> DictType:
+    value = _hinted(kind.value) if isinstance(kind.value, DictType) else kind.value
+    return dict_of(kind.key, value, kind.capacity, "")
+
+
+def family_of(value: object) -> tuple[str, Any]:
+    """The family and the default of a Python dict."""
+    if isinstance(value, Counter):
+        return "Counter", 0
+    if not isinstance(value, defaultdict) or value.default_factory is None:
+        return "dict", None
+    try:
+        default, again = value.default_factory(), value.default_factory()
+    except Exception as error:  # noqa: BLE001 - whatever the factory raises
+        raise annotations.AnnotationError(f"the default cannot be made: {error}") from None
+    if default != again:
+        message = "the default of this defaultdict differs from call to call"
+        raise annotations.AnnotationError(message, "write `d.setdefault(key, value)` on a dict")
+    return "defaultdict", default
+
+
+def as_initial(kind: Type, value: object) -> Type:
+    """A variable's type with the families of its initial value, which decide as in Python."""
+    if not isinstance(kind, DictType | MapType):
+        return kind
+    family, default = family_of(value)
+    sample = value.value if isinstance(value, Each) else default
+    if sample is None and isinstance(value, abc.Mapping):
+        sample = next(iter(value.values()), None)
+    inner = as_initial(kind.value, sample)
+    if isinstance(kind, MapType):
+        return kind if inner is kind.value else replace(kind, value=inner)
+    if not isinstance(value, abc.Mapping) and kind.spelled == "Counter":
+        family, default = "Counter", 0
+    elif not isinstance(value, abc.Mapping) and kind.spelled == "defaultdict":
+        family, default = "defaultdict", 0 if isinstance(inner, IntType) else Empty()
+    return dict_of(kind.key, inner, kind.capacity, family, default)

@@ -1,0 +1,162 @@
+"""Collections and records that are constants of a module or of a spec class."""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+from collections import defaultdict, deque
+from collections.abc import Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from functools import reduce
+from typing import Any
+
+from ..annotations import AnnotationError
+from ..diagnostics import Code
+from ..dict_annotations import family_of
+from ..ir import dicts
+from ..ir.nodes import Apply, Expr, Op
+from ..ir.types import (
+    BOOL,
+    DictType,
+    IntType,
+    MapType,
+    OptionType,
+    SeqType,
+    SetType,
+    Type,
+    cardinality,
+    tuple_of,
+)
+from . import construct, expressions
+from .context import Body, Constant, SpecObject
+from .typing_rules import describe, join
+
+LARGEST = 1024
+"""Elements of a constant, at most."""
+
+COLLECTIONS = (Mapping, AbstractSet, list, tuple, deque, range)
+
+
+def is_table(value: object) -> bool:
+    """True for a collection or a record."""
+    record = dataclasses.is_dataclass(value) and not isinstance(value, type)
+    return record or isinstance(value, COLLECTIONS)
+
+
+def named(body: Body, node: ast.expr) -> Any:
+    """The constant collection or record that an expression names; None for anything else."""
+    found = expressions.meaning(body, node)
+    value = found.value if isinstance(found, Constant) else None
+    match node:
+        case ast.Attribute(value=ast.Name(id=owner), attr=name):
+            if isinstance(body.names.get(owner), SpecObject) and name not in body.shape.variables:
+                value = getattr(body.shape.spec, name, None)
+                value = None if name in body.shape.parameters else value
+    return value if value is not None and is_table(value) else None
+
+
+def refuse_change(body: Body, target: ast.expr) -> None:
+    """Refuse a change of a constant or of a part of one."""
+    root = target
+    while named(body, root) is None:
+        if not isinstance(root, ast.Subscript | ast.Attribute):
+            return
+        root = root.value
+    name = ast.unparse(root).rpartition(".")[2]
+    advice = f"make it a variable, with a type in the class body: `{name.lower()}: ... = ...`"
+    body.fail(Code.EFFECT, f"{name} is a constant: it is not part of the state", target, advice)
+
+
+def table(body: Body, value: Any, node: ast.expr, expected: Type | None = None) -> Expr:
+    """A constant as an expression."""
+    from .initial import plain_value
+
+    if isinstance(value, range) and value.step == 1 and len(value) > dicts.FEW:
+        ends = construct.integer(value.start), construct.integer(value.stop)
+        return Apply(SetType(IntType(value[0], value[-1])), Op.RANGE, ends, span=body.span(node))
+    if isinstance(value, Mapping) and isinstance(expected, MapType):
+        kind = MapType(expected.key, _common(body, list(value.values()), node, expected.value))
+        return plain_value(body, value, kind, node)
+    return plain_value(body, value, _common(body, [value], node, expected), node)
+
+
+def _common(body: Body, values: Sequence[Any], node: ast.expr, hint: Type | None) -> Type:
+    """The least type of some values. The hint is the type of none at all."""
+    if not values:
+        return hint or IntType(0, 0)
+    hint = hint.inner if isinstance(hint, OptionType) else hint
+    present = [value for value in values if value is not None]
+    if len(present) < len(values):
+        return OptionType(_common(body, present, node, hint or BOOL))
+    first = type(values[0])
+    alike = all(type(value) is first for value in values)
+    alike = alike or all(isinstance(value, AbstractSet) for value in values)
+    if alike and issubclass(first, COLLECTIONS) and not hasattr(first, "_fields"):
+        return _collection(body, values, node, hint)
+
+    def joined(one: Type, other: Type) -> Type:
+        found = None if isinstance(one, SeqType) else join(one, other)
+        if found is None:
+            message = f"this constant mixes {describe(one)} and {describe(other)}"
+            body.fail(Code.TYPE, message, node, "write a constant for each, or a NamedTuple")
+        return found
+
+    return reduce(joined, (_single(body, value, node) for value in values))
+
+
+def _single(body: Body, value: Any, node: ast.expr) -> Type:
+    if not is_table(value):
+        return expressions.constant(body, value, node).type
+    if isinstance(value, COLLECTIONS) and not hasattr(value, "_fields"):
+        return _collection(body, [value], node, None)
+    try:
+        return body.shape.resolver.resolve(type(value))
+    except AnnotationError as error:
+        body.fail(Code.TYPE, error.message, node, error.advice)
+
+
+def _collection(body: Body, values: Sequence[Any], node: ast.expr, hint: Type | None) -> Type:
+    first, most = values[0], max(map(len, values))
+    if most > LARGEST:
+        message = f"a constant with {most:,} elements"
+        body.fail(Code.SIZE, message, node, f"at most {LARGEST:,}: compute it in a helper")
+    if isinstance(first, defaultdict):
+        advice = "write a dict, and read it with `.get(key, default)`"
+        body.fail(Code.EFFECT, "reading a defaultdict changes it: it is no constant", node, advice)
+    if isinstance(first, tuple) and min(map(len, values)) == most and not isinstance(hint, SeqType):
+        return tuple_of(_common(body, column, node, None) for column in zip(*values, strict=True))
+    items = [item for value in values for item in value]
+    element = _common(body, items, node, getattr(hint, "element", None))
+    if isinstance(first, Mapping):
+        if not most:
+            return dicts.blank(*family_of(first))
+        inner = [item for value in values for item in value.values()]
+        held = _common(body, inner, node, hint.value if isinstance(hint, DictType) else None)
+        capacity = None if dicts.has_slots(element) else most
+        return dicts.dict_of(element, held, capacity, *family_of(first))
+    if isinstance(first, AbstractSet):
+        spelled = "frozenset" if isinstance(first, frozenset) else "set"
+        return SetType(element, None if cardinality(element) <= dicts.FEW else most, spelled)
+    return SeqType(element, most, "tuple" if isinstance(first, range) else type(first).__name__)
+
+
+def subscript(body: Body, node: ast.Subscript) -> Expr | None:
+    """`TABLE["name"]`, whose entries need no common type. None for any other subscript."""
+    if not isinstance(node.slice, ast.Constant):
+        return None
+    whole = named(body, node.value)
+    if isinstance(whole, Mapping) and whole.get(node.slice.value) is not None:
+        return expressions.constant(body, whole[node.slice.value], node)
+    return None
+
+
+def in_order(body: Body, node: ast.expr) -> Expr | None:
+    """The keys, values or items of a constant dict as a sequence. None for anything else."""
+    view, whole = "keys", node
+    match node:
+        case ast.Call(ast.Attribute(inner, "keys" | "values" | "items" as name), [], []):
+            view, whole = name, inner
+    value = named(body, whole)
+    if not isinstance(value, Mapping) or isinstance(value, defaultdict) or not value:
+        return None
+    return table(body, list(getattr(value, view)()), node)

@@ -1,0 +1,143 @@
+"""Dict types, and the operations on dicts before they are encoded.
+
+To engines a dict is a record with one field: for few possible keys a total map of options, else a
+set of pairs. The front end and the analyses use it like a map instead, with the operations below
+and `Key` steps in paths. `dict_encoding.py` replaces those as the last step of translation.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .nodes import Apply, Expr, Op, Span
+from .room import is_open
+from .types import (
+    BOOL,
+    DictType,
+    IntType,
+    MapType,
+    OptionType,
+    SetType,
+    Type,
+    cardinality,
+    tuple_of,
+)
+
+FEW = 64
+"""Possible keys, at most, of a dict that has a slot for each."""
+
+HELD = "held"
+SLOT, KNOWN, KEYS, COPY, ABSENT = "slot", "known", "keys", "copy", "absent"
+
+
+def has_slots(key: Type) -> bool:
+    """True if a dict with these keys needs no capacity."""
+    return not is_open(key) and cardinality(key) <= FEW
+
+
+def dict_of(
+    key: Type, value: Type, capacity: int | None = None, family: str = "dict", default: Any = None
+) -> DictType:
+    """The type of a dict, with its encoding."""
+    held: Type
+    if not has_slots(key):
+        capacity = cardinality(key) if capacity is None else capacity
+        name, held = "sparse_dict", SetType(tuple_of((key, value)), capacity)
+    elif isinstance(value, OptionType):
+        name, held = "boxed_dict", MapType(key, OptionType(tuple_of((value,))))
+    else:
+        name, held = "dict", MapType(key, OptionType(value))
+    return DictType(
+        name, ((HELD, held),), key=key, value=value, capacity=capacity, family=family,
+        default=default,
+    )  # fmt: skip
+
+
+def blank(family: str = "dict", default: Any = None) -> DictType:
+    """The type of `{}` before anything shows its keys and values."""
+    return dict_of(BOOL, BOOL, 0, family, default)
+
+
+def most_keys(kind: DictType | MapType) -> int:
+    """The largest size of a dict."""
+    capacity = kind.capacity if isinstance(kind, DictType) else None
+    return cardinality(kind.key) if capacity is None else capacity
+
+
+def type_of(whole: Expr) -> DictType:
+    """The type of an expression that is a dict."""
+    assert isinstance(whole.type, DictType)
+    return whole.type
+
+
+def empty(kind: DictType, span: Span | None = None) -> Expr:
+    """`{}`. With constant keys and values in turn as operands, it is a literal."""
+    return Apply(kind, Op.RECORD, span=span)
+
+
+def item(whole: Expr, key: Expr, label: str, span: Span | None) -> Expr:
+    """`whole[key]`. Here and below, the key need not be within the bounds of the key type."""
+    return Apply(type_of(whole).value, Op.GET, (whole, key), label=label, span=span)
+
+
+def known(whole: Expr, key: Expr) -> Expr:
+    """The value of a key that is certainly there."""
+    return Apply(type_of(whole).value, Op.GET, (whole, key), name=KNOWN, span=key.span)
+
+
+def slot(whole: Expr, key: Expr) -> Expr:
+    """An option that is None for an absent key. Only IS_NONE applies to it."""
+    return Apply(OptionType(BOOL), Op.GET, (whole, key), name=SLOT, span=key.span)
+
+
+def has(whole: Expr, key: Expr, span: Span | None = None) -> Expr:
+    """`key in whole`."""
+    return Apply(BOOL, Op.NOT, (Apply(BOOL, Op.IS_NONE, (slot(whole, key),)),), span=span)
+
+
+def keys(whole: Expr) -> Expr:
+    """The set of keys."""
+    kind = type_of(whole)
+    found = SetType(kind.key, None if has_slots(kind.key) else kind.capacity, "set")
+    return Apply(found, Op.FIELD, (whole,), name=KEYS, span=whole.span)
+
+
+def size(whole: Expr, span: Span | None = None) -> Expr:
+    """`len(whole)`."""
+    return Apply(IntType(0, int(most_keys(type_of(whole)))), Op.SIZE, (whole,), span=span)
+
+
+def copy(whole: Expr) -> Expr:
+    """The same value, which under CPython is a new object."""
+    return Apply(whole.type, Op.FIELD, (whole,), name=COPY, span=whole.span)
+
+
+def stored(whole: Expr, key: Expr, value: Expr, span: Span | None = None) -> Expr:
+    """The dict with one key set."""
+    return Apply(whole.type, Op.WITH, (whole, key, value), span=span)
+
+
+def absent(kind: Type) -> Expr:
+    """A stand-in for a value. Storing it removes the key, if that is there."""
+    return Apply(kind, Op.BAG, name=ABSENT)
+
+
+def is_absent(value: Expr) -> bool:
+    """True for `absent`."""
+    return isinstance(value, Apply) and value.op is Op.BAG and value.name == ABSENT
+
+
+def is_item(expr: object, family: str = "dict") -> bool:
+    """True for `item` of a dict of a family. That of a plain dict traps for an absent key."""
+    if not (isinstance(expr, Apply) and expr.op is Op.GET and not expr.name):
+        return False
+    kind = expr.args[0].type
+    return isinstance(kind, DictType) and kind.family == family
+
+
+def owner_of(source: Expr) -> Expr | None:
+    """The dict of which an expression is the `keys`."""
+    match source:
+        case Apply(op=Op.FIELD, name="keys", args=(whole,)) if isinstance(whole.type, DictType):
+            return whole
+    return None

@@ -1,0 +1,168 @@
+"""The live form of a `dict`, `defaultdict` or `Counter` in a state variable."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping, MutableMapping
+from typing import Any
+
+from .adopt import Destination, Each, Empty, Live, adopt, check, check_size, freeze, trap
+from .collections import Set
+from .domains import values_of
+from .frozen_dicts import CLASSES, FrozenDict
+from .ir.nodes import TrapKind
+from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType
+from .values import Value, order_key
+
+
+def checked(value: Any, place: Destination) -> FrozenDict:
+    """`adopt.check` for a dict."""
+    kind = place.type
+    assert isinstance(kind, DictType)
+    if isinstance(value, Each):
+        value = dict.fromkeys(values_of(kind.key, place.universe), value.value)
+    elif isinstance(value, Empty):
+        value = {}
+    if not hasattr(value, "items"):
+        raise TypeError(f"{place.subject}: {value!r} is not a dict")
+    keys, values = _places(place)
+    items = {check(key, keys): check(item, values) for key, item in value.items()}
+    check_size(len(items), kind.capacity, place.subject, "keys")
+    return CLASSES[kind.name].of(items)
+
+
+def _places(place: Destination) -> tuple[Destination, Destination]:
+    assert isinstance(place.type, DictType)
+    keys = place.of(place.type.key, f"a key of {place.subject}")
+    return keys, place.of(place.type.value, f"{place.subject}[]")
+
+
+def _advice(kind: DictType, subject: str) -> str:
+    guard = "test with `in`, or use `.get(key)`"
+    if "[" in subject or kind.capacity is not None:
+        return guard
+    value = _FIRST.get(type(kind.value), "...")
+    return f"to start with every key, write `= each({value})`; else {guard}"
+
+
+_FIRST = {OptionType: "None", IntType: "0", BoolType: "False", SetType: "set()", SeqType: "[]"}
+
+
+class Dict(Live, MutableMapping[Any, Any]):
+    """A dict that stores by value, keeps to its bounds, and has its keys in canonical order."""
+
+    __slots__ = ("_items", "_place")
+    _items: dict[Any, Any]
+    _place: Destination
+
+    def __init__(self, place: Destination, items: Any) -> None:
+        self._place = place
+        inner = _places(place)[1]
+        self._items = {key: adopt(item, inner) for key, item in checked(items, place).items()}
+
+    @property
+    def _type(self) -> DictType:
+        assert isinstance(self._place.type, DictType)
+        return self._place.type
+
+    def frozen(self) -> Value:
+        return CLASSES[self._type.name].of({k: freeze(v) for k, v in self._items.items()})
+
+    def __getitem__(self, key: Any) -> Any:
+        if key not in self and self._type.family == "Counter":
+            return 0
+        if key not in self and self._type.family == "defaultdict":
+            self[key] = self._type.default
+        return self._items[self._present(key)]
+
+    def _present(self, key: Any) -> Value:
+        if key not in self:
+            subject = self._place.subject
+            message = f"{subject} has no key {key!r} (KeyError); {_advice(self._type, subject)}"
+            trap(TrapKind.MISSING, subject, message)
+        return freeze(key)
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        keys, values = _places(self._place)
+        value, key = adopt(value, values), check(key, keys)
+        size = len(self._items) + (key not in self._items)
+        check_size(size, self._type.capacity, self._place.subject, "keys")
+        self._items[key] = value
+
+    def __delitem__(self, key: Any) -> None:
+        if key in self or self._type.family != "Counter":
+            self.pop(key)
+
+    def __contains__(self, key: object) -> bool:
+        return freeze(key) in self._items
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(sorted(self._items, key=order_key))
+
+    def __len__(self) -> int:
+        return len(self._items)
+
+    def keys(self) -> Any:
+        """The keys, as a set."""
+        return Set(self._items)
+
+    def items(self) -> Any:
+        """The keys with their values."""
+        return dict(self).items()
+
+    def get(self, key: Any, default: Any = None) -> Any:
+        """The value of a key, or the default. Nothing is stored."""
+        return self._items.get(freeze(key), default)
+
+    def pop(self, key: Any, *default: Any) -> Any:  # type: ignore[override]
+        """Remove a key and return its value. Without a default, an absent key is a trap."""
+        return self._items.pop(freeze(key) if default else self._present(key), *default)
+
+    def setdefault(self, key: Any, default: Any = None) -> Any:
+        """Store the default if the key is absent, and return the stored value."""
+        if key not in self:
+            self[key] = default
+        return self[key]
+
+    def update(self, other: Any = (), /, **named: Any) -> None:
+        """Store the items of a dict or some pairs. A Counter adds them up."""
+        if self._type.family == "Counter":
+            self._count(Counter(other, **named), 1)
+        else:
+            super().update(dict(other, **named))
+
+    def subtract(self, other: Iterable[Any]) -> None:
+        """Count elements down."""
+        self._count(Counter(other), -1)
+
+    def _count(self, counts: Mapping[Any, int], sign: int) -> None:
+        for key, count in counts.items():
+            self[key] += sign * count
+
+    def total(self) -> int:
+        """The sum of the counts."""
+        return sum(self._items.values())
+
+    def copy(self) -> dict[Any, Any]:
+        """A shallow copy that is Python's own."""
+        kind, inner = self._type, _places(self._place)[1]
+        if kind.family == "defaultdict":
+            return defaultdict(lambda: adopt(kind.default, inner), self)
+        return Counter(self) if kind.family == "Counter" else dict(self)
+
+    def __or__(self, other: Any) -> dict[Any, Any]:
+        return self.copy() | dict(other)
+
+    def __ror__(self, other: Any) -> dict[Any, Any]:
+        return {**other, **self}
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, Dict):
+            return self.copy() == other.copy()
+        return self.copy() == other
+
+    def __hash__(self) -> int:
+        return hash(self.frozen())
+
+    def __repr__(self) -> str:
+        return repr(dict(self))
