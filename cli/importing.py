@@ -10,6 +10,7 @@ from typing import Annotated
 
 from ..language.counting import counted
 from ..language.failures import UsageError
+from ..language.growing import with_room
 from ..language.plain import plain
 from ..traces import itf
 from ..traces.interchange.reading import read_foreign
@@ -53,7 +54,8 @@ def import_trace(path: Path, model: Model, settings: Settings, out: Path | None)
     foreign = read_foreign(path)
     instance = build(model, settings.parameters, settings.flaws)
     parameters = stored(instance.parameters)
-    trace = recognised(foreign, instance, TraceMeta(model.name, note=f"written by {foreign.tool}"))
+    meta = TraceMeta(model.name, note=f"written by {foreign.tool}")
+    trace = with_room(instance, lambda: recognised(foreign, instance, meta))
     words = ["quorate", "import", str(path), "--model", model.name]
     command = shlex.join([*words, *instance_options(settings, parameters)])
     trace = sign(trace, model, settings, parameters, command)

@@ -173,6 +173,7 @@ def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
     from ..checkers.errors import SpecProblem
     from ..language.diagnostics import SpecErrors
     from ..language.failures import UsageError
+    from ..language.ir.room import RoomLimitError
     from ..language.plain import plain
     from .testing import NotAsExpected
 
@@ -180,7 +181,7 @@ def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
         __tracebackhide__ = True
         try:
             return check(*args, **kwargs)
-        except (NotAsExpected, UsageError, SpecErrors, SpecProblem) as failure:
+        except (NotAsExpected, UsageError, SpecErrors, SpecProblem, RoomLimitError) as failure:
             told = str(failure)
         pytest.fail(plain(told), pytrace=False)  # here, or pytest shows the first exception too
 

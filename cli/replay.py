@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
-from typing import Annotated, Any
+from typing import Annotated, Any, TypeVar
 
 from ..language.counting import counted
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
+from ..language.growing import with_room
 from ..language.instance import Instance
 from ..traces import itf
 from ..traces.adapter import Adapter
@@ -33,6 +35,8 @@ from .status import Status, gravest, guarded, say, tell, unread
 
 _STUCK = ("always_possible", "deadlock")
 """Kinds of property that are violated by getting stuck."""
+
+R = TypeVar("R")
 
 
 @dataclass(frozen=True)
@@ -156,6 +160,17 @@ def _own(model: str, path: Path, anywhere: bool) -> Model:
 
 def run(loaded: Loaded, against: str | None) -> ReplayResult:
     """Replay on the spec and, where one is named, on an implementation. Raises UsageError."""
+    return with_room(loaded.instance, lambda: _run(loaded, against))
+
+
+def _correct(loaded: Loaded, work: Callable[[Instance], R]) -> R:
+    """Do some work on the trace's instance without flaws."""
+    correct = build(loaded.model, loaded.trace.meta.parameters, ())
+    correct.grow_like(loaded.instance)
+    return with_room(correct, lambda: work(correct))
+
+
+def _run(loaded: Loaded, against: str | None) -> ReplayResult:
     adapter, flaws = None, loaded.trace.meta.flaws
     if against is not None:
         adapter, flaws = implementation(loaded.model, against, flaws)
@@ -174,8 +189,8 @@ def run(loaded: Loaded, against: str | None) -> ReplayResult:
         if about.property_kind in _STUCK and result.outcome is Outcome.INCONCLUSIVE:
             return _gone_on(loaded, adapter, result)
         if about.flaws and result.outcome is Outcome.REPRODUCED:
-            correct = build(loaded.model, about.parameters, ()).evaluator()
-            return replace(result, blind=unproven(loaded.trace, result.shown, correct))
+            blind = partial(unproven, loaded.trace, result.shown)
+            return replace(result, blind=_correct(loaded, lambda one: blind(one.evaluator())))
         if about.flaws and result.outcome in PARTED:
             return replace(result, allowed=_allowed(loaded, result.step))
         return result
@@ -207,11 +222,12 @@ def _allowed(loaded: Loaded, step: int) -> bool:
     trace = loaded.trace
     if step >= len(trace):  # the one that has no next state
         return False
-    correct = build(loaded.model, trace.meta.parameters, ())
     way = Trace(
         trace.variables, trace.states[: step + 1], trace.labels[:step], TraceMeta(trace.meta.model)
     )
-    ended = replay(way, correct.reference(), ir=correct.ir, universe=correct.universe)
+    ended = _correct(
+        loaded, lambda one: replay(way, one.reference(), ir=one.ir, universe=one.universe)
+    )
     return ended.outcome is Outcome.REPRODUCED
 
 
@@ -219,7 +235,8 @@ def _gone_on(loaded: Loaded, adapter: Adapter, result: ReplayResult) -> ReplayRe
     """For a flaw that gets the design stuck, test that the correct code can continue."""
     trace = loaded.trace
     correct = build(loaded.model, trace.meta.parameters, ())
-    longer = goes_on(trace, correct.evaluator(), correct.ir)
+    correct.grow_like(loaded.instance)
+    longer = with_room(correct, lambda: goes_on(trace, correct.evaluator(), correct.ir))
     if longer is None:
         return result
     followed = follow(longer, adapter, ir=correct.ir, flaws=())
@@ -284,7 +301,7 @@ def files_of(given: Iterable[Path]) -> Iterator[Path]:
 
 
 def _decode(document: Document, instance: Instance) -> Trace:
-    return itf.decode(document, instance.ir, instance.universe)
+    return with_room(instance, lambda: itf.decode(document, instance.ir, instance.universe))
 
 
 _COLOURS = {Mark.GOOD: "green", Mark.BAD: "red", Mark.OPEN: "yellow"}

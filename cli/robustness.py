@@ -15,6 +15,7 @@ from pathlib import Path
 from ..checkers.confirmation import Confirmation
 from ..language.counting import counted
 from ..language.files import write_whole
+from ..language.growing import growing
 from ..language.instance import Instance
 from ..language.labels import Trap
 from ..traces import itf
@@ -46,7 +47,11 @@ def follow(model: Model, entry: RunEntry) -> tuple[Trace, Instance]:
 
     Raises TraceError where a step is not possible, InternalDisagreement where nothing is violated.
     """
-    instance = build(model, entry.parameters, entry.flaws)
+    return _scripted(build(model, entry.parameters, entry.flaws), model, entry)
+
+
+@growing
+def _scripted(instance: Instance, model: Model, entry: RunEntry) -> tuple[Trace, Instance]:
     item = next(one for one in instance.ir.properties if one.name == entry.violates)
     confirmation = Confirmation(instance, "by hand", (item,))
     run = confirmation.follow([lambda _: True])

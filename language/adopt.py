@@ -16,6 +16,7 @@ from .frozen import FrozenSeq, FrozenSet
 from .ir.nodes import TrapKind
 from .ir.room import exceeds
 from .ir.types import (
+    INT,
     BagType,
     BoolType,
     DictType,
@@ -158,7 +159,10 @@ def check(value: Any, place: Destination) -> Value:
         case IntType(low, high):
             if isinstance(value, int) and not isinstance(value, bool):
                 if not low <= value <= high:
-                    out_of_bound(place.subject, value, f"{low} .. {high}")
+                    bare = place.type == INT
+                    out_of_bound(
+                        place.subject, value, "int (64 bits)" if bare else f"{low} .. {high}"
+                    )
                 return value
         case EnumType("str", members):
             if isinstance(value, str):

@@ -19,7 +19,7 @@ from . import dict_annotations, records
 from .collections import Bag, Map, Nodes, Seq, Set
 from .declarations import AtMost, Between
 from .frozen_dicts import CLASSES
-from .ir.room import UNLIMITED, Room, Rooms, is_open, parts
+from .ir.room import UNLIMITED, Room, Rooms, is_open, is_wide, parts
 from .ir.types import (
     ANY_INT,
     BOOL,
@@ -431,6 +431,8 @@ def _one_of(variants: list[RecordType]) -> Type:
 
 def _outline(kind: Type) -> str:
     """A word for a type that is the same with any room."""
+    if is_wide(kind):
+        return "int"
     if isinstance(kind, RecordType):
         return f"({','.join(name for name, _ in kind.fields)})"
     return repr(kind) if isinstance(kind, IntType | EnumType | NodeType) else type(kind).__name__

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence, Sized
 from itertools import product
 
+from .ir.room import exceeds
 from .ir.types import (
     BagType,
     BoolType,
@@ -128,7 +129,7 @@ def _is_collection(value: object, kind: Type, universe: Universe) -> bool:
 
 
 def _at_most(items: Sized, capacity: int | None) -> bool:
-    return capacity is None or len(items) <= capacity
+    return not exceeds(len(items), capacity)
 
 
 def _options(inner: Type, universe: Universe) -> Iterator[Value]:
@@ -138,22 +139,26 @@ def _options(inner: Type, universe: Universe) -> Iterator[Value]:
 
 def _maps(key: Type, value: Type, universe: Universe) -> Iterator[Value]:
     keys = list(values_of(key, universe))
-    for values in product(list(values_of(value, universe)), repeat=len(keys)):
+    few, kinds = cardinality(value) <= LISTED, [value] * len(keys)
+    rows = product(values_of(value, universe), repeat=len(keys)) if few else _rows(kinds, universe)
+    for values in rows:
         yield FrozenMap(zip(keys, values, strict=True))
 
 
 def _sequences(element: Type, capacity: int, universe: Universe) -> Iterator[Value]:
+    yield ()  # the first value is available even if the elements are too many to list
     elements = list(values_of(element, universe))
-    for length in range(capacity + 1):
+    for length in range(1, capacity + 1):
         yield from product(elements, repeat=length)
 
 
 def _bags(
     element: Type, copies: int, capacity: int | None, universe: Universe
 ) -> Iterator[FrozenBag[Value]]:
+    yield FrozenBag()
     elements = list(values_of(element, universe))
     limit = len(elements) if capacity is None else capacity
-    return (FrozenBag(items) for items in _counts(elements, len(elements), copies, limit))
+    yield from (FrozenBag(one) for one in _counts(elements, len(elements), copies, limit) if one)
 
 
 def _counts(

@@ -15,7 +15,8 @@ from .frontend.source import Sources
 from .interpreter import Reference, property_mark
 from .ir.evaluator import Evaluator
 from .ir.nodes import SpecIR
-from .ir.room import Rooms
+from .ir.room import MOST_CELLS, OutOfRoom, RoomLimitError, Rooms, cells, has_room
+from .limited import Limited
 from .semantics import Semantics
 from .shape import DeclarationError, DeclarationErrors, Shape, flaws_of, shape_of
 from .spec import Spec, sizes
@@ -29,6 +30,8 @@ class _Origin:
     ir: SpecIR
     shape: Shape
     properties: Mapping[str, tuple[Callable[..., Any], type | None]]
+    again: Callable[[Rooms], Instance]
+    followed: bool
 
 
 @dataclass(frozen=True)
@@ -37,7 +40,7 @@ class Instance:
 
     `parameters` are as given and shown (node sets by size), without the flaws; `spec` is None where
     the IR did not come from a Python class. In the IR the parameters are literals; `assumptions`
-    are the conditions that they satisfy.
+    are the conditions that they satisfy. Only `grow` changes an instance.
     """
 
     spec: type[Spec] | None
@@ -47,7 +50,7 @@ class Instance:
     ir: SpecIR
     universe: Universe
     assumptions: tuple[Assumption, ...] = ()
-    _reference: Semantics | None = field(default=None, compare=False, repr=False)
+    _reference: Limited | None = field(default=None, compare=False, repr=False)
     _origin: _Origin | None = field(default=None, compare=False, repr=False)
 
     @classmethod
@@ -57,18 +60,51 @@ class Instance:
 
     def reference(self) -> Semantics:
         """The reference semantics: CPython on the author's class (or, from text, the evaluator)."""
-        return self._reference or self.evaluator()
+        return self._reference.needed if self._reference else self.evaluator()
 
     def evaluator(self) -> Semantics:
         """The semantics of the IR."""
         return Evaluator(self.ir, self.universe)
+
+    @property
+    def provisional(self) -> bool:
+        """True if something in the spec has provisional room."""
+        return self._origin is not None and bool(self._origin.shape.resolver.rooms.used)
+
+    def grow(self, short: OutOfRoom) -> None:
+        """Translate again with more provisional room. Raises RoomLimitError, SpecErrors.
+
+        The meaning stays the same. The change is in place, so that a caller of an engine can use
+        `ir` and `reference()` with the traces that it gets back.
+        """
+        origin = self._origin
+        if origin is None or origin.ir is not self.ir:
+            raise RoomLimitError(short)
+        grown = origin.again(origin.shape.resolver.rooms.grown(short, followed=origin.followed))
+        sizes = [cells(one.type) for one in grown.ir.variables if has_room(one.type)]
+        if not origin.followed and max(sizes, default=0) > MOST_CELLS:
+            raise RoomLimitError(short)
+        vars(self).update(vars(grown))
+
+    def grow_like(self, other: Instance) -> None:
+        """Take the provisional room of another instance of the spec, to work on its states."""
+        if self._origin and other._origin and other._origin.shape.resolver.rooms.sizes:
+            vars(self).update(vars(self._origin.again(other._origin.shape.resolver.rooms)))
+
+    def edited(self, edit: Callable[[SpecIR], SpecIR]) -> Instance:
+        """An instance with a changed IR, which keeps the change when it grows."""
+        ir, origin = edit(self.ir), None
+        if self._origin is not None and self._origin.ir is self.ir:
+            again = self._origin.again
+            origin = replace(self._origin, ir=ir, again=lambda rooms: again(rooms).edited(edit))
+        return replace(self, ir=ir, _reference=None, _origin=origin)
 
     def unfolded(self, sizes: Iterable[str]) -> SpecIR:
         """The IR with every use of these sizes still in it: `terms > 200` has not become False.
 
         IR from text, or edited IR, is returned as it is. Raises SpecErrors.
         """
-        if self._origin is None or self._origin.ir is not self.ir:
+        if self._origin is None or self._origin.ir is not self.ir or self._reference is None:
             return self.ir
         shape, sink = replace(self._origin.shape, unfolded=frozenset(sizes)), Diagnostics()
         ir = build_ir(shape, self._origin.properties, Sources(), sink, followed=True)
@@ -94,13 +130,37 @@ def instantiate(
     not searched for, so the parameters of actions may have any number of values. Raises UsageError
     for parameters or flaws that are not allowed, SpecErrors for a spec that is wrong.
     """
-    sources, sink = Sources(), Diagnostics()
+    given = dict(parameters or {}), flaws, dict(properties or {})
+    return _Request(spec, *given, followed, Sources()).translated(Rooms())
+
+
+@dataclass(frozen=True)
+class _Request:
+    """The arguments of `instantiate`, and the sources as they were then: files may change."""
+
+    spec: type[Spec]
+    parameters: Mapping[str, Any]
+    flaws: tuple[str, ...]
+    properties: Mapping[str, Callable[..., Any]]
+    followed: bool
+    sources: Sources
+
+    def translated(self, rooms: Rooms) -> Instance:
+        try:
+            return _translated(self, rooms)
+        except OutOfRoom as short:  # of an initial value or a constant
+            return self.translated(rooms.grown(short, followed=self.followed))
+
+
+def _translated(request: _Request, rooms: Rooms) -> Instance:
+    spec, flaws, followed = request.spec, request.flaws, request.followed
+    sources, sink = request.sources, Diagnostics()
     with _declarations(sources, sink):
         known = flaws_of(spec)
         _check_flaws(spec, known, flaws)
-        given = {**(parameters or {}), **dict.fromkeys(flaws, True)}
-        shape = shape_of(spec, given, Rooms())
-    found = _properties(shape, properties or {})
+        given = {**request.parameters, **dict.fromkeys(flaws, True)}
+        shape = shape_of(spec, given, rooms)
+    found = _properties(shape, request.properties)
     ir = build_ir(shape, found, sources, sink, followed=followed)
     sink.raise_if_any()
     shown = {n: v for n, v in sizes(shape.parameters).items() if n not in known}
@@ -119,8 +179,8 @@ def instantiate(
         ir,
         shape.universe,
         shape.assumptions,
-        reference,
-        _Origin(ir, shape, found),
+        Limited(reference, Evaluator(ir, shape.universe)),
+        _Origin(ir, shape, found, request.translated, followed),
     )
 
 

@@ -21,6 +21,7 @@ from .domains import is_value, values_of
 from .failures import Disabled, LeftOut
 from .frozen import NoSuchIndexError
 from .ir.nodes import Kind, TrapKind
+from .ir.room import is_open
 from .ir.types import Type, cardinality
 from .labels import Label, Transition, Trap, Trapped
 from .shape import Method, Shape
@@ -129,7 +130,7 @@ class Reference:
 
     def _tried(self, action: str, state: State) -> Iterable[tuple[Value, ...]]:
         kinds = [kind for _, kind in self._actions[action]]
-        if math.prod(map(cardinality, kinds)) > TRIED:
+        if math.prod(map(cardinality, kinds)) > TRIED or any(map(is_open, kinds)):
             return self._bindings(action, state)
         return product(*(list(values_of(kind, self._shape.universe)) for kind in kinds))
 

@@ -28,6 +28,7 @@ from enum import Enum
 from typing import Any
 
 from ..language.counting import counted
+from ..language.ir.room import exceeds
 from ..language.ir.types import (
     BagType,
     BoolType,
@@ -262,7 +263,7 @@ class ValueCodec:
             items = item
         else:
             items = payload(item, "#tup", where, "a sequence, [...]")
-        if kind.capacity is not None and len(items) > kind.capacity:
+        if kind.capacity is not None and exceeds(len(items), kind.capacity, where):
             raise TraceError(
                 f"{where}: at most {counted(kind.capacity, 'element')}, found {len(items)}"
             )

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
-from functools import cached_property, lru_cache
+from functools import cached_property, lru_cache, partial
 
+from ...language.growing import Growing
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind, PropertyKind
 from ...language.labels import Label, Trap, Trapped
@@ -46,7 +47,7 @@ class Ground:
         trusted: Collection[str | Kind] = (),
         roomy: Instance | None = None,
     ) -> None:
-        self._roomy = None if roomy is None else roomy.evaluator()
+        self._roomy = None if roomy is None else Growing(roomy, graph.instance)
         self.graph = graph
         self.moves = moves
         self.names = tuple(variable.name for variable in graph.instance.ir.variables)
@@ -60,8 +61,8 @@ class Ground:
         self.others = tuple(one for one in every if not {one.kind, one.action} & left_out)
 
     @cached_property
-    def _own(self) -> Semantics:
-        return self.graph.instance.evaluator()
+    def _own(self) -> Growing:
+        return Growing(self.graph.instance, self.graph.instance)
 
     def _state(self, number: int) -> Named:
         return dict(zip(self.names, self.graph.state(number), strict=True))
@@ -79,7 +80,7 @@ class Ground:
 
         The graph may end here, at a limit or a constraint, so the evaluator is asked.
         """
-        for one in crashed(self.graph.state(state), self._own):
+        for one in self._own(lambda own: list(crashed(self.graph.state(state), own))):
             yield dict(zip(self.names, one, strict=True))
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
@@ -89,13 +90,15 @@ class Ground:
         preserve the invariants: a number that they depend on is not a mere bound.
         """
         if self._roomy is not None:
-            for taken in self._roomy.taken(self.graph.state(state), label):
-                if not isinstance(taken.target, Trap) and self._keeps(state, taken.target):
+            for taken in self._roomy(lambda roomy: roomy.taken(self.graph.state(state), label)):
+                if not isinstance(taken.target, Trap) and self._own(
+                    partial(self._keeps, state, taken.target)
+                ):
                     yield dict(zip(self.names, taken.target, strict=True))
 
-    def _keeps(self, state: int, after: State) -> bool:
+    def _keeps(self, state: int, after: State, own: Semantics) -> bool:
         """False if a step breaks an invariant or a step property of this instance."""
-        before, holds = self.graph.state(state), self._own.holds
+        before, holds = self.graph.state(state), own.holds
         for one in self.graph.instance.ir.properties:
             with suppress(Trapped, LookupError):  # it has no value beyond the bounds
                 if one.kind is PropertyKind.STEP and not holds(one.name, before, after):

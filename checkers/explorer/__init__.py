@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
+from ..room import roomy
+
 if TYPE_CHECKING:
     from ...language.instance import Instance
     from ..result import CheckResult
@@ -22,6 +24,7 @@ def __getattr__(name: str) -> object:
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
+@roomy("explore")
 def explore(
     instance: Instance,
     *,

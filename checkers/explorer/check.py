@@ -13,6 +13,7 @@ from ...language.instance import Instance
 from ...language.ir.bounds import bounds_of
 from ...language.ir.evaluator import Evaluator
 from ...language.ir.nodes import For, Property, PropertyKind
+from ...language.ir.room import OutOfRoom
 from ...language.ir.traps import ASSERTIONS
 from ...language.ir.walk import parts_of
 from ...traces.trace import Trace
@@ -123,6 +124,10 @@ class Check:
             self._decide(reason)
             if reason is not Reason.INTERRUPTED:
                 self.upgrade.settle()
+        except OutOfRoom as short:
+            self._decide(Reason.MEMORY)
+            short.so_far = self._result(Reason.MEMORY)
+            raise
         finally:
             self.upgrade.close()
             self.search.crew.close()

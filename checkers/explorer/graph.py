@@ -8,21 +8,23 @@ are computed on demand.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 
 import numpy as np
 from numpy.typing import NDArray
 
+from ...language.growing import growing
 from ...language.instance import Instance
-from ...language.labels import Label, Trap
+from ...language.labels import Label, Trap, Trapped
 from ...language.values import State
 from ..errors import SpecProblem
 from .compiled import Compiled
 from .expansion import Expansion, Numbers, Rows, found_by
 from .labelled import Labelled
 from .native import NativeSpec
-from .search import Goals, Limits, Reason, Search, initial_states
+from .search import Found, Goals, Limits, Reason, Search, initial_states
 from .tiers import Upgrade
 
 _PART = 1 << 12  # states that are expanded before their successors are looked up
@@ -92,6 +94,7 @@ class Graph:
             yield take(self._rows[start : min(start + _PART, self.expanded)])[0]
 
 
+@growing
 def graph_of(
     instance: Instance, *, max_states: int | None = None, time_limit: float | None = None
 ) -> Graph:
@@ -108,12 +111,23 @@ def graph_of(
         if reason is Reason.INTERRUPTED:
             raise KeyboardInterrupt
         if reason is Reason.FOUND:
+            _require_room(compiled, search)
             raise _no_next_state(instance, compiled.native.traps[search.findings[0].number - 1])
         rows = found_by(search)
         return _expanded(instance, _Expansion(compiled, Labelled.of(instance)), rows, reason)
     finally:
         upgrade.close()
         search.crew.close()
+
+
+def _require_room(compiled: Compiled, search: Search) -> None:
+    """Raise OutOfRoom if a lack of provisional room is what stopped a search."""
+    evaluator, hit = compiled.instance.evaluator(), search.findings[0]
+    with suppress(Trapped):
+        if hit.kind is Found.INITIAL_TRAP:
+            evaluator.initial_states()
+        elif evaluator.allowed(state := compiled.unpack(hit.before)):
+            evaluator.successors(state)
 
 
 def _no_next_state(instance: Instance, trap: Trap) -> SpecProblem:

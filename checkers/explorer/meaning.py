@@ -28,6 +28,7 @@ from ...language.ir.nodes import (
     Var,
     Variable,
 )
+from ...language.ir.room import room_of
 from ...language.ir.types import EnumType, NodeType, RecordType, UnionType
 from .fingerprint import Writer
 
@@ -161,7 +162,7 @@ class _Structure(Writer):
             value if value is None or isinstance(value, int) else self.type(value)
             for value in _values(kind)
         ]
-        return f"{type(kind).__name__} {parts}"
+        return f"{type(kind).__name__} {parts}{' provisional' if room_of(kind) else ''}"
 
 
 def _values(kind: Any) -> list[Any]:

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 
 from ...language.counting import counted
 from ...language.diagnostics import SpecErrors
 from ...language.instance import Instance
-from ...language.ir.nodes import SpecIR
 from ..errors import InternalDisagreement, SpecProblem, UsageError
 from ..explorer import explore
 from ..explorer.rivals import Ground
@@ -97,18 +96,18 @@ def _judged(mistake: Mistake, order: Sequence[Expected]) -> Judged | None:
         hint = hint or NOTHING
         if expected.ground.alike(wrong):
             continue
-        noticed, changed = _noticed(expected, wrong)
+        noticed, changed = _noticed(expected, mistake)
         if noticed:
             return Judged(mistake.kind, place, noticed, expected.name)
         hint = f"{changed} in {expected.name}" if hint == NOTHING else hint
     return Judged(mistake.kind, place, (), hint=hint) if hint else None
 
 
-def _noticed(expected: Expected, wrong: SpecIR) -> tuple[tuple[str, ...], str]:
+def _noticed(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str]:
     """Return the checks that detect a change in an instance, and a hint at other changes."""
     try:
         seen = explore(
-            replace(expected.instance, ir=wrong, _reference=None),
+            expected.instance.edited(lambda ir: mistake.made_in(ir) or ir),
             properties=(*expected.properties, *expected.witnesses),
             symmetry=expected.symmetry,
             deadlock=expected.deadlock,

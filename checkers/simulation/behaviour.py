@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from ...language.growing import growing
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...language.ir.types import BagType, RecordType, SetType, UnionType
@@ -41,6 +42,7 @@ class Followed:
     reasons: tuple[str, ...] = ()
 
 
+@growing
 def follow(instance: Instance, start: Named, observed: Sequence[Observed]) -> Followed:
     """Find the run of a spec that shows the same states, event by event."""
     search = _Search(instance)

@@ -12,6 +12,7 @@ from ...language.instance import Instance
 from ...language.ir.bounds import bounds
 from ..explorer.compiled import chosen, names_of
 from ..result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
+from ..room import roomy
 from ..stateful.search import Budget, RandomSearch
 from ..stateful.stepper import BOUNDS, WITNESSES, Observation
 from ..stateful.walk import Walk
@@ -23,6 +24,7 @@ AGAIN = 1.0
 """Seconds spent looking for a shorter walk to the same violation."""
 
 
+@roomy(ENGINE)
 def walk(
     instance: Instance,
     *,
@@ -71,6 +73,7 @@ class _LongWalks(RandomSearch):
 
     def _violation(self, walk: Walk, finding: Observation) -> Violation:
         """Look for a shorter walk first: deleting steps takes time quadratic in the length."""
+        self.findings.require_room(walk, finding)
         self._found_after = time.perf_counter() - self.started
         deadline = time.perf_counter() + AGAIN
         while len(walk.states) > 2 and time.perf_counter() < deadline:

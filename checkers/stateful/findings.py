@@ -62,8 +62,14 @@ class Findings:
 
     def violated(self, walk: Walk, finding: Observation) -> Violation:
         """Shrink and confirm a failing run."""
+        self.require_room(walk, finding)
         shorter = shortened(walk, self._walker, lambda other: other.finding == finding)
         return self.confirmed(shorter, finding)
+
+    def require_room(self, walk: Walk, finding: Observation) -> None:
+        """Raise OutOfRoom if a run ended for lack of provisional room: it needs no shrinking."""
+        if finding.name == BOUNDS and finding.of_step:
+            self._confirmed.evaluator.successors(self._stepper.unpack(walk.states[-1]))
 
     def confirmed(self, walk: Walk, finding: Observation) -> Violation:
         """Confirm a failing run with the reference interpreter."""

@@ -11,7 +11,6 @@ Its reports name the actions, too, and a subclass can add rules.
 
 from __future__ import annotations
 
-import functools
 import sys
 import unittest
 import warnings
@@ -31,8 +30,9 @@ from hypothesis.stateful import (
 )
 
 from ...language.failures import UsageError
+from ...language.growing import with_room
 from ...language.instance import instantiate
-from ...language.ir.nodes import Action
+from ...language.ir.nodes import Action, SpecIR
 from ...language.ir.walk import has_choice
 from ...language.labels import Trap
 from ...language.spec import Spec
@@ -159,14 +159,18 @@ def state_machine(
     adapter = Direct(against) if isinstance(against, type) else against
     instance = instantiate(spec, parameters, flaws, properties)
 
-    @functools.cache
+    made: list[tuple[SpecIR, Subject]] = []
+
     def subject() -> Subject:
-        return Subject(instance, None if adapter is None else Against(adapter, flaws), folder)
+        if not made or made[0][0] is not instance.ir:  # it may have grown
+            code = None if adapter is None else Against(adapter, flaws)
+            made[:] = [(instance.ir, Subject(instance, code, folder))]
+        return made[0][1]
 
     members: dict[str, Any] = {"subject": staticmethod(subject), "__doc__": spec.__doc__}
     for number, action in enumerate(instance.ir.actions):
         members[f"rule_{action.name}"] = _rule(number, action)
-    starts = instance.evaluator().initial_states()
+    starts = with_room(instance, lambda: instance.evaluator().initial_states())
     for start in starts:
         if isinstance(start, Trap):
             raise UsageError(f"an initial state of {instance.name} has no value: {start.message}")
@@ -208,12 +212,12 @@ def _test_case(machine: type[SpecMachine]) -> type[unittest.TestCase]:
         settings = SETTINGS
 
         def runTest(self) -> None:  # noqa: N802 - as unittest calls it
-            subject = machine.subject()
+            test = partial(run_state_machine_as_test, machine, settings=self.settings)
             try:
-                run_state_machine_as_test(machine, settings=self.settings)
+                with_room(machine.subject().instance, test)
             except Found as found:
                 raise found.failure from None
-            poor = "; ".join(subject.reach().warnings)
+            poor = "; ".join(machine.subject().reach().warnings)
             if poor:
                 warnings.warn(f"{machine.__name__}: {poor}", PoorReach, stacklevel=2)
 

@@ -27,6 +27,7 @@ from ..result import (
     Violation,
     of_random_runs,
 )
+from ..room import roomy
 from .atlas import Atlas
 from .code import Valueless
 from .findings import ENGINE, Against, Findings
@@ -50,6 +51,7 @@ class Budget:
     seed: int = 0
 
 
+@roomy(ENGINE)
 def search(
     instance: Instance,
     *,

@@ -32,6 +32,7 @@ from ..result import (
     Verdict,
     Violation,
 )
+from ..room import roomy
 from . import bits
 from .bits import Bit
 from .interrupts import held
@@ -53,6 +54,7 @@ _KINDS = (
 _WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 
 
+@roomy(ENGINE)
 @held()
 def search(
     instance: Instance,

@@ -27,6 +27,7 @@ from ..result import (
     Verdict,
     Violation,
 )
+from ..room import roomy
 from . import bits, bmc
 from .conjuncts import Conjunct, conjuncts
 from .interrupts import held
@@ -40,6 +41,7 @@ SECONDS = 300.0
 """The time limit where none is given."""
 
 
+@roomy(ENGINE)
 @held()
 def prove(
     instance: Instance,

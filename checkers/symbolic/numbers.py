@@ -173,6 +173,8 @@ def times(first: Num, second: Num) -> Num:
 
 def modulo(first: Num, second: Num) -> Num:
     """The remainder, with the sign of the divisor as in Python; the divisor is not 0."""
+    if (shift := _shift(first, second)) is not None:
+        return Num(0, second.low - 1, z3.Extract(shift - 1, 0, first.term))
     most = max(abs(second.low), abs(second.high))
     interval = (0 if second.low >= 0 else 1 - most), (0 if second.high <= 0 else most - 1)
     signed = min(first.low, second.low) < 0
@@ -185,6 +187,14 @@ def modulo(first: Num, second: Num) -> Num:
     )
 
 
+def _shift(first: Num, second: Num) -> int | None:
+    """The exponent, if a long number is divided by a power of two: that needs no divider."""
+    size, divisor = width(first.low, first.high), second.term
+    if isinstance(first.term, int) or not isinstance(divisor, int) or divisor.bit_count() != 1:
+        return None
+    return divisor.bit_length() - 1 if size > 8 and 1 < divisor < 2**size else None
+
+
 def _signed_modulo(first: z3.BitVecRef, second: z3.BitVecRef) -> z3.BitVecRef:
     result: z3.BitVecRef = first % second  # Z3's bvsmod: the sign of the divisor
     return result
@@ -192,6 +202,12 @@ def _signed_modulo(first: z3.BitVecRef, second: z3.BitVecRef) -> z3.BitVecRef:
 
 def quotient(first: Num, second: Num) -> Num:
     """The quotient, rounded down as in Python; the divisor is not 0."""
+    if second.low == second.high == 1:
+        return first
+    if (shift := _shift(first, second)) is not None:
+        low, high = first.low >> shift, first.high >> shift
+        top = shift + width(low, high) - 1
+        return known(low) if low == high else Num(low, high, z3.Extract(top, shift, first.term))
     most = max(abs(first.low), abs(first.high))
     exact = minus(first, modulo(first, second))  # a multiple of the divisor
     signed = min(first.low, second.low, exact.low) < 0

@@ -12,6 +12,7 @@ from ...language.ir.nodes import (
     Var,
 )
 from ...language.ir.python import PythonWriter
+from ...language.ir.room import room_of
 from ...language.ir.signatures import max_size
 from ...language.ir.types import (
     BagType,
@@ -103,6 +104,7 @@ class Source(PythonWriter):
         if is_subtype(source, target):
             return text
         value = self.held(text)
+        slowly = f"coerced({value}, {self.constant(expr)}, {self.constant(self._meaning)})"
         match source, target:
             case IntType(), IntType(low, high):
                 wrong = f"not {low} <= {value} <= {high}"
@@ -111,8 +113,10 @@ class Source(PythonWriter):
             case (SeqType(inner), SeqType(wanted, capacity)) if is_subtype(inner, wanted):
                 wrong = f"len({value}) > {capacity}"
             case _:
-                return f"coerced({value}, {self.constant(expr)}, {self.constant(self._meaning)})"
+                return slowly
         with self.below(f"if {wrong}:"):
+            if room_of(target):  # raises OutOfRoom
+                self.write(slowly)
             self.write(self.trap(TrapKind.BOUND, expr))
         return value
 

@@ -23,6 +23,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ...language.flaws import with_flaws
+from ...language.growing import with_room
 from ...language.instance import Instance
 from ...language.ir.nodes import Action, Kind
 from ...language.ir.types import MapType, NodeType, RecordType, Type, UnionType
@@ -126,9 +127,15 @@ def read_log(
     lines: Iterable[str], name: str, instance: Instance, log_map: LogMap | None = None
 ) -> tuple[Event, ...]:
     """The events of a log. Raises TraceError, which names the log, the line and what is wrong."""
-    reader = _EventReader(instance, log_map or LogMap())
-    objects = _objects(lines, name)
-    return tuple(event for place, line in objects for event in reader.read(place, line))
+    if instance.provisional:
+        lines = list(lines)  # they may be read again
+
+    def read() -> tuple[Event, ...]:
+        reader = _EventReader(instance, log_map or LogMap())
+        objects = _objects(lines, name)
+        return tuple(event for place, line in objects for event in reader.read(place, line))
+
+    return with_room(instance, read)
 
 
 def _objects(lines: Iterable[str], name: str) -> Iterator[tuple[tuple[str, int], Line]]:

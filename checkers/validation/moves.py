@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from itertools import islice
 
 from ...language.counting import counted
-from ...language.ir.drawing import drawn_from
 from ...language.ir.expressions import Frame
 from ...language.ir.nodes import TrapKind
+from ...language.ir.room import is_open
 from ...language.ir.types import cardinality
 from ...language.labels import Trap
 from ...language.values import FrozenBag, State, Value
@@ -190,7 +190,7 @@ class Moves:
         names = [variable.name for variable in self.steps.ir.variables]
         found = self._bound(candidate, {}, dict(zip(names, state, strict=True)))
         depths = range(len(candidate.parameters))
-        if any(drawn_from(candidate.action, depth) is not None for depth in depths):
+        if any(self.steps.evaluator.source(candidate.action, depth) for depth in depths):
             yield from found
             return
         first = tuple(islice(found, FEW))
@@ -210,6 +210,8 @@ class Moves:
         values: Iterable[Value]
         if isinstance(told, Exact):
             values = (told.value,)
+        elif is_open(parameter.type) and self.steps.evaluator.source(action, depth) is None:
+            raise LimitReachedError(f"{action.name}: {parameter.name} has no bounds: log its value")
         else:
             frame = Frame(variables, None, bound)
             values = map(shared, self.steps.evaluator.candidates(action, depth, frame))

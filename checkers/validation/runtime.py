@@ -10,6 +10,7 @@ from ...language.domains import values_of
 from ...language.ir.changes import ChangeRefusedError, changed
 from ...language.ir.expressions import Expressions, OutOfBoundError
 from ...language.ir.nodes import Apply, Assign, Change, Mutate, TrapKind
+from ...language.ir.room import exceeds
 from ...language.ir.traps import trap_at
 from ...language.ir.types import BagType, SeqType, SetType, Type
 from ...language.labels import Trapped
@@ -86,7 +87,7 @@ def mutated(old: Value, node: Mutate, *args: Value) -> Value:
 def _longer(old: LongSeq, node: Mutate, args: tuple[Value, ...]) -> Value:
     assert isinstance(node.place.type, SeqType)
     match node.change:
-        case Change.APPEND if len(old) < node.place.type.capacity:
+        case Change.APPEND if not exceeds(len(old) + 1, node.place.type.capacity, node.place.var):
             return old.appended(args[0])
         case Change.APPEND:
             raise ChangeRefusedError(TrapKind.BOUND)
@@ -107,7 +108,7 @@ def _larger(old: LargeSet, node: Mutate, argument: Value) -> Value:
             return old
     for element in (argument,) if node.change is Change.ADD else argument:
         old = old.with_item(element, True)
-    if capacity is not None and len(old) > capacity:
+    if exceeds(len(old), capacity, node.place.var):
         raise ChangeRefusedError(TrapKind.BOUND)
     return old
 

@@ -29,6 +29,7 @@ from ...language.ir.nodes import (
     Stmt,
     Var,
 )
+from ...language.ir.room import room_of
 from ...language.ir.signatures import max_size
 from ...language.ir.types import BagType, SeqType, SetType, cardinality
 from ...language.ir.walk import locals_bound, parts_of, state_read, statements_of
@@ -131,7 +132,7 @@ def _room(variable: str, ir: SpecIR) -> float:
     kind = ir.variable(variable).type
     assert isinstance(kind, SetType)
     bounded = kind.capacity is not None and kind.capacity < cardinality(kind.element)
-    sizes: list[float] = [kind.capacity or 0] if bounded else [math.inf]
+    sizes: list[float] = [kind.capacity or 0] if bounded and not room_of(kind) else [math.inf]
     for action in ir.actions:
         for part in parts_of(action.body):
             match part:

@@ -5,14 +5,16 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum
 from itertools import product
 
 from ...language.domains import values_of
 from ...language.failures import UsageError
+from ...language.growing import growing as with_more_room
 from ...language.instance import Instance
 from ...language.ir.nodes import Action
+from ...language.ir.room import is_open
 from ...language.ir.types import cardinality
 from ...language.values import State, Universe
 from ...traces.log_map import LogMap
@@ -64,6 +66,7 @@ class Validation:
     """The orders, besides `order`, for which the log has data."""
 
 
+@with_more_room
 def validate(
     instance: Instance,
     events: Sequence[Event],
@@ -78,6 +81,7 @@ def validate(
     order that all events have. Raises UsageError.
     """
     limits, log_map = limits or Limits(), log_map or LogMap()
+    events = _current(events, instance)
     runs = Runs(events, chosen(events, order))
     told = {one.variable for event in events for one in event.told}
     untold = tuple(one.name for one in instance.ir.variables if one.name not in told)
@@ -110,6 +114,19 @@ def validate(
         limit,
         unused(events, runs.order),
     )
+
+
+def _current(events: Sequence[Event], instance: Instance) -> Sequence[Event]:
+    """The events with the instance's present actions, if it has grown since they were read."""
+    actions = {action.name: action for action in instance.ir.actions}
+    first = next((one.action for event in events for one in event.candidates), None)
+    if first is not None and first is actions.get(first.name):
+        return events
+
+    def renewed(steps: tuple[Candidate, ...]) -> tuple[Candidate, ...]:
+        return tuple(replace(one, action=actions.get(one.action.name, one.action)) for one in steps)
+
+    return [replace(e, candidates=renewed(e.candidates), before=renewed(e.before)) for e in events]
 
 
 def _reasons(search: Search, states: tuple[State, ...], stuck: Event) -> tuple[Reason, ...]:
@@ -161,7 +178,7 @@ def _unlogged(instance: Instance, log_map: LogMap) -> tuple[Action, ...]:
 def _spelled(action: Action, universe: Universe) -> Iterator[Candidate]:
     """An action with each binding of its parameters, where these are few; else with any."""
     kinds = [parameter.type for parameter in action.parameters]
-    if math.prod(map(cardinality, kinds)) > FEW:
+    if math.prod(map(cardinality, kinds)) > FEW or any(map(is_open, kinds)):
         yield Candidate(action, (None,) * len(kinds))
         return
     for binding in product(*(list(values_of(kind, universe)) for kind in kinds)):

@@ -14,7 +14,6 @@ from typing import Any, TypeVar
 from ..collections import Nodes
 from ..declarations import Mark
 from ..diagnostics import Code, Diagnostics
-from ..ir.drawing import to_try
 from ..ir.nodes import (
     Action,
     Apply,
@@ -41,6 +40,7 @@ from .dict_encoding import encoded
 from .initial import plain_value
 from .inlining import value_of, without_docstring
 from .methods import check_methods
+from .parameters import require_few_values
 from .refinement import refinement_mapping
 from .scopes import assigned_names
 from .source import Sources
@@ -48,8 +48,6 @@ from .statements import block
 
 R = TypeVar("R")
 ROUNDS = 8
-MOST_TRIED = 2**20
-"""Values of an action's parameters that engines run through in each state, at most."""
 
 FAULTS = frozenset({Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION})
 REPAIRS = frozenset({Kind.RESTART, Kind.HEAL})
@@ -127,9 +125,8 @@ class Builder:
             span = body.span(body.node)
             assert isinstance(method.mark.kind, Kind)
             made = Action(method.name, method.mark.kind, parameters, _live(statements), span)
-            if not self.followed and (count := to_try(made)) > MOST_TRIED:
-                advice = "use narrower types, or begin with `require(x in self....)` or `x == ...`"
-                body.fail(Code.SIZE, f"{count:,} values of the parameters", body.node, advice)
+            if not self.followed and not sink.all() and not _never(made):
+                require_few_values(body, made)
             return made
 
         return self.attempt(build)

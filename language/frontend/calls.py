@@ -32,7 +32,18 @@ from ..ir.types import (
 )
 from ..records import default_of
 from ..rows import is_record_class
-from . import construct, dict_making, dict_reads, eager, members, refusals, texts, tuples
+from . import (
+    arithmetic,
+    construct,
+    dict_making,
+    dict_reads,
+    eager,
+    members,
+    ranges,
+    refusals,
+    texts,
+    tuples,
+)
 from .comprehensions import as_sequence, as_set, fold_bool, fold_int, set_comprehension, source_of
 from .context import Body, Constant
 from .effects import is_helper
@@ -54,9 +65,6 @@ from .truths import bool_call
 from .typing_rules import describe, join
 
 Builtin = Callable[[Body, ast.Call, Type | None], Expr]
-
-LONGEST = 1_000_000
-"""Elements of a range, at most: engines step through one, and never lay it out."""
 
 
 def call(body: Body, node: ast.Call, expected: Type | None) -> Expr:
@@ -307,12 +315,7 @@ def _range(body: Body, node: ast.Call, expected: Type | None) -> Expr:
         body.fail(Code.SUBSET, "range(last) or range(first, last)", node)
     values = [int_expression(body, argument) for argument in node.args]
     first, last = values if len(values) == 2 else (construct.integer(0), values[0])
-    assert isinstance(first.type, IntType)
-    assert isinstance(last.type, IntType)
-    element = IntType(first.type.low, max(first.type.low, last.type.high - 1))
-    if element.high - element.low > LONGEST:
-        body.fail(Code.RANGE, f"the range may have more than {LONGEST:,} elements", node)
-    return Apply(SetType(element), Op.RANGE, (first, last), span=body.span(node))
+    return ranges.span_of(body, first, last, node)
 
 
 def _set(body: Body, node: ast.Call, expected: Type | None) -> Expr:
@@ -373,6 +376,7 @@ def _statement_only(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 
 _BUILTINS: list[tuple[Any, Builtin]] = [
     (bool, bool_call),
+    *arithmetic.BUILTINS,
     (len, _len),
     (any, _any),
     (all, _all),

@@ -13,10 +13,6 @@ from .typing_rules import most_elements
 LIMIT = INT.high
 
 
-class OutOfRange(Exception):
-    """An int expression whose value may leave what the engines compute with."""
-
-
 def integer(value: int, span: Span | None = None) -> Const:
     """An int literal."""
     return Const(IntType(value, value), value, span)

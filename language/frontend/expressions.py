@@ -15,6 +15,7 @@ from ..ir.nodes import Apply, Comprehension, Const, Expr, Fold, Local, Op, Var
 from ..ir.types import (
     ANY_INT,
     BOOL,
+    BoolType,
     DictType,
     EnumType,
     IntType,
@@ -217,12 +218,20 @@ def narrow_to(body: Body, expr: Expr, target: Type, node: ast.expr) -> Expr:
 def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
     """Translate an expression; `expected` is a hint for displays and None, not a demand."""
     if translator := _translators().get(type(node)):
-        return translator(body, node, expected)
+        value = translator(body, node, expected)
+        return _sized()(body, value) if isinstance(value.type, SetType) else value
     what = type(node).__name__
     advice = "docs/language.md lists what a spec may contain"
     if isinstance(node, ast.ListComp):
         advice = "count with `sum(test for x in xs)`, or make a set: `{... for x in xs}`"
     body.fail(Code.SUBSET, f"{SUBSET_NAMES.get(what, what)} is outside the language", node, advice)
+
+
+@cache
+def _sized() -> Callable[[Body, Expr], Expr]:
+    from .ranges import sized
+
+    return sized
 
 
 @cache
@@ -273,6 +282,8 @@ def constant(body: Body, value: Any, node: ast.expr, expected: Type | None = Non
         case Enum():
             kind = body.shape.resolver.resolve(type(value))
             return Const(kind, value.name, span)
+        case int() if abs(value) > construct.LIMIT:
+            body.fail(Code.RANGE, "this number does not fit in 64 bits", node)
         case int():
             return construct.integer(value, span)
         case str():
@@ -510,7 +521,10 @@ def int_expression(body: Body, node: ast.expr) -> Expr:
 
 
 def require_int(body: Body, expr: Expr, node: ast.expr) -> Expr:
-    """The expression, if it is an int."""
+    """The expression, if it is an int; a bool counts as 0 or 1."""
+    if isinstance(expr.type, BoolType):
+        unit = IntType(0, 1)
+        return construct.conditional(expr, Const(unit, 1), Const(unit, 0), body.span(node))
     if not isinstance(expr.type, IntType):
         advice = enumerations.apart(body, ANY_INT, expr.type)
         body.fail(Code.TYPE, f"an int is needed, this is {describe(expr.type)}", node, advice)

@@ -10,6 +10,7 @@ from typing import Any
 from ..adopt import Each, Empty
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, Op
+from ..ir.room import exceeds
 from ..ir.types import (
     BagType,
     DictType,
@@ -88,6 +89,7 @@ def _collection(
             body.fail(Code.ORDER, "a set has no order", node, "write `[...]`, or `sorted(...)`")
         items = sorted(items, key=repr)  # Hashes of strings differ from run to run.
     args = tuple(plain_value(body, item, element, node) for item in items)
+    exceeds(len(args), kind.capacity, "a constant")  # asks for more provisional room
     op = {SetType: Op.SET, SeqType: Op.SEQ, BagType: Op.BAG}[type(kind)]
     span = body.span(node)
     if isinstance(kind, SeqType):

@@ -34,12 +34,14 @@ from ..ir.types import (
     is_subtype,
 )
 from . import (
+    arithmetic,
     construct,
     dict_making,
     dict_reads,
     eager,
     enumerations,
     members,
+    ranges,
     refusals,
     texts,
     tuples,
@@ -53,7 +55,6 @@ from .expressions import (
     condition,
     expression,
     expression_hinted,
-    int_expression,
     is_none,
     meaning,
     translate,
@@ -64,13 +65,6 @@ from .narrowing import contradictory, learn
 from .typing_rules import describe, fits, join
 
 COMPARISONS = {ast.Lt: Op.LT, ast.LtE: Op.LE, ast.Gt: Op.LT, ast.GtE: Op.LE}
-ARITHMETIC = {
-    ast.Add: Op.ADD,
-    ast.Sub: Op.SUB,
-    ast.Mult: Op.MUL,
-    ast.FloorDiv: Op.FLOORDIV,
-    ast.Mod: Op.MOD,
-}
 SET_OPERATORS = {
     ast.BitOr: Op.UNION,
     ast.BitAnd: Op.INTERSECTION,
@@ -83,11 +77,7 @@ def unary(body: Body, node: ast.UnaryOp) -> Expr:
     match node.op:
         case ast.Not():
             return construct.negation(condition(body, node.operand), body.span(node))
-        case ast.USub():
-            return construct.arithmetic(
-                Op.NEG, [int_expression(body, node.operand)], body.span(node)
-            )
-    body.fail(Code.SUBSET, "this operator is outside the language", node)
+    return arithmetic.unary(body, node)
 
 
 def binary_operator(body: Body, node: ast.BinOp, expected: Type | None) -> Expr:
@@ -115,12 +105,8 @@ def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: as
     if kind is ast.Add and tuples.is_positional(left.type) and tuples.is_positional(right.type):
         return tuples.joined(left, right, span)
     left, right = tuples.alike(body, left, right, node)
-    if isinstance(left.type, IntType) and isinstance(right.type, IntType) and kind in ARITHMETIC:
-        try:
-            return construct.arithmetic(ARITHMETIC[kind], [left, right], span)
-        except construct.OutOfRange:
-            message = "the value may leave -2**62 .. 2**62"
-            body.fail(Code.RANGE, message, node, "bound the operands more tightly")
+    if arithmetic.is_number(left) and arithmetic.is_number(right):
+        return arithmetic.binary(body, operator, left, right, node)
     sets = isinstance(left.type, SetType) and isinstance(right.type, SetType)
     if sets and kind in SET_OPERATORS:
         return _set_operator(body, SET_OPERATORS[kind], left, right, node)
@@ -142,8 +128,7 @@ def _set_operator(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -
     assert isinstance(kind, SetType)
     if op is Op.UNION and kind.capacity is not None:
         kind = SetType(kind.element, 2 * kind.capacity)
-        left, right = coerce(body, left, kind, node), coerce(body, right, kind, node)
-    return Apply(kind, op, (left, right), span=body.span(node))
+    return ranges.sized(body, Apply(kind, op, (left, right), span=body.span(node)))
 
 
 def comparisons(body: Body, node: ast.Compare) -> Expr:
@@ -196,6 +181,8 @@ def _equality(
     if "dict" in body.shape.resolver.features:
         a, b = dict_reads.comparable(body, a, b, node)
     tuples.require_same_class(body, a, b, node)
+    if not identity and BOOL in (a.type, b.type) and a.type != b.type:
+        a, b = arithmetic.compared(body, a, b, node)
     a, b = unify(body, texts.comparable(body, a, b), texts.comparable(body, b, a), node)
     if identity and not _is_interned(a.type):
         message = f"`is` compares objects, and equal values of {describe(a.type)} may be two"
@@ -294,7 +281,7 @@ def _order(
 
 def ordered(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`left < right` or `left <= right`, of whatever has an order."""
-    a, b = unify(body, left, right, node)
+    a, b = unify(body, *arithmetic.compared(body, left, right, node), node)
     span = body.span(node)
     match a.type:
         case IntType():

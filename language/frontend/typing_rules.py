@@ -10,6 +10,7 @@ from ..ir.types import (
     ANY_INT,
     BOOL,
     INT,
+    INT_MAX,
     BagType,
     BoolType,
     DictType,
@@ -139,7 +140,7 @@ def most_elements(kind: Type) -> int:
     match kind:
         case SetType(element, capacity):
             size = cardinality(element)
-            return size if capacity is None else min(size, capacity)
+            return min(size, INT_MAX if capacity is None else capacity)
         case SeqType(_, capacity):
             return capacity
         case BagType(element, copies, capacity):

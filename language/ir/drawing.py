@@ -10,6 +10,8 @@ from collections.abc import Iterable, Iterator
 
 from .definedness import Known, defined
 from .nodes import Action, Apply, Expr, Local, Op, Parameter, Require, Stmt
+from .room import is_open
+from .supply import supply
 from .types import (
     BagType,
     IntType,
@@ -44,6 +46,9 @@ def drawn_from(action: Action, depth: int) -> Expr | None:
     All before that guard have a value. Where the collection has none, one of them is false.
     """
     source, parameter = required_source(action, depth), action.parameters[depth]
+    if source is None and is_open(parameter.type):
+        found = supply(action, depth)
+        return found and found.values
     if source is not None or cardinality(parameter.type) <= FEW:
         return source
     known = Known()

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from itertools import islice
 from typing import assert_never
@@ -21,6 +22,7 @@ from .drawing import drawn_from
 from .expressions import Expressions, Frame
 from .nodes import (
     Action,
+    Apply,
     Assign,
     Bind,
     Choose,
@@ -29,12 +31,15 @@ from .nodes import (
     If,
     Key,
     Mutate,
+    Op,
     Require,
     SpecIR,
     Stmt,
     TrapKind,
 )
-from .traps import trap_at
+from .room import MOST_STEPPED, RANGE, OutOfRoom, Room, exceeds, is_open
+from .supply import supply
+from .traps import place_name, trap_at
 from .types import IntType, RecordType
 from .walk import has_choice
 
@@ -170,6 +175,13 @@ class Evaluator:
             inner = {**bound, parameter.name: value}
             yield from self._bindings(action, depth + 1, inner, variables)
 
+    def source(self, action: Action, depth: int) -> Expr | None:
+        """The collection that a guard draws a parameter from, if any."""
+        place = action.name, depth
+        if place not in self._sources:
+            self._sources[place] = drawn_from(action, depth)
+        return self._sources[place]
+
     def candidates(self, action: Action, depth: int, frame: Frame) -> Iterator[Value]:
         """The values of a parameter for which the action may be enabled.
 
@@ -177,15 +189,19 @@ class Evaluator:
         value, only those: a type of messages may be too large to enumerate.
         """
         parameter = action.parameters[depth]
-        place = action.name, depth
-        if place not in self._sources:
-            self._sources[place] = drawn_from(action, depth)
-        source = self._sources[place]
+        source = self.source(action, depth)
         if source is None:
             return values_of(parameter.type, self.universe)
         try:
+            if isinstance(source, Apply) and source.op is Op.RANGE:
+                first, last = (self._value(end, frame) for end in source.args)
+                exceeds(last - first, Room(MOST_STEPPED, RANGE), f"{RANGE} of {parameter.name}")
             elements = self._value(source, frame)
         except Trapped:
+            supplied = supply(action, depth) if is_open(parameter.type) else None
+            with suppress(Trapped):
+                if supplied and supplied.probe:
+                    return iter([self._value(supplied.probe, frame)])
             # The guard itself ends the run, or one before it: one binding is enough to say so.
             return islice(values_of(parameter.type, self.universe), 1)
         found = set(elements)
@@ -312,6 +328,8 @@ class Evaluator:
             args = [self._value(arg, frame) for arg in stmt.args]
             try:
                 new = changed(stmt.change, place.type, current, args)
+            except OutOfRoom as short:
+                raise OutOfRoom(short.room, short.needed, place_name(place)) from None
             except ChangeRefusedError as refused:
                 raise Trapped(trap_at(refused.kind, stmt)) from None
         for holder, where in reversed(holders):

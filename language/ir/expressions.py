@@ -30,7 +30,7 @@ from .nodes import (
     TrapKind,
     Var,
 )
-from .room import exceeds
+from .room import OutOfRoom, exceeds
 from .traps import trap_at
 from .types import (
     BagType,
@@ -191,6 +191,9 @@ class Expressions:
             case Op.COERCE:
                 try:
                     return self.coerced(args[0], expr.args[0].type, expr.type)
+                except OutOfRoom as short:
+                    subject = trap_at(TrapKind.BOUND, expr).subject
+                    raise OutOfRoom(short.room, short.needed, subject) from None
                 except OutOfBoundError:
                     raise Trapped(trap_at(TrapKind.BOUND, expr)) from None
             case Op.RECORD:

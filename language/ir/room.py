@@ -25,10 +25,23 @@ from .types import (
     SetType,
     Type,
     UnionType,
+    cardinality,
 )
 
 FIRST = 4
 """Elements that a collection has room for at first."""
+
+MOST = 1024
+"""Elements that a collection gets room for, at most."""
+
+MOST_STEPPED = 2**20
+"""The same for what is never laid out in memory: ranges, and collections in a log's validation."""
+
+MOST_CELLS = 2**14
+"""Scalars in a variable with provisional room, at most. Compiled code has copies on its stack."""
+
+RANGE = "the range"
+"""The key of the room of ranges."""
 
 
 class Room(int):
@@ -56,6 +69,9 @@ class OutOfRoom(BaseException):
     Not an `Exception`: it passes through the handlers that blame a failure on a spec or an adapter.
     """
 
+    so_far: object = None
+    """An engine's inconclusive result, in case there is no more room."""
+
     def __init__(self, room: Room, needed: int, subject: str = "") -> None:
         super().__init__(room, needed, subject)
         self.room = room
@@ -63,7 +79,19 @@ class OutOfRoom(BaseException):
         self.subject = subject
 
     def __str__(self) -> str:
-        return f"{self.subject or self.room.key} outgrows the room for {self.room:,} elements"
+        return f"{self.subject or 'a collection'} grows to {self.needed:,} elements"
+
+
+class RoomLimitError(Exception):
+    """More room is needed than can be given: the answer is inconclusive."""
+
+    def __init__(self, short: OutOfRoom, why: str = "") -> None:
+        super().__init__(short, why)
+        self.so_far = short.so_far
+
+    def __str__(self) -> str:
+        advice = "there is no room for more: limit it with `within(...)` or a @constraint"
+        return f"{self.args[0]}; {self.args[1] or advice}"
 
 
 @dataclass(frozen=True)
@@ -72,10 +100,23 @@ class Rooms:
 
     sizes: Mapping[str, int] = field(default_factory=dict)
     least: int = FIRST
+    used: set[str] = field(default_factory=set, compare=False)
 
     def of(self, key: str) -> Room:
         """The room for a key."""
+        self.used.add(key)
         return Room(max(self.least, self.sizes.get(key, 0)), key)
+
+    def grown(self, short: OutOfRoom, *, followed: bool = False) -> Rooms:
+        """More room for the key that ran out of it. Raises RoomLimitError."""
+        key = short.room.key
+        now = self.of(key)
+        most = MOST_STEPPED if followed or key == RANGE else MOST
+        if now >= most or short.needed > most:
+            raise RoomLimitError(short)
+        # Spare room costs memory in every state, and each attempt costs a compilation.
+        size = max(short.needed, now * (2 if now < 64 else 4))
+        return Rooms({**self.sizes, key: min(most, size)}, self.least)
 
 
 UNLIMITED = Rooms(least=INT_MAX)
@@ -122,3 +163,29 @@ def is_open(kind: Type) -> bool:
 def _is_loose(kind: Type) -> bool:
     """True for a dict whose encoding has values that are none of the dict."""
     return isinstance(kind, DictType) and kind.capacity is not None
+
+
+def has_room(kind: Type) -> bool:
+    """True if any part of a type has provisional room."""
+    return any(room_of(part) is not None for part in parts(kind))
+
+
+def is_wide(kind: Type) -> bool:
+    """True for a bare `int`, and for most results of arithmetic on one."""
+    return isinstance(kind, IntType) and kind.high - kind.low > 2**32
+
+
+def cells(kind: Type) -> int:
+    """An estimate of the scalars in the largest value of a type."""
+    match kind:
+        case OptionType(inner):
+            return cells(inner)
+        case SetType() | SeqType() | BagType():
+            return (kind.capacity or 1) * cells(kind.element)
+        case MapType(key, value):
+            return cardinality(key) * cells(value)
+        case RecordType(_, fields):
+            return sum(cells(inner) for _, inner in fields)
+        case UnionType(variants):
+            return max(map(cells, variants))
+    return 1

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ..labels import Trap
 from .nodes import Apply, Assign, Comprehension, Expr, Index, Key, Mutate, Op, Path, TrapKind, Var
+from .types import INT, IntType, is_subtype
 from .walk import find
 
 ASSERTIONS = "assertions"
@@ -26,6 +27,17 @@ _MESSAGES = {
 }
 
 
+OVERFLOW = "a 64-bit int"
+NEGATIVE = "an exponent or a shift count"
+LIMITS = (OVERFLOW, NEGATIVE)
+"""The subjects of the traps of arithmetic that the reference leaves to the evaluator."""
+
+
+def may_overflow(expr: Expr) -> bool:
+    """True if the exact result of an operation may be beyond `INT`."""
+    return isinstance(expr.type, IntType) and not is_subtype(expr.type, INT)
+
+
 def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Trap:
     """The trap of a kind raised at a node."""
     subject = _subject(kind, node)
@@ -37,6 +49,13 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
         return Trap(TrapKind.MISSING, subject, f"{subject} has no such key", line)
     if kind is TrapKind.NARROW and subject.startswith(NO_ELEMENT):
         kind, subject = TrapKind.MISSING, subject.removeprefix(NO_ELEMENT)
+    if isinstance(node, Apply) and node.op is Op.COERCE:
+        where = "" if line is None else f" in line {line}"
+        if subject == NEGATIVE:
+            return Trap(kind, NEGATIVE, f"{NEGATIVE}{where} is negative", line)
+        if may_overflow(node.args[0]):
+            what = f"arithmetic on {name}" if (name := _name(node)) else "arithmetic"
+            return Trap(kind, OVERFLOW, f"{what}{where} leaves 64 bits", line)
     return Trap(kind, subject, _MESSAGES[kind].format(subject), line)
 
 

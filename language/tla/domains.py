@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import assert_never
 
 from ..ir.types import (
+    INT,
     BagType,
     BoolType,
     EnumType,
@@ -60,6 +61,8 @@ def values(words: Vocabulary, kind: Type) -> Term:
     match kind:
         case BoolType():
             return Name("BOOLEAN")
+        case IntType() if kind == INT:
+            return Name("Int")
         case IntType(low, high):
             if low >= -LARGEST and high <= LARGEST:
                 return Infix("..", _number(low), _number(high))
@@ -71,7 +74,7 @@ def values(words: Vocabulary, kind: Type) -> Term:
             return Name(words.sorts[sort.name])
         case OptionType(inner):
             all_inner = values(words, inner)
-            if isinstance(inner, IntType) and cardinality(inner) > _MOST_LISTED:
+            if isinstance(inner, IntType) and inner != INT and cardinality(inner) > _MOST_LISTED:
                 all_inner = _between(words, inner.low, inner.high)  # TLC would list `0 .. n`
             return Infix("\\cup", all_inner, Listed("{", (NONE,), "}"))
         case RecordType(name, fields):

@@ -6,8 +6,9 @@ import textwrap
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
-from ..ir.drawing import required_source
+from ..ir.drawing import drawn_from, required_source
 from ..ir.nodes import Action, Binder, Property, PropertyKind, Refinement, SpecIR
+from ..ir.room import is_open
 from ..ir.signatures import element_type
 from ..ir.types import RecordType, Sort, UnionType
 from ..values import singular
@@ -202,7 +203,7 @@ class _Writer:
     def _candidates(self, action: Action, depth: int, scope: Scope) -> Term:
         """The set that a parameter ranges over. Its whole type may be too large to try."""
         parameter = action.parameters[depth]
-        source = required_source(action, depth)
+        source = (drawn_from if is_open(parameter.type) else required_source)(action, depth)
         if source is None:
             return values(self.words, parameter.type)
         binder = Binder(parameter.name, element_type(source.type), source)

@@ -245,10 +245,16 @@ class TooMany(Spec):
 
 @pytest.mark.parametrize(
     ("spec", "line"),
-    [(TooLarge, "t = t + t"), (TooLong, "for _ in range"), (TooMany, "t = t | {n * 1000}")],
+    [(TooLong, "for _ in range"), (TooMany, "t = t | {n * 1000}")],
 )
 def test_what_has_no_room_is_refused_on_its_line(spec: type[Spec], line: str) -> None:
     with pytest.raises(SpecErrors) as error:
         explore(instantiate(spec, {}))
     assert line in str(error.value)
     assert "= help:" in str(error.value)
+
+
+def test_a_local_that_leaves_64_bits_is_an_error_with_a_trace() -> None:
+    (violation,) = explore(instantiate(TooLarge, {})).violations
+    assert violation.trace is not None
+    assert "leaves 64 bits" in violation.message

@@ -25,6 +25,7 @@ from typing import Any
 from ...language.counting import counted
 from ...language.domains import values_of
 from ...language.ir.nodes import SpecIR
+from ...language.ir.room import exceeds
 from ...language.ir.types import (
     BagType,
     BoolType,
@@ -409,6 +410,6 @@ def _items(item: Json, where: str, *, sequence: bool = False) -> list[Json]:
 
 def _few(values: Collection[Value], capacity: int | None, where: str) -> Any:
     """The values, if there are not too many; raises TraceError."""
-    if capacity is not None and len(values) > capacity:
+    if capacity is not None and exceeds(len(values), capacity, where):
         raise TraceError(f"{where}: at most {counted(capacity, 'element')}, found {len(values)}")
     return values

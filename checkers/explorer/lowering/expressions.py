@@ -24,6 +24,7 @@ from ....language.ir.nodes import (
     Var,
 )
 from ....language.ir.signatures import max_size
+from ....language.ir.traps import may_overflow
 from ....language.ir.type_text import shown
 from ....language.ir.types import (
     BOOL,
@@ -38,7 +39,7 @@ from ....language.ir.types import (
     cardinality,
 )
 from ..layout import Array, Bits, Layout, LayoutError, Scalar, enumerable, layout_of
-from . import collections, sequences, shapes
+from . import collections, numbers, sequences, shapes
 from .access import (
     Location,
     Value,
@@ -332,37 +333,7 @@ def _apply(cx: Context, expr: Apply) -> Value:
 
 
 def _arithmetic(cx: Context, expr: Apply) -> Value:
-    fn = cx.fn
-    layout = layout_of(expr.type)
-    numbers = [word_of(cx, arg) for arg in expr.args]
-    match expr.op:
-        case Op.NEG:
-            return Value(layout, fn.sub(0, numbers[0]))
-        case Op.MIN | Op.MAX:
-            first, second = numbers
-            smaller = fn.compare("sle", first, second)
-            pair = (first, second) if expr.op is Op.MIN else (second, first)
-            return Value(layout, fn.select(smaller, *pair))
-    return Value(layout, fn.op(expr.op.value, *numbers))
-
-
-def _division(cx: Context, expr: Apply) -> Value:
-    fn = cx.fn
-    left, right = (word_of(cx, arg) for arg in expr.args)
-    fn.when(fn.compare("eq", right, 0), cx.refuse(TrapKind.DIVISION, expr))
-    kinds = [arg.type for arg in expr.args]
-    layout = layout_of(expr.type)
-    if all(isinstance(kind, IntType) and kind.low >= 0 for kind in kinds) and right != 0:
-        name = "udiv" if expr.op is Op.FLOORDIV else "urem"
-        return Value(layout, fn.op(name, left, right))
-    quotient = fn.division("sdiv", left, right)
-    rest = fn.sub(left, fn.mul(quotient, right))
-    # Machines round to zero, Python rounds down.
-    opposite = fn.compare("slt", fn.op("xor", rest, right), 0)
-    off = fn.both(fn.compare("ne", rest, 0), opposite)
-    if expr.op is Op.FLOORDIV:
-        return Value(layout, fn.sub(quotient, fn.word(off)))
-    return Value(layout, fn.add(rest, fn.select(off, right, 0)))
+    return numbers.arithmetic(cx, expr, [word_of(cx, arg) for arg in expr.args])
 
 
 def _field(cx: Context, expr: Apply) -> Value:
@@ -505,7 +476,7 @@ def _copies(cx: Context, expr: Apply) -> Value:
 
 _OPERATORS: dict[Op, Callable[[Context, Apply], Value]] = {
     **dict.fromkeys((Op.ADD, Op.SUB, Op.MUL, Op.NEG, Op.MIN, Op.MAX), _arithmetic),
-    **dict.fromkeys((Op.FLOORDIV, Op.MOD), _division),
+    **dict.fromkeys((Op.FLOORDIV, Op.MOD), _arithmetic),
     **dict.fromkeys((Op.SET, Op.BAG, Op.SEQ), _literal),
     **dict.fromkeys((Op.UNION, Op.INTERSECTION, Op.DIFFERENCE), _set_operator),
     **dict.fromkeys((Op.TAKE, Op.DROP), _slice),
@@ -624,6 +595,11 @@ def _sum(cx: Context, expr: Comprehension) -> Value:
         return Value(layout_of(expr.type), collections.size(fn, counted))
     total = fn.slot()
     fn.store(total, 0)
+    if may_overflow(expr):
+        high = fn.slot()
+        fn.store(high, 0)
+        over(cx, expr.binders, lambda: numbers.add_to(cx, total, high, word_of(cx, expr.body)))
+        return numbers.fitted(cx, expr, fn.load(total), fn.load(high))
 
     def tally() -> None:
         number = word_of(cx, expr.body)

@@ -11,7 +11,14 @@ from typing import cast
 
 from ....language.ir.bounds import bounds, bounds_of
 from ....language.ir.definedness import Known, defined
-from ....language.ir.drawing import drawn, element_of, guards, membership
+from ....language.ir.drawing import (
+    drawn,
+    drawn_from,
+    element_of,
+    guards,
+    membership,
+    required_source,
+)
 from ....language.ir.nodes import (
     Action,
     Apply,
@@ -25,8 +32,10 @@ from ....language.ir.nodes import (
     SpecIR,
     Stmt,
 )
+from ....language.ir.room import is_open
 from ....language.ir.types import (
     BOOL,
+    INT,
     IntType,
     RecordType,
     SeqType,
@@ -36,11 +45,20 @@ from ....language.ir.types import (
 )
 from ....language.ir.walk import has_choice, locals_read, state_written
 from ..control import LEAVE_OUT
-from ..layout import DENSE_LIMIT, Bits, StateLayout, layout_of
+from ..layout import DENSE_LIMIT, Bits, LayoutError, StateLayout, layout_of
 from . import collections, shapes
 from .access import Value, write
 from .context import Context, TrapTable, state_places
-from .expressions import adapted, condition, each_of_type, jump_if, lower, lower_as, narrowed
+from .expressions import (
+    adapted,
+    condition,
+    each_element,
+    each_of_type,
+    jump_if,
+    lower,
+    lower_as,
+    narrowed,
+)
 from .fusion import fused
 from .masks import Tables
 from .restriction import variants
@@ -143,7 +161,7 @@ class SpecFunctions:
             Statements(cx, working).run(body, after, emit)
             cx.variables = given
 
-        _Bindings(cx, action.parameters, early, at_binding).write(0, end)
+        _Bindings(cx, action.parameters, early, at_binding, action).write(0, end)
         fn.at(end)
         successors.cover("%taken")
         fn.give(successors.count())
@@ -355,6 +373,7 @@ class _Bindings:
     parameters: tuple[Parameter, ...]
     guards: list[Require]
     body: Callable[[str], None]
+    action: Action
     known: Known = field(default_factory=Known)
 
     def write(self, depth: int, following: str) -> None:
@@ -378,9 +397,17 @@ class _Bindings:
             self.write(depth + 1, after)
             fn.at(after)
 
-        source = self._source(parameter, unbound)
+        endless = is_open(parameter.type)
+        if endless and required_source(self.action, depth) is None:
+            source = drawn_from(self.action, depth)
+        else:
+            source = self._source(parameter, unbound)
+        if source is None and endless:
+            raise LayoutError(f"no guard gives the values of {parameter.name}", self.action.span)
         if source is None:
             each_of_type(self.cx, parameter.type, bound)
+        elif isinstance(source, Apply) and source.op is Op.RANGE and source.type == SetType(INT):
+            each_element(self.cx, source, bound)
         else:
             self._members(parameter, source, unbound, bound)
         fn.jump(following)

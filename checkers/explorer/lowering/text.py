@@ -288,6 +288,13 @@ class Function:
         """The position of the lowest bit of a word that is not 0."""
         return self._named(f"call i64 @llvm.cttz.i64(i64 {a}, i1 true)")
 
+    def exactly(self, name: str, a: Word, b: Word) -> tuple[Word, Word]:
+        """The low and the high word of a signed add, sub or mul."""
+        left, right = (self._named(f"sext i64 {one} to i128") for one in (a, b))
+        whole = self._named(f"{name} i128 {left}, {right}")
+        high = self._named(f"lshr i128 {whole}, 64")
+        return self._named(f"trunc i128 {whole} to i64"), self._named(f"trunc i128 {high} to i64")
+
     def division(self, name: str, a: Word, b: Word) -> Word:
         """Sdiv or srem; `b` is not 0 when this is reached."""
         return self._named(f"{name} i64 {a}, {b}")

@@ -1,0 +1,92 @@
+"""The reference semantics, with the limits of engines that CPython does not have.
+
+CPython computes `x * x % 7` for any x, and `range(n)` for any n. Engines stop at 64 bits and at
+provisional room. They also have no floats for `2 ** -1`. The evaluator finds these cases here;
+CPython decides all others.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import cached_property
+from typing import TypeVar
+
+from .interpreter import Reference
+from .ir.evaluator import Evaluator
+from .ir.nodes import Apply, Op
+from .ir.room import has_room
+from .ir.traps import LIMITS, may_overflow
+from .ir.walk import find
+from .labels import Label, Transition, Trap, Trapped
+from .semantics import Semantics
+from .values import State
+
+R = TypeVar("R")
+Outcome = TypeVar("Outcome", Transition, State | Trap)
+
+
+class Limited:
+    """A `Semantics` that traps where an intermediate result leaves 64 bits. Raises OutOfRoom."""
+
+    def __init__(self, reference: Reference, evaluator: Evaluator) -> None:
+        self._reference = reference
+        self._evaluator = evaluator
+
+    @cached_property
+    def needed(self) -> Semantics:
+        """The plain reference if the spec cannot reach a limit, else this semantics."""
+        checks = [one for one in find(self._evaluator.spec, Apply) if one.op is Op.COERCE]
+        kinds = {id(one.type): one.type for one in checks}
+        limited = any(may_overflow(one.args[0]) or one.label in LIMITS for one in checks)
+        return self if limited or any(map(has_room, kinds.values())) else self._reference
+
+    @property
+    def left_out(self) -> int:
+        """The number of steps that ended at a bound of the model."""
+        return self._reference.left_out
+
+    def initial_states(self) -> Sequence[State | Trap]:
+        """See `Semantics`."""
+        return self._outcomes(lambda one: one.initial_states())
+
+    def successors(self, state: State) -> Sequence[Transition]:
+        """See `Semantics`."""
+        return self._outcomes(lambda one: one.successors(state))
+
+    def taken(self, state: State, label: Label) -> Sequence[Transition]:
+        """See `Semantics`."""
+        return self._outcomes(lambda one: one.taken(state, label))
+
+    def holds(self, property_name: str, state: State, after: State | None = None) -> bool:
+        """See `Semantics`."""
+        return self._value(lambda one: one.holds(property_name, state, after))
+
+    def demands(self, property_name: str, state: State) -> bool:
+        """See `Semantics`."""
+        return self._value(lambda one: one.demands(property_name, state))
+
+    def allowed(self, state: State) -> bool:
+        """See `Semantics`."""
+        return self._value(lambda one: one.allowed(state))
+
+    def abstract(self, refinement_name: str, state: State) -> State:
+        """See `Semantics`."""
+        return self._value(lambda one: one.abstract(refinement_name, state))
+
+    def _value(self, ask: Callable[[Semantics], R]) -> R:
+        try:
+            ask(self._evaluator)
+        except Trapped as trapped:
+            if trapped.trap.subject in LIMITS:
+                raise
+        return ask(self._reference)
+
+    def _outcomes(self, ask: Callable[[Semantics], Sequence[Outcome]]) -> Sequence[Outcome]:
+        found = ask(self._evaluator)
+        limited = any(trap and trap.subject in LIMITS for trap in map(_trap, found))
+        return found if limited else ask(self._reference)
+
+
+def _trap(outcome: Transition | State | Trap) -> Trap | None:
+    target = outcome.target if isinstance(outcome, Transition) else outcome
+    return target if isinstance(target, Trap) else None
