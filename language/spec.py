@@ -8,7 +8,7 @@ from typing import Any
 from .adopt import adopt, freeze
 from .collections import Nodes, copied
 from .ir.nodes import Durability
-from .ir.types import MapType, NodeType
+from .ir.types import DictType, MapType, NodeType
 from .shape import Shape, shape_of, variable_attributes
 from .values import Node, State
 
@@ -72,11 +72,14 @@ class Spec:
             if variable.durability is not Durability.VOLATILE:
                 continue
             initial = adopt(variable.initial, self.__shape.place(name))
-            by_node = isinstance(variable.type, MapType) and isinstance(variable.type.key, NodeType)
+            by_node = isinstance(getattr(variable.type, "key", None), NodeType)
             if node is None and not by_node:
                 setattr(self, name, initial)
             elif node is not None and by_node and _keyed_by(variable.type, node):
-                getattr(self, name)[node] = initial[node]
+                if node in initial:
+                    getattr(self, name)[node] = initial[node]
+                else:
+                    getattr(self, name).pop(node, None)
 
     def __repr__(self) -> str:
         inner = ", ".join(f"{name}={getattr(self, name)!r}" for name in self.__shape.variables)
@@ -85,7 +88,7 @@ class Spec:
 
 def _keyed_by(kind: object, node: Node) -> bool:
     return (
-        isinstance(kind, MapType)
+        isinstance(kind, MapType | DictType)
         and isinstance(kind.key, NodeType)
         and kind.key.sort.name == node.sort.name
     )

@@ -28,10 +28,12 @@ from enum import Enum
 from typing import Any
 
 from ..language.counting import counted
+from ..language.frozen_dicts import CLASSES
 from ..language.ir.room import exceeds
 from ..language.ir.types import (
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -137,6 +139,8 @@ class ValueCodec:
                 return {"#tup": [self.encode(value[at], of) for at, (_, of) in enumerate(fields)]}
             case EnumType() | NodeType():
                 return value.name
+            case DictType():
+                return self.encode(value, MapType(kind.key, kind.value))
             case OptionType(inner):
                 if value is None:
                     return {"tag": "Nothing", "value": []}
@@ -186,6 +190,8 @@ class ValueCodec:
                 return self._named(item, kind, where)
             case OptionType(inner):
                 return self._option(item, inner, where)
+            case DictType():
+                return self._map(item, kind, where)
             case RecordType("tuple", fields):
                 items = payload(item, "#tup", where, "a tuple")
                 if len(items) != len(fields):
@@ -275,12 +281,16 @@ class ValueCodec:
             return tuple(values)
         return frozenset(_distinct(values, where))
 
-    def _map(self, item: Json, kind: MapType, where: str) -> Value:
+    def _map(self, item: Json, kind: MapType | DictType, where: str) -> Value:
         entries = []
         for key, value in pairs(item, where, 'a map, {"#map": [[key, value], ...]}'):
             decoded = self.decode(key, kind.key, f"{where}, key")
             entries.append((decoded, self.decode(value, kind.value, f"{where}[{show(decoded)}]")))
         _distinct([key for key, _ in entries], where)
+        if isinstance(kind, DictType):
+            if exceeds(len(entries), kind.capacity):
+                raise TraceError(f"{where}: at most {kind.capacity} keys, found {len(entries)}")
+            return CLASSES[kind.name].of(dict(entries))
         if len(entries) != cardinality(kind.key):
             raise TraceError(
                 f"{where}: a value for each of {cardinality(kind.key)} keys, found {len(entries)}"

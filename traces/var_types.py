@@ -5,6 +5,7 @@ from __future__ import annotations
 from ..language.ir.types import (
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -27,6 +28,8 @@ def apalache_type(kind: Type) -> str:
             return "Int"
         case EnumType() | NodeType():
             return "Str"
+        case DictType():
+            return apalache_type(MapType(kind.key, kind.value))
         case OptionType(inner):
             return f"Nothing(Seq(Int)) | Some(Seq({apalache_type(inner)}))"
         case RecordType("tuple", fields):

@@ -27,6 +27,7 @@ from ...language.ir.types import (
     BOOL,
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -67,6 +68,8 @@ def _parts(value: Expr) -> Iterator[Expr]:
             yield _applied(Op.IS_NONE, value)
         case SetType() | SeqType() | BagType():
             yield _applied(Op.SIZE, value)
+        case DictType(fields=((name, held),)):
+            yield from _parts(Apply(held, Op.FIELD, (value,), name))
         case MapType(key):
             for part in _of_one(_applied(Op.GET, value, Local(key, "key"))):
                 yield _total(key, part)

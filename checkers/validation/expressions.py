@@ -16,6 +16,7 @@ from ...language.ir.room import room_of
 from ...language.ir.signatures import max_size
 from ...language.ir.types import (
     BagType,
+    DictType,
     IntType,
     MapType,
     RecordType,
@@ -83,6 +84,8 @@ class Source(PythonWriter):
     def operator(self, expr: Apply, args: list[str]) -> str:
         """Apply a strict operator to translated operands."""
         match expr.op, expr.type:
+            case Op.RECORD, DictType(name):
+                return f"{self._class(name)}({args[0]})"
             case Op.RECORD, RecordType(name, fields):
                 items = ", ".join(f"{n!r}: {a}" for (n, _), a in zip(fields, args, strict=True))
                 return f"record({self._class(name)}, {{{items}}})"

@@ -24,9 +24,11 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from ...language.frozen_dicts import CLASSES
 from ...language.ir.types import (
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -209,6 +211,8 @@ class Reader:
         if isinstance(item, dict) and len(item) == 1 and isinstance(item.get("any_of"), list):
             return OneOf(tuple(self.read(one, kind, where) for one in item["any_of"]))
         match kind:
+            case DictType():
+                return self._map(item, kind, where)
             case RecordType():
                 return self._record(item, kind, where)
             case BoolType():
@@ -312,7 +316,7 @@ class Reader:
             raise fail(where, f'{{"tag": ..., "value": ...}} with one of {names}', item)
         return self._record(item, fitting[0], where)
 
-    def _map(self, item: Json, kind: MapType, where: str) -> Pattern:
+    def _map(self, item: Json, kind: MapType | DictType, where: str) -> Pattern:
         if isinstance(item, dict) and "#map" not in item:
             entries: list[tuple[Json, Json]] = [
                 (self._key(key, kind.key), item[key]) for key in item
@@ -327,6 +331,10 @@ class Reader:
                 raise fail(place, "a whole key", key)
             parts[told.value] = self.read(value, kind.value, place)
         exact = all(isinstance(one, Exact) for one in parts.values())
+        if isinstance(kind, DictType):  # A key that is left out is absent.
+            if not exact:
+                raise fail(where, "a dict with whole values", item)
+            return Exact(CLASSES[kind.name].of({key: _value(one) for key, one in parts.items()}))
         if exact and len(parts) == cardinality(kind.key):
             return Exact(settled(FrozenMap({key: _value(one) for key, one in parts.items()})))
         return Fields(tuple(parts.items()), None)

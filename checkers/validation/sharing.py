@@ -16,6 +16,7 @@ from typing import Any, overload
 
 from rpds import HashTrieMap
 
+from ...language.frozen_dicts import FrozenDict
 from ...language.rows import assembled, field_names, is_row
 from ...language.values import FrozenBag, FrozenMap, Node, Value
 
@@ -234,7 +235,7 @@ def settled(value: Value) -> Value:
             return LargeSet.of(dict.fromkeys(value, True))
         case tuple() if len(value) > MANY:
             return LongSeq.of(value)
-        case FrozenMap() if len(value) > MANY:
+        case FrozenMap() if len(value) > MANY and not isinstance(value, FrozenDict):
             return (LargeBag if isinstance(value, FrozenBag) else LargeMap).of(value)
     return value
 
@@ -281,6 +282,8 @@ def _converted(
             return outer(tuple(map(inner, value)))
         case FrozenBag() | LargeBag():
             return outer(FrozenBag((inner(key), copies) for key, copies in value.items()))
+        case FrozenDict():
+            return value.of({key: inner(item) for key, item in value.items()})
         case FrozenMap() | LargeMap():
             return outer(FrozenMap((key, inner(item)) for key, item in value.items()))
     if not dataclasses.is_dataclass(value):

@@ -9,9 +9,11 @@ from functools import cached_property, lru_cache, partial
 from typing import Any, Protocol, TypeAlias, assert_never, cast
 
 from ...language import Node, Spec
+from ...language.frozen_dicts import CLASSES
 from ...language.ir.types import (
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -231,6 +233,10 @@ class Translation:
             case OptionType(inner):
                 some = self._converter(inner)
                 return lambda one: None if one is None or self._nobody(inner, one) else some(one)
+            case DictType():
+                left, right = self._converter(kind.key), self._converter(kind.value)
+                make = CLASSES[kind.name].of
+                return lambda pairs: make({left(k): right(v) for k, v in dict(pairs).items()})
             case RecordType(name):
                 record = self.shape.universe.records[name]
                 return lambda value: (

@@ -48,7 +48,7 @@ from ..ir.types import (
     is_subtype,
 )
 from ..ir.walk import mapped
-from . import construct, dict_loops, tuples
+from . import construct, dict_defaults, dict_loops, tuples
 from .context import Body
 from .initial import plain_value
 from .typing_rules import join
@@ -57,15 +57,18 @@ N = TypeVar("N")
 
 
 def encoded(body: Body, root: N) -> N:
-    """Encode the dicts of a translated unit. An action keeps its former body for analyses."""
+    """Encode the dicts of a translated unit."""
     dict_loops.check(body, root)
+    root = dict_defaults.inserting(body, root)
+    if body.sink.all():
+        return root
     encoder = _Encoder(body)
     made: N
     if isinstance(root, Refinement):
         return replace(root, mapping=encoder.visit(root.mapping))
     made = encoder.visit(root)
-    if made is not root and isinstance(root, Action | Apply | Comprehension | Do):
-        object.__setattr__(made, "unencoded", root)  # NOTE(unencoded)
+    if made is not root and isinstance(made, Action | Apply | Comprehension | Do):
+        dicts.remember(made, root)
     return made
 
 

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import ast
 
+from ..adopt import Each
 from ..diagnostics import Code
+from ..ir import dicts
 from ..ir.nodes import Apply, Assign, Durability, Expr, Key, Local, Op, Path, Stmt
-from ..ir.types import MapType, NodeType
+from ..ir.types import DictType, MapType, NodeType
 from ..shape import VariableShape
 from .context import Body
 from .expressions import expression
@@ -36,6 +38,12 @@ def lose_volatile(body: Body, node: ast.Call) -> list[Stmt]:
             whole = plain_value(body, variable.initial, kind, node)
             path = Path(variable.name, (Key(key),), kind.value, body.span(node))
             found.append(Assign(path, value_at(whole, kind, key)))
+        elif key is not None and isinstance(kind, DictType) and sort == key.type:
+            path = Path(variable.name, (Key(key),), kind.value, body.span(node))
+            value = dicts.absent(kind.value)  # Only each(...) can give a node an initial value.
+            if isinstance(variable.initial, Each):
+                value = plain_value(body, variable.initial.value, kind.value, node)
+            found.append(Assign(path, value))
         else:
             continue
         changed(body, path, node, in_place=True)
@@ -43,8 +51,8 @@ def lose_volatile(body: Body, node: ast.Call) -> list[Stmt]:
 
 
 def _sort_of(variable: VariableShape) -> NodeType | None:
-    kind = variable.type
-    return kind.key if isinstance(kind, MapType) and isinstance(kind.key, NodeType) else None
+    key = getattr(variable.type, "key", None)
+    return key if isinstance(key, NodeType) else None
 
 
 def value_at(whole: Expr, kind: MapType, key: Expr) -> Expr:

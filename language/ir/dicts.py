@@ -7,7 +7,7 @@ and `Key` steps in paths. `dict_encoding.py` replaces those as the last step of 
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, TypeVar
 
 from .nodes import Apply, Expr, Op, Span
 from .room import is_open
@@ -22,6 +22,8 @@ from .types import (
     cardinality,
     tuple_of,
 )
+
+N = TypeVar("N")
 
 FEW = 64
 """Possible keys, at most, of a dict that has a slot for each."""
@@ -141,3 +143,17 @@ def owner_of(source: Expr) -> Expr | None:
         case Apply(op=Op.FIELD, name="keys", args=(whole,)) if isinstance(whole.type, DictType):
             return whole
     return None
+
+
+def remember(encoded: object, original: object) -> None:
+    """Attach to an action or a predicate its form before encoding, which is easier to analyse.
+
+    It is no field of the node, so any rewrite of the node drops it.
+    """
+    vars(encoded)["unencoded"] = original
+
+
+def unencoded(node: N) -> N:
+    """The form of a node that `remember` has kept, else the node itself."""
+    found: N = getattr(node, "unencoded", node)
+    return found

@@ -24,11 +24,13 @@ from typing import Any
 
 from ...language.counting import counted
 from ...language.domains import values_of
+from ...language.frozen_dicts import CLASSES
 from ...language.ir.nodes import SpecIR
 from ...language.ir.room import exceeds
 from ...language.ir.types import (
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -113,6 +115,9 @@ class Reader:
                 return self._node(item, sort, where)
             case OptionType(inner):
                 return self._option(item, inner, where)
+            case DictType() if not (isinstance(item, dict) and "held" in item):  # not an export's
+                entries = self._entries(item, kind.key, kind.value, where)
+                return CLASSES[kind.name].of(_few(entries, kind.capacity, where))
             case RecordType("tuple", fields):
                 parts = _tuple(item)
                 if parts is None or len(parts) != len(fields):

@@ -1,0 +1,257 @@
+"""Makes the reads of a `defaultdict` insert their keys.
+
+Expressions of the IR are pure, so each statement is preceded by stores that follow its short
+circuits. That is exact unless the same statement also looks at the keys, which is refused. A
+property works on a copy of the state: its insertions are dropped.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any, TypeVar
+
+from ..diagnostics import Code
+from ..ir import dicts
+from ..ir.definedness import Known, reads
+from ..ir.nodes import (
+    Action,
+    Apply,
+    Assign,
+    Bind,
+    Binder,
+    Comprehension,
+    Do,
+    Expr,
+    Fold,
+    For,
+    If,
+    Key,
+    Local,
+    Mutate,
+    Op,
+    Path,
+    Refinement,
+    Span,
+    Stmt,
+    Var,
+)
+from ..ir.room import parts
+from ..ir.types import BOOL, DictType, SeqType, Type
+from ..ir.walk import children, locals_bound, parts_of, rewritten, statements_of
+from . import construct
+from .context import Body
+from .dict_loops import bare, path_of, store_of
+
+N = TypeVar("N")
+
+
+def inserting(body: Body, root: N) -> N:
+    """A translated unit with the insertions that its reads make."""
+    if not any(
+        map(_has_default, {part.type for part in parts_of(root) if isinstance(part, Var | Local)})
+    ):
+        return root
+    shared = frozenset(_shared(root))
+
+    def scope(node: Do) -> Do:
+        inner = _Insertions(body, _bound(node.body), shared)
+        made = inner.block(node.body, Known())
+        return replace(node, body=(*made, *inner.before([node.result], Known())))
+
+    made: Any = rewritten(root, Do, scope)
+    state = frozenset(f"self.{name}" for name in body.shape.variables)
+    if isinstance(made, Action | tuple):
+        stmts = made.body if isinstance(made, Action) else made
+        stmts = _Insertions(body, state | _bound(stmts), shared).block(stmts, Known())
+        made = replace(made, body=stmts) if isinstance(made, Action) else stmts
+    else:
+        values = made.mapping if isinstance(made, Refinement) else [made]
+        _Insertions(body, state, shared, kept=False).before(values, Known())
+    return made  # type: ignore[no-any-return]
+
+
+def _bound(stmts: Sequence[Stmt]) -> frozenset[str]:
+    return frozenset(one.name for one in statements_of(stmts) if isinstance(one, Bind))
+
+
+def _has_default(kind: Type) -> bool:
+    return any(isinstance(one, DictType) and one.family == "defaultdict" for one in parts(kind))
+
+
+def _shared(root: object) -> Iterator[str]:
+    """The variables and locals whose defaultdicts may have another name."""
+    for node in parts_of(root):
+        if isinstance(node, Binder) and _has_default(node.type):
+            yield node.name
+        elif isinstance(node, Bind) and _has_default(node.type):
+            value = bare(node.value)
+            new = getattr(value, "op", None) in (Op.RECORD, Op.WITH)
+            if not (new or getattr(value, "name", "") == dicts.COPY):
+                yield node.name
+                yield from reads(path_of(value)[0])
+
+
+def _observed(node: object) -> Iterator[str]:
+    """The names of the defaultdicts of which a tree uses more than single values."""
+    if isinstance(node, Apply) and node.op in (Op.GET, Op.WITH) and node.name != dicts.SLOT:
+        root, steps = path_of(node.args[0])
+        if isinstance(root, Var | Local):
+            yield from reads(root) if node.op is Op.GET and _has_default(node.type) else ()
+            yield from _observed((*steps, *node.args[1:]))
+            return
+    if isinstance(node, Var | Local) and _has_default(node.type):
+        yield from reads(node)
+    for child in children(node):
+        yield from _observed(child)
+
+
+class _Insertions:
+    """The insertions into the `owned` names, written as in `reads`."""
+
+    def __init__(
+        self, body: Body, owned: frozenset[str], shared: frozenset[str], *, kept: bool = True
+    ) -> None:
+        self.body = body
+        self.owned = owned
+        self.shared = shared
+        self.kept = kept
+        self.found: list[tuple[str, Span | None]] = []
+
+    def refuse(self, reason: str, span: Span | None) -> None:
+        if not self.body.sink.all():
+            message = f"reading a defaultdict inserts the key, and {reason}"
+            advice = "write `.get(key, default)`, which inserts nothing"
+            self.body.sink.error(Code.EFFECT, message, span, advice)
+
+    def apart(self, since: int, tree: object, what: str) -> None:
+        """Refuse the recent insertions into a dict whose keys a tree looks at."""
+        for name, span in self.found[since:]:
+            if name in _observed(tree):
+                self.refuse(f"the same {what} looks at its keys", span)
+
+    def before(self, values: Sequence[Expr], known: Known) -> list[Stmt]:
+        """The insertions of the operands of one statement."""
+        since = len(self.found)
+        made = [stmt for value in values for stmt in self.of(value, known)]
+        self.apart(since, tuple(values), "statement" if self.kept else "property")
+        return made
+
+    def block(self, stmts: Sequence[Stmt], known: Known) -> tuple[Stmt, ...]:
+        out: list[Stmt] = []
+        for stmt in stmts:
+            out += self.statement(stmt, known)
+            known = _behind(known, (stmt,))
+        return tuple(out)
+
+    def statement(self, stmt: Stmt, known: Known) -> list[Stmt]:
+        match stmt:
+            case If(test, then, orelse):
+                first = self.before([test], known)
+                then = self.block(then, known.after(test, True))
+                orelse = self.block(orelse, known.after(test, False))
+                return [*first, replace(stmt, then=then, orelse=orelse)]
+            case For(binder, inner):
+                first, since = self.before([binder.source], known), len(self.found)
+                if binder.condition is not None:
+                    inner, binder = (If(binder.condition, inner),), replace(binder, condition=None)
+                inner = self.block(inner, _behind(known.within(binder), inner))
+                if not _is_ordered(binder):
+                    self.apart(since, stmt, "loop")
+                return [*first, For(binder, inner, stmt.span)]
+        name, steps, value = store_of(stmt)
+        if isinstance(stmt, Mutate) and name in _observed(stmt.args):
+            self.refuse("the same statement looks at its keys", stmt.span)
+        values = [
+            part for part in children(getattr(stmt, "binder", stmt)) if isinstance(part, Expr)
+        ]
+        first = self.before([*steps, *values] if value is None else [value, *steps], known)
+        return [*(one for one in first if not steps or store_of(one)[:2] != (name, steps)), stmt]
+
+    def of(self, expr: Expr, known: Known) -> list[Stmt]:
+        """Statements that insert what the evaluation of an expression does."""
+        match expr:
+            case Apply(op=Op.AND | Op.OR, args=(first, _, *_)):
+                test = first if expr.op is Op.AND else construct.negation(first)
+                others = replace(expr, args=expr.args[1:])
+                return [*self.of(first, known), *self.under(test, others, known)]
+            case Apply(op=Op.IF, args=(test, then, orelse)):
+                made = [*self.of(test, known), *self.under(test, then, known)]
+                return [*made, *self.under(construct.negation(test), orelse, known)]
+            case Apply():
+                made = [stmt for arg in expr.args for stmt in self.of(arg, known)]
+                return [*made, *self.read(expr, known)]
+            case Comprehension():
+                return self.fold(expr, known)
+            case Do(_, stmts, result):
+                since = len(self.found)
+                made = [*self.block(stmts, known), *self.of(result, known.behind(stmts))]
+                return [If(construct.truth(True), tuple(made))] if self.found[since:] else []
+        return []
+
+    def under(self, test: Expr, expr: Expr, known: Known) -> list[Stmt]:
+        made = self.of(expr, known.after(test, True))
+        return [If(test, tuple(made), span=expr.span)] if made else []
+
+    def read(self, expr: Apply, known: Known) -> list[Stmt]:
+        if not dicts.is_item(expr, "defaultdict"):
+            return []
+        root, steps = path_of(expr)
+        if known.is_of(known.plain(dicts.slot(*expr.args)), "", True):
+            return []
+        if not isinstance(root, Var | Local) or reads(root) & self.shared:
+            self.refuse("this one may have another name", expr.span)
+            return []
+        (name,) = reads(root)
+        if name not in self.owned:
+            return []
+        self.found.append((name, expr.span))
+        if isinstance(root, Var):
+            place = Path(root.name, tuple(map(Key, steps)), expr.type, expr.span)
+            return [Assign(place, expr, expr.span)]
+        value: Expr = expr
+        inner: Expr = expr
+        while isinstance(inner, Apply) and inner.op is Op.GET:
+            value, inner = dicts.stored(inner.args[0], inner.args[1], value), inner.args[0]
+        if inner is not root:
+            self.refuse("this one is inside another value", expr.span)
+        return [Bind(name, root.type, value, expr.span)]
+
+    def fold(self, expr: Comprehension, known: Known) -> list[Stmt]:
+        """Run the rounds of a comprehension as loops. `any` and `all` stop at their answer."""
+        unit = self.body.unit
+        going = Local(BOOL, unit.fresh("going"))
+        stops = expr.fold in (Fold.ANY, Fold.ALL)
+        value = construct.negation(expr.body) if expr.fold is Fold.ANY else expr.body
+        rounds: Stmt = Bind(going.name if stops else unit.fresh("element"), value.type, value)
+        for binder in reversed(expr.binders):
+            rounds = rounds if binder.condition is None else If(binder.condition, (rounds,))
+            rounds = If(going, (rounds,)) if stops else rounds
+            rounds = For(replace(binder, condition=None), (rounds,), expr.span)
+        first = self.of(expr.default, known) if expr.default else []
+        start = len(self.found)
+        source = self.of(expr.binders[0].source, known)
+        since = 2 * len(self.found) - start  # The loop finds those of its source again.
+        made = self.statement(rounds, known)
+        if not self.found[since:]:
+            return [*first, *source]
+        if stops and self.kept and not all(map(_is_ordered, expr.binders)):
+            self.refuse("the order of a set decides which keys are read", self.found[-1][1])
+        return [*first, Bind(going.name, BOOL, construct.truth(True)), *made]
+
+
+def _is_ordered(binder: Binder) -> bool:
+    source = binder.source
+    return isinstance(source.type, SeqType) or getattr(source, "op", None) in (Op.DOMAIN, Op.RANGE)
+
+
+def _behind(known: Known, stmts: tuple[Stmt, ...]) -> Known:
+    """The facts that survive statements. A store at a key removes no key."""
+    for stmt in statements_of(stmts):
+        name, steps, value = store_of(stmt)
+        removes = value is not None and (dicts.is_absent(value) or _has_default(value.type))
+        slots = (fact[0] for fact in known.kinds)
+        keyed = any(name in reads(step) for slot in slots for step in path_of(slot)[1])
+        if not steps or removes or keyed:
+            known = known.without([name, *locals_bound(getattr(stmt, "binder", None))])
+    return known
