@@ -197,6 +197,8 @@ def _check_record(value: Any, place: Destination) -> Value:
     variants = kind.variants if isinstance(kind, UnionType) else (kind,)
     for variant in variants:
         assert isinstance(variant, RecordType)
+        if variant.spelled == "plain" and isinstance(value, int) == (variant.name == "int"):
+            return check(value, place.of(variant.fields[0][1]))
         if type(value).__name__ == variant.name and is_record_class(type(value)):
             fields, same = [], True
             for field, inner in variant.fields:

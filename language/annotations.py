@@ -43,7 +43,7 @@ from .ir.types import (
     tuple_of,
 )
 from .rows import Row, field_names
-from .values import Node
+from .values import Node, Text
 from .vocabulary import named_strings
 
 MAX_KEYS = 2**16
@@ -307,17 +307,28 @@ class Resolver:
             raise AnnotationError("an option within an option")
         return OptionType(inner)
 
+    def mixed(self) -> UnionType:
+        """The type of `int | str`; see NOTE(mixed)."""
+        variants = []
+        for cls, inner in ((Text, self.resolve(str)), (int, INT)):
+            if self.records.setdefault(cls.__name__, cls) is not cls:
+                raise AnnotationError(f"the name {cls.__name__} is taken", "rename your class")
+            variants.append(RecordType(cls.__name__, (("real", inner),), "plain"))
+        return UnionType(tuple(variants))
+
     def _variants(self, members: list[Any]) -> Type:
         kinds = [self.resolve(member) for member in members]
         if all(map(is_string, kinds)):
             return strings(m for kind in kinds if isinstance(kind, EnumType) for m in kind.members)
+        if members in ([int, str], [str, int]):
+            return self.mixed()
         variants: dict[str, RecordType] = {}
         for member, kind in zip(members, kinds, strict=True):
             for variant in kind.variants if isinstance(kind, UnionType) else (kind,):
                 if not isinstance(variant, RecordType) or variant.name in STRUCTURAL:
                     raise AnnotationError(
                         f"{_show(member)} in a union of records",
-                        "a union joins records (and None); wrap the other type in a record",
+                        "a union is `int | str`, or joins records: wrap this type in a dataclass",
                     )
                 variants[variant.name] = variant
         return _one_of(list(variants.values()))

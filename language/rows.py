@@ -60,6 +60,8 @@ def assembled(cls: Any, values: Iterable[Any]) -> Any:
     """A record of these values, made without calling its constructor."""
     if issubclass(cls, tuple):
         return tuple.__new__(cls, values)
+    if issubclass(cls, int | str):  # NOTE(mixed)
+        return cls(*values)
     made = object.__new__(cls)
     for name, value in zip(field_names(cls), values, strict=True):
         object.__setattr__(made, name, value)

@@ -113,6 +113,11 @@ class Text(str):
         """The member's name: the string itself."""
         return str(self)
 
+    @property
+    def real(self) -> Text:
+        """The string itself; see NOTE(mixed)."""
+        return self
+
 
 class FrozenMap(Mapping[K, V]):
     """An immutable, hashable mapping; equal to any mapping with the same items."""
@@ -203,8 +208,8 @@ def order_key(value: Value) -> tuple[Any, ...]:
             return (1, type(value)._member_names_.index(value._name_))
         case bool() | int():
             return (1, int(value))
-        case str():
-            return (1, value)
+        case str():  # after None, and before the ints of `int | str`
+            return (0, value)
         case frozenset():
             # Comparing masks is comparing the largest elements first.
             return (1, *sorted((order_key(element) for element in value), reverse=True))

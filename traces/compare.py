@@ -41,7 +41,7 @@ def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
             ours, theirs = _apart(sorted_values(left - right), sorted_values(right - left))
             if ours or theirs:
                 yield Difference(field, ours, theirs, elements=True)
-        case tuple(), tuple() | list() if len(left) == len(right):
+        case tuple(), tuple() | list() if len(left) == len(right) and not record_fields(right):
             for position, (one, other) in enumerate(zip(left, right, strict=True)):
                 yield from differences(one, other, f"{field}[{position}]")
         case _ if record_fields(left) and type(left) is type(right):

@@ -305,6 +305,8 @@ class Reader:
         return Fields(tuple(parts.items()), python)
 
     def _union(self, item: Json, variants: tuple[RecordType, ...], where: str) -> Pattern:
+        if variants[0].spelled == "plain" and isinstance(item, int | str):  # NOTE(mixed)
+            return self.read(item, variants[isinstance(item, int)].fields[0][1], where)
         fitting = variants
         if isinstance(item, dict) and set(item) == {"tag", "value"}:
             fitting = tuple(one for one in variants if one.name == item["tag"])

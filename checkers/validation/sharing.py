@@ -294,7 +294,7 @@ def _converted(
 
 def record(kind: Any, fields: dict[str, Value]) -> Value:
     """A record of values that are frozen and within their bounds: nothing is checked again."""
-    if hasattr(kind, "__slots__"):  # a tuple, too
+    if kind is int or hasattr(kind, "__slots__"):  # a tuple, too
         return assembled(kind, fields.values())
     made = object.__new__(kind)
     made.__dict__.update(fields)

@@ -244,6 +244,8 @@ class Translation:
                     if isinstance(value, record) and is_fixed(value)
                     else self._record(kind, partial(getattr, value))
                 )
+            case UnionType((RecordType(spelled="plain"), _)):
+                return lambda value: Text(value) if isinstance(value, str) else value
             case UnionType(variants):
                 by_name = {one.name: self._converter(one) for one in variants}
                 return lambda value: by_name[type(value).__name__](value)

@@ -39,6 +39,7 @@ from . import (
     dict_reads,
     eager,
     members,
+    mixed,
     ranges,
     refusals,
     texts,
@@ -296,6 +297,8 @@ def _isinstance(body: Body, node: ast.Call, expected: Type | None) -> Expr:
         guard = [construct.negation(Apply(BOOL, Op.IS_NONE, (subject,), span=span))]
         subject = Apply(subject.type.inner, Op.NARROW, (subject,), span=span)
     named = classes_of(body, classes)
+    if any(map(mixed.is_variant, named)):
+        subject = mixed.wrapped(body, subject, body.shape.resolver.mixed(), subject_node)
     if isinstance(subject.type, RecordType) and not is_tuple(subject.type):
         known = construct.truth(subject.type in named, span)
         return construct.junction(Op.AND, [*guard, known], span)

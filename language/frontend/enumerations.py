@@ -13,7 +13,7 @@ from typing import Any
 from ..annotations import AnnotationError
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, Op, Span
-from ..ir.types import BOOL, EnumType, IntType, SeqType, Type, is_string
+from ..ir.types import BOOL, EnumType, IntType, SeqType, Type, UnionType, is_string
 from . import construct, texts
 from .context import Body
 
@@ -67,6 +67,8 @@ def _ranks(found: type[Enum], op: Op) -> tuple[int, ...] | None:
 def apart(body: Body, one: Type, other: Type) -> str:
     """Advice where a member meets an int, which it is in Python if its class is an IntEnum."""
     match one, other:
+        case (UnionType(), IntType()) | (IntType(), UnionType()):
+            return "test its type first: `if isinstance(x, int):`"
         case (EnumType("str"), kind) | (kind, EnumType("str")):
             return "write the member, or take its `.value`" if isinstance(kind, EnumType) else ""
         case (EnumType() as kind, IntType()) | (IntType(), EnumType() as kind):

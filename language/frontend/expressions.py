@@ -31,7 +31,7 @@ from ..ir.types import (
     is_subtype,
 )
 from ..rows import is_record_class
-from . import construct, enumerations, refusals, tables, texts, tuples
+from . import construct, enumerations, mixed, refusals, tables, texts, tuples
 from .context import Body, Constant, Lost, Meaning, SpecObject
 from .scopes import assigned_names
 from .typing_rules import describe, fits, join
@@ -62,9 +62,12 @@ def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = ""
     """The expression as a value of `target`; ints that may not fit are checked at run time."""
     if tuples.is_positional(expr.type) and expr.type != target:
         expr = tuples.converted(body, expr, target, node, label)
+    if expr.type is target:
+        return expr
+    expr = mixed.wrapped(body, expr, target, node)
     if isinstance(expr, Const) and is_string(expr.type):
         expr = texts.retyped(body, expr, target, node)
-    if expr.type is target or expr.type == target:
+    if expr.type == target:
         return expr
     span = body.span(node)
     if isinstance(target, OptionType) and body.unit.is_blank(expr):
@@ -158,6 +161,8 @@ def _is_literal(node: ast.expr) -> bool:
 def unify(body: Body, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr, Expr]:
     """Both as values of the least common type."""
     left, right = tuples.alike(body, left, right, node)
+    left = mixed.wrapped(body, left, right.type, node)
+    right = mixed.wrapped(body, right, left.type, node)
     common = join(left.type, right.type)
     for one, other in ((left, right.type), (right, left.type)):
         if body.unit.is_blank(one):
@@ -209,7 +214,7 @@ def narrow_to(body: Body, expr: Expr, target: Type, node: ast.expr) -> Expr:
     if isinstance(expr.type, OptionType) and not isinstance(target, OptionType):
         expr = Apply(expr.type.inner, Op.NARROW, (expr,), span=span)
     if isinstance(expr.type, UnionType) and isinstance(target, RecordType):
-        expr = Apply(target, Op.NARROW, (expr,), span=span)
+        expr = mixed.unwrapped(Apply(target, Op.NARROW, (expr,), span=span))
     if isinstance(expr.type, UnionType) and isinstance(target, UnionType) and expr.type != target:
         expr = Apply(target, Op.COERCE, (expr,), span=span)
     return expr

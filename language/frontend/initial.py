@@ -50,6 +50,8 @@ def plain_value(body: Body, value: Any, kind: Type, node: ast.expr) -> Expr:
             return _map(body, value, kind, node)
         case SetType(element, _) | SeqType(element, _) | BagType(element, _, _):
             return _collection(body, value, kind, element, node)
+        case UnionType() if isinstance(value, int | str):
+            pass
         case RecordType() | UnionType():
             return coerce(body, _record(body, value, kind, node), kind, node)
     return coerce(body, constant(body, value, node), kind, node)

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, If, Local, Op, Stmt
 from ..ir.types import BOOL, OptionType, RecordType, SeqType, Type, UnionType, is_tuple
-from . import construct, texts, tuples
+from . import construct, mixed, texts, tuples
 from .context import Body, Lost
 from .expressions import condition, expression, field_of, key_of, narrow_to, unify
 from .flow import Flow
@@ -195,6 +195,8 @@ def _record(body: Body, node: ast.MatchClass, subject: Expr, source: ast.expr) -
         advice = f"write `case _ if isinstance(x, {ast.unparse(node.cls)}):`, or a case for each"
         body.fail(Code.SUBSET, "this pattern stands for several classes", node, advice)
     span = body.span(node)
+    if mixed.is_variant(kind):
+        inner = mixed.wrapped(body, inner, body.shape.resolver.mixed(), source)
     if isinstance(inner.type, UnionType) and kind in inner.type.variants:
         tests.append(Apply(BOOL, Op.IS, (inner,), name=kind.name, span=span))
         inner = Apply(kind, Op.NARROW, (inner,), span=span)

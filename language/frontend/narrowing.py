@@ -98,6 +98,8 @@ def classes_of(body: Body, node: ast.expr) -> list[RecordType]:
     found = meaning(body, node)
     if isinstance(found, Constant):
         try:
+            if found.value in (int, str):
+                return [body.shape.resolver.mixed().variants[found.value is int]]
             kind = body.shape.resolver.resolve(found.value)
         except AnnotationError as error:
             body.fail(Code.TYPE, error.message, node, error.advice)

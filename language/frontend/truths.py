@@ -26,7 +26,7 @@ from ..ir.types import (
     UnionType,
     cardinality,
 )
-from . import construct
+from . import construct, mixed
 from .context import Body
 from .expressions import expression, is_none, narrowed, translate, unify
 from .inlining import bind_local, helper_of, inline_value
@@ -94,6 +94,10 @@ def _truth(body: Body, value: Expr, node: ast.expr) -> Expr:
             return construct.truth(True, span)
         case RecordType():
             return construct.truth(_is_true(body, kind, node), span)
+        case UnionType(variants) if mixed.is_variant(variants[0]):
+            arms = (mixed.unwrapped(Apply(one, Op.NARROW, (value,), span=span)) for one in variants)
+            text, number = (_truth(body, arm, node) for arm in arms)
+            return construct.conditional(Apply(BOOL, Op.IS, (value,), name="int"), number, text)
         case UnionType(variants):
             names = [one.name for one in variants if not _is_true(body, one, node)]
             tests = [Apply(BOOL, Op.IS, (value,), name=name, span=span) for name in names]

@@ -130,6 +130,8 @@ def _union(a: Type, b: Type) -> Type | None:
         for variant in kind.variants if isinstance(kind, UnionType) else (kind,):
             assert isinstance(variant, RecordType)
             variants[variant.name] = variant
+    if len({variant.spelled == "plain" for variant in variants.values()}) > 1:
+        return None
     if any(confusable(*pair) for pair in combinations(variants.values(), 2)):
         return None
     return UnionType(tuple(variants[name] for name in sorted(variants)))
@@ -169,6 +171,8 @@ def describe(kind: Type) -> str:
             return f"tuple[{', '.join(describe(item) for _, item in fields) or '()'}]"
         case RecordType(name, _):
             return name
+        case UnionType((RecordType(spelled="plain"), _)):
+            return "int | str"
         case UnionType(variants):
             return " | ".join(variant.name for variant in variants)
         case SetType(element, _):

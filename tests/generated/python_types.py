@@ -42,6 +42,7 @@ KINDS = {
     "Mark = Mark(0)": ("V = V.moved(SMALL)", "V = Mark(SMALL, BOOL)", "?V > Mark(INT, BOOL)"),
     'str = "c"': ("V = WORD", "V = choose(('a', 'b'))", "?V < WORD", "?V in ('a', WORD)", "?not V"),
     'frozenset[Literal["", "a", "c"]] = frozenset()': ("V |= {WORD}", "V -= {WORD}", "?WORD in V"),
+    'int | str = "c"': ("V = WORD", "V = SMALL", "?V == WORD", "?isinstance(V, int) and V > INT"),
     "Hue = Hue.RED": ("V = choose(Hue)", "?V.value == WORD", "?any(h is V and BOOL for h in Hue)"),
 }  # fmt: skip
 """Declarations, each with statements and, after `?`, conditions on such a variable `V`."""

@@ -92,6 +92,7 @@ class Generated(Spec):
     word: str = IDLE
     phase: Literal["idle", "busy", 'a "b" %20'] = "busy"
     words: set[str] = {"x", ""}
+    tape: list[int | str] = [0, "x", 4]
     def both(self) -> tuple[int, int]:
         return self.y, self.x + 7
     @invariant
@@ -146,6 +147,9 @@ RECORDS = [
     "Append(2, (1, 1)) in self.wire and Append(1) not in self.wire",
 ]
 STRINGS = [
+    "self.tape.append(self.phase)\nsum(m for m in self.tape if isinstance(m, int))",
+    "self.tape[1] == 'x' and self.tape[0] != 'x' and 4 in self.tape and not self.tape[0]",
+    "match self.tape[2]:\n case 'x' | str(): t = 1\n case int(n): t = n\n case _: t = 9\nt",
     "sum(1 for w in self.words if w)",
     "self.word = self.phase\nself.word == 'busy'",
     "self.phase = self.word\nself.phase == IDLE",
