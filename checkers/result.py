@@ -147,6 +147,8 @@ class CheckResult:
     8. `reach` is the coverage of random runs.
     9. `unreduced` explains why a requested symmetry reduction was not applied.
     10. `left_out` counts the steps that each model bound (`within`) cut off, if the engine knows.
+    11. `proposed_bounds` has annotations for the variables and record fields without bounds, after
+        a complete search. After one that reached a limit, `growing` names those that kept growing.
     """
 
     engine: str
@@ -176,6 +178,8 @@ class CheckResult:
     other_sizes: tuple[OtherSize, ...] = ()
     unreduced: tuple[str, ...] = ()
     left_out: Mapping[str, int] = field(default_factory=dict)
+    proposed_bounds: Mapping[str, str] = field(default_factory=dict)
+    growing: tuple[str, ...] = ()
 
     def ended(self) -> Self:
         """Return self, or raise KeyboardInterrupt if the run was interrupted."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import shlex
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Annotated
 
@@ -15,6 +15,9 @@ from ..language.assumptions import sentence
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
 from ..language.files import write_whole
+from ..language.instance import Instance
+from ..language.ir.room import parts
+from ..language.ir.types import INT
 from ..language.plain import plain
 from ..language.tla.domains import LARGEST
 from ..language.tla.module import Checked, Module, write_module
@@ -47,6 +50,9 @@ _TO_HELP = (
     "tla: a module and a configuration for TLC. mermaid: a sequence diagram. "
     "shiviz: a log with vector clocks. tlc: the format of TLC's -dumpTrace json."
 )
+
+_SIZING = 500_000
+"""States of the search that finds the sizes of collections."""
 
 
 @guarded(doing="exporting")
@@ -119,6 +125,9 @@ def export_model(model: Model, settings: Settings, out: Path) -> Status:
 def module_of(model: Model, settings: Settings) -> Module:
     """The module of an instance. Raises UsageError, SpecErrors."""
     instance = build(model, settings.parameters, settings.flaws)
+    limits = list(_limits(instance, settings))
+    for limit in limits:
+        say(limit)
     parameters = stored(instance.parameters)
     options = instance_options(settings, parameters)
     command = " ".join(["quorate export", model.name, "--to tla", *options])
@@ -131,8 +140,28 @@ def module_of(model: Model, settings: Settings) -> Module:
     shown = [f"{name} = {str(value).lower()}" for name, value in parameters.items()]
     shown += [f"with the flaw {flaw}: {model.flaws[flaw]}" for flaw in settings.flaws]
     described = [sentence(model.spec)] if model.spec.__doc__ else []  # not what it inherits
-    title = "\n".join([*described, *shown, f"Written by `{command}`."])
+    title = "\n".join([*described, *shown, *limits, f"Written by `{command}`."])
     return write_module(instance.ir, checked, title=title, notes=_notes(model))
+
+
+def _limits(instance: Instance, settings: Settings) -> Iterator[str]:
+    """Notes on values without bounds. A short search gives collections the room that they need."""
+    if names := [one.name for one in instance.ir.variables if INT in parts(one.type)]:
+        yield f"TLC's ints have 32 bits, not 64; beyond that it stops: {', '.join(names)}"
+    if not instance.provisional:
+        return
+    from ..checkers.explorer import explore
+
+    # A violation ends the first search early, and TLC may be run without that property.
+    for properties in (settings.properties, ()):
+        found = explore(instance, properties=properties, max_states=_SIZING, once=True).ended()
+        if not found.violations:
+            break
+    if found.reason:
+        yield (
+            "collections without at_most(...) have the sizes of an incomplete search; "
+            "if TLC reports that TypeOK fails, declare larger ones"
+        )
 
 
 def _notes(model: Model) -> Mapping[str, str]:

@@ -15,7 +15,7 @@ from ..traces.render import console_for, render
 from ..traces.trace import Setting
 from .expectations import surprises
 from .named_code import replay_command
-from .progress import not_reduced, size
+from .progress import keeps_growing, not_reduced, size
 from .registry import Model
 from .results import CheckReport
 from .settings import Settings, chosen
@@ -26,6 +26,7 @@ _STYLE = {
     Verdict.INCONCLUSIVE: "bold yellow",
     Verdict.ERROR: "bold magenta",
 }
+_BOUNDS_PAY = 100_000  # states
 _GOOD = {"holds", "reached"}
 
 
@@ -38,7 +39,9 @@ def present(report: CheckReport, file: IO[str]) -> None:
     console.print(Text(figures(result)))
     for note in result.unreduced:
         console.print(Text(not_reduced(note), style="yellow"))
-    for lines in (_properties(report), _coverage(result)):
+    if result.growing:
+        console.print(Text(keeps_growing(result.growing), style="yellow"))
+    for lines in (_properties(report), _coverage(result), _bounds(result)):
         for line in lines:
             console.print(line)
     for line in _obligations(result):
@@ -190,6 +193,17 @@ def _obligations(result: CheckResult) -> Iterator[Text]:
             line.append(f"{', ' if action != open_[0][0] else ''}{told}", style="red")
         line.append(f"  {text}  ({place})", style="dim")
         yield line
+
+
+def _bounds(result: CheckResult) -> Iterator[Text]:
+    if not result.proposed_bounds:
+        return
+    large = (result.distinct_states or 0) >= _BOUNDS_PAY
+    use = "declare them to save time and memory" if large else "they pay in larger searches"
+    yield Text("\nbounds seen", style="bold").append(f" ({use})", style="not bold")
+    for name, annotation in result.proposed_bounds.items():
+        record, _, field = name.rpartition(".")
+        yield Text(f"  {field}: {annotation}{f'  # in {record}' if record else ''}")
 
 
 def _coverage(result: CheckResult) -> Iterator[Text]:

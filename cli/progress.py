@@ -28,6 +28,7 @@ class Progress:
         self._said = time.perf_counter()
         self._width = 0
         self._noted = False
+        self._growing: set[str] = set()
 
     def __enter__(self) -> Self:
         return self
@@ -73,6 +74,9 @@ class Progress:
             self._noted = True  # shown early: the user may prefer to fix the spec
             for note in figures.unreduced:
                 self.tell(not_reduced(note))
+        if not self._growing.issuperset(figures.growing):
+            self._growing.update(figures.growing)
+            self.tell(keeps_growing(figures.growing))
         self._write(line(figures))
 
     def _write(self, text: str) -> None:
@@ -97,6 +101,14 @@ def line(figures: Figures) -> str:
         f"{figures.distinct:,} states, {figures.generated:,} generated, depth {figures.depth}, "
         f"queue {figures.frontier:,}, {figures.rate:,.0f}/s, {size(figures.memory_bytes)}, "
         f"{figures.seconds:.0f} s"
+    )
+
+
+def keeps_growing(names: tuple[str, ...]) -> str:
+    """Format a note on variables that may make a search endless."""
+    return (
+        f"still growing: {', '.join(names)}; if nothing stops that, the search cannot end: "
+        'add a limit such as `within(self.count < 3, "higher counts")`, or a @constraint'
     )
 
 

@@ -118,6 +118,8 @@ def _document(
         "reach": None if result.reach is None else dataclasses.asdict(result.reach),
         "unreduced": list(result.unreduced),
         "left_out": dict(result.left_out),
+        "proposed_bounds": dict(result.proposed_bounds),
+        "growing": list(result.growing),
         "not_checked": list(not_checked),
         "command": about["command"],
     }

@@ -126,6 +126,8 @@ def recall(question: Question, meaning: Meaning, trace_dir: Path) -> Known | Non
     found = entry["document"]
     if found["unreduced"] and (entry["names"], entry["places"]) != (meaning.names, meaning.places):
         return None
+    if found.get("proposed_bounds") and entry["names"] != meaning.names:
+        return None
     if found["verdict"] == Verdict.HOLDS.value:
         result = _result(question, found, entry["notes"])
         return Known(

@@ -67,6 +67,11 @@ class Instance:
         return Evaluator(self.ir, self.universe)
 
     @property
+    def shape(self) -> Shape | None:
+        """The declarations of the spec; None for IR from text."""
+        return None if self._origin is None else self._origin.shape
+
+    @property
     def provisional(self) -> bool:
         """True if something in the spec has provisional room."""
         return self._origin is not None and bool(self._origin.shape.resolver.rooms.used)

@@ -13,7 +13,7 @@ from ...language.instance import Instance
 from ...language.ir.bounds import bounds_of
 from ...language.ir.evaluator import Evaluator
 from ...language.ir.nodes import For, Property, PropertyKind
-from ...language.ir.room import OutOfRoom
+from ...language.ir.room import OutOfRoom, is_open
 from ...language.ir.traps import ASSERTIONS
 from ...language.ir.walk import parts_of
 from ...traces.trace import Trace
@@ -44,6 +44,9 @@ from .tiers import Upgrade
 from .workers import Words
 
 ENGINE = "explore"
+
+LOOK_AFTER = 3.0
+"""Seconds of a search before it first looks for values that keep growing."""
 
 _REASONS = {
     Reason.MAX_STATES: "the limit of {states} was reached",
@@ -110,6 +113,9 @@ class Check:
         self.lengths: dict[str, int] = {}
         self.traces: dict[str, Trace] = {}
         self.open: list[str] = []  # why not everything was decided
+        self.proposed: dict[str, str] = {}
+        self.growing: tuple[str, ...] = ()
+        self._next_look = LOOK_AFTER
 
     def run(self) -> CheckResult:
         """Search, evaluate, report."""
@@ -122,6 +128,8 @@ class Check:
             for finding in self.search.findings:
                 self._report(finding)
             self._decide(reason)
+            if reason is not Reason.FOUND:
+                self._measure(complete=reason is Reason.COMPLETE)
             if reason is not Reason.INTERRUPTED:
                 self.upgrade.settle()
         except OutOfRoom as short:
@@ -149,7 +157,22 @@ class Check:
 
     def _progress(self, figures: Progress) -> None:
         assert self.options.progress is not None
-        self.options.progress(replace(figures, unreduced=self._unreduced()))
+        if figures.seconds > self._next_look and not figures.stage:
+            self._next_look = 2 * figures.seconds
+            self._measure(complete=False)
+        self.options.progress(replace(figures, unreduced=self._unreduced(), growing=self.growing))
+
+    def _measure(self, *, complete: bool) -> None:
+        """Look at the values of the variables without bounds."""
+        instance = self.compiled.instance
+        unbounded = any(is_open(one.type) for one in instance.ir.variables)
+        if self.options.once or instance.shape is None or not unbounded:
+            return
+        from .extremes import proposed, still_growing  # needs NumPy, which is slow to import
+
+        self.growing = () if complete else still_growing(self.compiled, self.search)
+        if complete:
+            self.proposed = proposed(self.compiled, self.search)
 
     def _unreduced(self) -> tuple[str, ...]:
         reduction = self.compiled.reduction
@@ -349,6 +372,8 @@ class Check:
             unreduced=self._unreduced(),
             covered=self._covered(reason),
             left_out=self._left_out,
+            proposed_bounds=self.proposed,
+            growing=self.growing if verdict is Verdict.INCONCLUSIVE else (),
         )
 
     def _verdict(self, reason: Reason) -> tuple[Verdict, str]:

@@ -36,6 +36,7 @@ class Reason(Enum):
 class Progress:
     """Figures of a running search. `frontier` counts the states still to expand on this level.
     `unreduced` is that of the result. `stage` says what is done once all states are found.
+    `growing` names what has no bounds and keeps growing.
     """
 
     distinct: int
@@ -47,6 +48,7 @@ class Progress:
     seconds: float
     unreduced: tuple[str, ...] = ()
     stage: str = ""
+    growing: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -24,7 +24,7 @@ from ..ir.nodes import (
 )
 from ..ir.traps import NEGATIVE
 from ..ir.types import BOOL, INT, BoolType, IntType, SeqType, SetType, Type, is_subtype
-from . import construct
+from . import construct, tuples
 from .context import Body
 from .expressions import int_expression, require_int
 
@@ -235,4 +235,11 @@ def _pow(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     return binary(body, ast.Pow(), base, exponent, node)
 
 
-BUILTINS = [(abs, _abs), (int, _int), (pow, _pow)]
+def _divmod(body: Body, node: ast.Call, expected: Type | None) -> Expr:
+    steps = Steps(body, node)
+    operands = [steps.held(one) for one in _numbers(body, node, 2)]
+    both = [steps.apply(op, *operands) for op in (Op.FLOORDIV, Op.MOD)]
+    return steps.result(tuples.make(both, steps.span))
+
+
+BUILTINS = [(abs, _abs), (divmod, _divmod), (int, _int), (pow, _pow)]

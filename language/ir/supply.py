@@ -153,6 +153,8 @@ class _Search:
         match condition:
             case Apply(op=Op.CONTAINS, args=(source, wanted)) if self._is_it(wanted):
                 return source
+            case Apply(op=Op.CONTAINS, args=(source, wanted)):
+                return self._fields(source, _bare(wanted))
             case Apply(op=Op.EQ) if (value := self._equal(condition)) is not None:
                 return self._present(Apply(SetType(value.type, 1), Op.SET, (value,)))
             case Apply(op=Op.OR, args=tests) if defined(condition, self.known):
@@ -164,6 +166,23 @@ class _Search:
                 for value in filter(None, map(self._equal, [*conjuncts(test)][:1])):
                     return replace(condition, type=SetType(value.type), fold=Fold.SET, body=value)
         return None
+
+    def _fields(self, source: Expr, wanted: Expr) -> Expr | None:
+        """The values of a field in a collection, for `Vote(n, term) in self.network`."""
+        match wanted:
+            case Apply(RecordType(name, fields), Op.RECORD, args) if defined(wanted, self.known):
+                at = next((at for at, one in enumerate(args) if self._is_it(one)), None)
+            case _:
+                return None
+        binder = Binder("_record", element_type(source.type), source)
+        record: Expr = Local(binder.type, binder.name)
+        if isinstance(binder.type, UnionType):
+            binder = replace(binder, condition=Apply(BOOL, Op.IS, (record,), name))
+            record = Apply(wanted.type, Op.NARROW, (record,))
+        if at is None or not isinstance(record.type, RecordType):
+            return None
+        field = Apply(record.type.fields[at][1], Op.FIELD, (record,), fields[at][0])
+        return Comprehension(SetType(field.type), Fold.SET, (binder,), field)
 
     def _present(self, values: Expr) -> Expr:
         """Leave out None, unless the parameter can be it."""

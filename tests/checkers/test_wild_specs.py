@@ -17,8 +17,11 @@ from quorate.checkers.symbolic.bmc import search
 from quorate.checkers.symbolic.induction import prove
 from quorate.language import Instance, SpecErrors
 from quorate.language.failures import UsageError
+from quorate.language.growing import with_room
 from quorate.language.ir.nodes import Property
+from quorate.language.ir.room import RoomLimitError
 from quorate.tests.generated.sources import instance_of
+from quorate.tests.generated.unbounded import unbounded_source
 from quorate.tests.generated.wild import wild_source
 from quorate.tests.reference_search import Found, reference_search
 
@@ -30,7 +33,7 @@ DEPTH = 4
 def wild_instance(seed: int) -> Instance:
     """An instance of one to five nodes. Raises SpecErrors where it is refused."""
     choice = random.Random(seed)
-    source = wild_source(choice.randrange)
+    source = (unbounded_source if seed % 6 == 5 else wild_source)(choice.randrange)
     return instance_of(source, 1 + choice.randrange(5), size=1 + choice.randrange(2))
 
 
@@ -67,9 +70,14 @@ def test_engines_say_what_python_does(seed: int) -> None:
         lines = [error.span for error in errors.diagnostics]
         assert None not in lines
         return
-    item = lasting(instance)
+    try:
+        item = with_room(instance, lambda: lasting(instance))
+        found = with_room(instance, lambda: reference_search(instance.reference(), [item], MOST))
+    except RoomLimitError:
+        return
+    if instance.provisional:
+        instance = wild_instance(seed)  # the engines find the room themselves
     named = [item.name]
-    found = reference_search(instance.reference(), [item], MOST)
     if found.complete and not found.generated:
         return  # no initial state: nothing is claimed
     explored = explore(instance, properties=named, max_states=3 * MOST, once=True)

@@ -259,9 +259,9 @@ class Wild(Source):
         return [line, pad + self._simple()]
 
 
-def wild_source(below: Below, fuel: int = 120) -> str:
+def wild_source(below: Below, fuel: int = 120, maker: type[Wild] = Wild) -> str:
     """A module with a spec class `Generated`, of `nodes` and a `size`."""
-    made = Wild(below, fuel)
+    made = maker(below, fuel)
     first, second = made.fields
     lines = [
         "from typing import Annotated",

@@ -56,6 +56,7 @@ ARITHMETIC = [
     "a ** 2", "a ** 0", "a ** 5", "2 ** abs(b)", "pow(a, abs(b))", "(-1) ** (b + 100)",
     "a << 3", "a >> 1", "a >> 70", "a << abs(b)", "a >> abs(b)", "0 << b + 100",
     "sum(range(a))", "sum(range(-2, a))", "sum(range(a, b))", "len({a, b} | {1})",
+    "divmod(a, 4)[0] * 10 + divmod(b, -4)[1]",
 ]  # fmt: skip
 
 
@@ -97,7 +98,9 @@ last: int | None = 7
 log: list[int] = [5, -1, 5]
 has: Map[Node, int] = each(2)
 net: set[Message] = [Message(1, (2,))]
-inbox: Map[Node, set[int]] = each({4})"""
+inbox: Map[Node, set[int]] = each({4})
+table: dict[int, int] = {3: 1, -8: 2}
+pairs: set[tuple[int, int]] = {(1, 2), (1, 3), (4, 4)}"""
 
 
 @pytest.mark.parametrize(
@@ -116,6 +119,9 @@ inbox: Map[Node, set[int]] = each({4})"""
         ("i: int, n: Node", "require(0 < i <= self.has[n])", 4),
         ("i: int, n: Node", "require(i in self.inbox[n])", 2),
         ("m: Message", "require(m.term > 0)\nrequire(m in self.net)", 1),
+        ("i: int, j: int", "require(i in self.table and 0 <= j < self.table[i])", 3),
+        ("i: int, j: int", "require((i, j) in self.pairs)", 3),
+        ("i: int", "require(Message(i, [2]) in self.net)", 1),
         ("i: int", "require(i < 3)", None),
         ("i: int", "require(self.log[i] > 0 and 0 <= i < 2)", None),
         ("bits: list[bool]", "pass", None),
