@@ -207,9 +207,14 @@ def _there(name: str, value: Value) -> Difference:
 
 
 def _changes(before: Named, after: Named) -> Iterator[Difference]:
-    old = dict(_cells(before))
-    for name, value in _cells(after):
-        earlier = old.get(name)
+    old, now = dict(_cells(before)), dict(_cells(after))
+    for name in (name for name in old if name not in now):  # a key that a dict has lost
+        yield Difference(name, (show(old[name]),), ())
+    for name, value in now.items():
+        if name not in old:
+            yield _there(name, value)
+            continue
+        earlier = old[name]
         if earlier == value:
             continue
         here, there = _elements(earlier), _elements(value)

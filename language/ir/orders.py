@@ -20,7 +20,10 @@ from functools import lru_cache, partial
 
 from .claims import Claim, claim_of
 from .definedness import Known, binder_defined, defined
+from .dicts import unencoded
+from .fullness import assuming, full_keys
 from .nodes import (
+    Action,
     Apply,
     Assign,
     Bind,
@@ -96,26 +99,48 @@ class _Search:
 
     found: list[Dependence] = field(default_factory=list)
     _matter: dict[int, bool] = field(default_factory=dict)
+    _full: dict[str, list[Type]] | None = None
     of_step: bool = False
 
     def spec(self, spec: SpecIR) -> None:
         start = Known()
         self.of_step = True
         for action in spec.actions:
-            self.block(action.body, start, frozenset)
+            self.unit(spec, action)
         self.of_step = False
         if spec.constraint is not None:
-            self.value(spec.constraint, start)
+            self.unit(spec, spec.constraint)
         for item in spec.properties:
             claim = item.kind in (PropertyKind.ALWAYS, PropertyKind.STEP)
-            self.value(item.predicate, start, _TRUE if claim else _EITHER)
+            self.unit(spec, item.predicate, _TRUE if claim else _EITHER)
             if item.when is not None:
-                self.value(item.when, start)
+                self.unit(spec, item.when)
         for refinement in spec.refinements:
             for value in refinement.mapping:
                 self.value(value, start)
             # Only what is evaluated in states of this spec can be watched there.
             self.found += [replace(one, claim=None) for one in dependences(refinement.abstract)]
+
+    def unit(self, spec: SpecIR, root: Action | Expr, wanted: frozenset[bool] = _EITHER) -> None:
+        """Search an action or a predicate, if possible as it was before its dicts were encoded."""
+
+        def within(tree: Action | Expr) -> list[Dependence]:
+            search = _Search(of_step=self.of_step)
+            if isinstance(tree, Action):
+                search.block(tree.body, Known(), frozenset)
+            else:
+                search.value(tree, Known(), wanted)
+            return search.found
+
+        plain = unencoded(root)
+        found = within(plain)
+        if found and plain is not root:
+            self._full = self._full or full_keys(spec)
+            found = [replace(one, claim=None) for one in within(assuming(plain, self._full))]
+            # Only loops that are compiled can be watched.
+            if found and all(one.claim for one in within(root)):
+                found = within(root)
+        self.found += found
 
     # --- Statements ---
 

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
 from .definedness import Known, binder_defined, defined, has_value, number
+from .dicts import has
 from .nodes import (
     Apply,
     Assign,
@@ -62,7 +63,7 @@ class Write:
 
     `steps` says which steps of the place are keys. `guards` are the conditions under which it
     happens. `room`: the variable has been found to have room for one more, up to this number.
-    `steady`: no order makes it fail.
+    `steady`: no order makes it fail. `start`: the old value of a key that a dict lacks.
     """
 
     keys: Keys
@@ -73,6 +74,7 @@ class Write:
     steps: tuple[bool, ...] = ()
     room: Expr | None = None
     steady: bool = True
+    start: Expr | None = None
 
 
 @dataclass
@@ -145,7 +147,7 @@ class Rounds:
 
     def _commutes(self, touched: Touched) -> bool:
         writes = touched.writes
-        if touched.reads or len({write.room for write in writes}) > 1:
+        if touched.reads or len({(write.room, write.start) for write in writes}) > 1:
             return False
         first = writes[0]
         if all(self._same(first, write) for write in writes):
@@ -321,6 +323,13 @@ class Rounds:
             bare = bare.args[0]
         if not self._is_sure(value, known):
             self._fails.append(span)
+        entry = isinstance(bare, Apply) and bare.op is Op.WITH and all(steps)
+        if entry and isinstance(bare, Apply) and self._is_old(bare.args[0], name, keys, known):
+            _, key, inner = bare.args
+            self._look(key, known)
+            self._store(name, (*keys, known.plain(key)), inner, known, span, (*steps, True))
+            return
+        bare, start = _defaulted(bare)
         more = self._gathered(bare, name, keys, known) if all(steps) else None
         if more is None or not isinstance(bare, Apply):
             self._look(value, known)
@@ -331,7 +340,7 @@ class Rounds:
             steady = bare.op not in (Op.AND, Op.OR) or defined(more, known)
             step = _step(bare.op, known.plain(more), bounded)
             form = _GATHERED[bare.op]
-            write = Write(keys, form, step, self._guards, span, steps, steady=steady)
+            write = Write(keys, form, step, self._guards, span, steps, steady=steady, start=start)
         self._note(name, write)
 
     def _gathered(self, value: Expr, name: str, keys: Keys, known: Known) -> Expr | None:
@@ -487,6 +496,18 @@ def _entry(expr: Expr) -> tuple[Expr, Keys]:
         expr, key = expr.args
         keys.insert(0, key)
     return expr, tuple(keys)
+
+
+def _defaulted(value: Expr) -> tuple[Expr, Expr | None]:
+    """Split `d.get(k, 0) + more` into `d[k] + more` and the constant."""
+    match value:
+        case Apply(args=(Apply(op=Op.IF, args=(test, old, Const() as start)), more)):
+            while isinstance(old, Apply) and old.op is Op.COERCE:
+                old = old.args[0]
+            match old:
+                case Apply(op=Op.GET, args=(whole, key)) if test == has(whole, key):
+                    return replace(value, args=(old, more)), start
+    return value, None
 
 
 def _name(expr: Expr) -> str | None:
