@@ -65,6 +65,10 @@ def place(body: Body, target: ast.expr) -> Path:
         case ast.Tuple() | ast.List() | ast.Starred():
             advice = "one name at a time: `a = x`, then `b = y`"
             body.fail(Code.SUBSET, "several targets are outside the language", target, advice)
+        case ast.Call() if isinstance(called := meaning(body, target.func), Constant):
+            refusals.refuse_call(body, called.value, target)
+    if isinstance(meaning(body, target), Constant):
+        refusals.refuse_global(body, target)
     advice = "records are values: build another one; locals are bound with `x = ...`"
     body.fail(Code.EFFECT, "only state variables can be changed", target, advice)
 

@@ -69,6 +69,15 @@ def _choice(name: str, args: list[str]) -> str:
     return "write the whole test as `choose([False, True])`"
 
 
+def refuse_global(body: Body, node: ast.expr) -> NoReturn:
+    """Refuse a change of something that belongs to a module or a class."""
+    name = ast.unparse(node).rpartition(".")[2]
+    advice = f"declare `{name}: ... = ...` in the class, and write `self.{name}`"
+    body.fail(
+        Code.EFFECT, f"{ast.unparse(node)} is global, and not part of the state", node, advice
+    )
+
+
 def refuse_float(body: Body, node: ast.expr) -> NoReturn:
     """Refuse a float."""
     advice = "use ints in a smaller unit: `2 * x > n` for `x > 0.5 * n`"
@@ -86,6 +95,8 @@ def refuse_division(body: Body, node: ast.expr) -> NoReturn:
 
 def refuse_statement(body: Body, node: ast.stmt) -> NoReturn:
     """Refuse a statement that has no translation."""
+    if isinstance(node, ast.Global | ast.Nonlocal):
+        body.failed.update(node.names)
     what, reason, advice = type(node).__name__.lower(), "", ""
     match node:
         case ast.Try():

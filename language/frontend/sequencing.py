@@ -153,7 +153,7 @@ class _Order:
                 arm = "body" if isinstance(op, ast.And) else "orelse"
                 inner = {arm: [edited(node, test=others)]}
                 return self.branch(edited(node, test=test.values[0], **inner))
-        return edited(node, test=self.pure(node.test))
+        return edited(node, test=self.test(node.test))
 
     def discarded(self, node: ast.Expr) -> ast.stmt:
         body, value = self.body, node.value
@@ -205,8 +205,10 @@ class _Order:
 
     def test(self, node: ast.expr) -> ast.expr:
         """Like `pure`, for an expression of which only the truth value is used."""
-        if not (isinstance(node, ast.BoolOp) and effects_of(self.body, _others(node))):
+        if not (isinstance(node, ast.BoolOp) and effects_of(self.body, node)):
             return self.pure(node)
+        if not effects_of(self.body, _others(node)):
+            return edited(node, values=[self.test(node.values[0]), *node.values[1:]])
         return self.pure(located(ast.IfExp(node, ast.Constant(True), ast.Constant(False)), node))
 
     def pure(self, node: ast.expr) -> ast.expr:
@@ -220,6 +222,8 @@ class _Order:
                 return edited(target, ctx=ast.Load())
             case ast.Call(ast.Attribute(attr="setdefault"), [_, *_]):
                 return self._entry(node)
+            case ast.Call(args=[test]) if statements.is_call_of(body, node, bool):
+                return edited(node, args=[self.test(test)])
             case ast.Call():
                 made = self.call(node)
                 return self.saved(made) if own_effects(body, node) else made

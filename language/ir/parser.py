@@ -391,7 +391,7 @@ class _Body:
         match parts:
             case [Atom(text), *rest] if text.startswith("@"):
                 label, parts = unquoted(text[1:]), rest
-        if op in (Op.FIELD, Op.IS):
+        if op in (Op.FIELD, Op.IS, Op.CHECK):
             if not parts:
                 raise error("a name is needed after this word", node)
             name, parts = _name(parts[0]), parts[1:]

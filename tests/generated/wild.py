@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from quorate.tests.generated import python_types
+from quorate.tests.generated import jumps, python_types
 from quorate.tests.generated.names import Below
 from quorate.tests.generated.sources import Source
 
@@ -218,6 +218,16 @@ class Wild(Source):
         )  # fmt: skip
         return makers[self.below(len(makers))](depth - 1, pad, inner)
 
+    def jumping(self) -> list[str]:
+        """The body of an action, with jumps and effects in expressions."""
+        host = {
+            "CHANGE": self._simple,
+            "READ": partial(self.int_, 0),
+            "ASK": partial(self.bool_, 1),
+            "OF": lambda: f"one in {self.nodes(0)}",
+        }
+        return [" " * 8 + line for line in jumps.statements(self.below, host, 1).split("\n")]
+
     def _late(self, depth: int, pad: str, inner: int) -> list[str]:
         """Read a value before a change, and use it afterwards."""
         kind = self.one("int", "bool", "nodes", "ints")
@@ -271,7 +281,7 @@ def wild_source(below: Below, fuel: int = 120, maker: type[Wild] = Wild) -> str:
         f"@record\nclass {made.record}:\n    {first}: Small\n    {second}: bool",
         python_types.HEADER,
         "class Generated(Spec):",
-        "    nodes: Nodes",
+        "    while_limit = 3\n    nodes: Nodes",
         "    size: int = parameter(2, at_least=1)",
     ]
     if below(3) == 2:
@@ -299,7 +309,7 @@ def wild_source(below: Below, fuel: int = 120, maker: type[Wild] = Wild) -> str:
         node, number = made.name(), made.name()
         made.names = {"node": [node], "int": [number]}
         lines.append(f"    @action\n    def {action}(self, {node}: Node, {number}: Small) -> None:")
-        lines += made.block(2, 8)
+        lines += made.block(2, 8) if below(6) < 5 else made.jumping()
     if below(4) == 3:
         made.names, made.free = {"node": ["a"]}, list(free)
         lines += [

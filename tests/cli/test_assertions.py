@@ -1,0 +1,107 @@
+"""`assert` is a claim in every engine, `while` has a limit, and only traces show `print`."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+SPEC = """
+from typing import Annotated
+from quorate.language import *
+class Counter(Spec):
+    while_limit = 2
+    top: int = parameter(2)
+    n: Annotated[int, between(0, 3)] = 0
+    @start
+    def begin(self):
+        assert self.top > 0, f"top is {self.top}"
+    @action
+    def up(self):
+        require(self.n < 3)
+        k = choose([0, 1])
+        print(f"adding {k}")
+        self.n += k
+        assert self.n != self.top, f"n is {self.n}"
+        while self.top == 7:
+            pass
+class Low(Counter):
+    @invariant
+    def low(self):
+        if self.n == 3:
+            raise ValueError(f"{self.n} is high")
+"""
+MANIFEST = """
+[model]
+name = "counter"
+spec = "counter:Counter"
+title = "A counter"
+[[instances]]
+name = "two"
+parameters = { top = 2 }
+properties = ["assertions"]
+expected = "violated"
+violates = "assertions"
+length = 2
+"""
+
+
+@pytest.fixture(autouse=True)
+def counter(quorate) -> None:
+    Path("counter.py").write_text(SPEC)
+
+
+@pytest.mark.parametrize("engine", ["explore", "stateful", "simulate", "bmc", "induction"])
+@pytest.mark.parametrize(
+    ("spec", "top", "name", "message"),
+    [
+        ("Counter", 2, "assertions", "line 17: n is 2"),
+        ("Counter", 0, "assertions", "line 10: top is 0"),
+        ("Low", 9, "low", "line 24: 3 is high"),
+    ],
+)
+def test_a_failed_claim_is_a_violation(quorate, engine, spec, top, name, message) -> None:
+    ran = quorate(
+        "check", f"counter.py:{spec}", "--set", f"top={top}", "--engine", engine, "--json", "-"
+    )
+    assert ran.status == 1, ran.err
+    assert ran.json["properties"][name] == "violated"
+    assert message in ran.json["violations"][0]["message"]
+    assert "adding" not in ran.out + ran.err
+    if top:
+        replayed = quorate("replay", *Path().rglob("*.itf.json"))
+        assert replayed.status == 0
+        assert message in replayed.out
+        assert "adding 1" in replayed.out
+
+
+def test_assertions_alone_are_a_claim(quorate) -> None:
+    ran = quorate("check", "counter.py:Counter", "--set", "top=9")
+    assert "holds: every" in ran.out
+    assert "adding" not in ran.out
+
+
+def test_a_manifest_names_them_and_the_trace_shows_its_own_output(quorate) -> None:
+    Path("manifest.toml").write_text(MANIFEST)
+    ran = quorate("check", "counter")
+    assert "as the manifest expects" in ran.out, ran.err
+    assert (ran.out.count("adding 1"), ran.out.count("adding 0")) == (2, 0)
+
+
+@pytest.mark.parametrize("engine", ["explore", "bmc"])
+def test_an_endless_loop_is_an_error_with_a_trace(quorate, engine) -> None:
+    ran = quorate("check", "counter.py:Counter", "--set", "top=7", "--engine", engine)
+    assert "error: the `while` in line 18 goes on after 2 rounds" in ran.out
+    assert quorate("replay", *Path().rglob("*.itf.json")).status == 0
+
+
+def test_optimised_python_keeps_assertions_and_a_person_hears_print() -> None:
+    code = """
+from counter import *
+print(instantiate(Counter, {"top": 0}).reference().initial_states()[0].message)
+Counter().up()
+"""
+    out = subprocess.check_output([sys.executable, "-O", "-c", code], text=True)
+    assert out.endswith("top is 0\nadding 0\n")
