@@ -152,7 +152,8 @@ def _require_start(model: Model, result: CheckResult) -> None:
     # Solvers count no states, and search at least one level where there is a start.
     solved = result.distinct_states is None and result.events is None
     none = solved and not result.depth and result.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
-    if none or result.reason == NO_START:
+    failed = any(one.kind == "assertion" for one in result.violations)
+    if (none and not failed) or result.reason == NO_START:
         raise UsageError(
             f"{model.name} has no initial state: the conditions of @start are never true"
         )

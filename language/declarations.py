@@ -245,9 +245,9 @@ class Run:
         self,
         choose: Callable[[list[Any]], Any],
         records: Callable[[str], Destination | None],
-        while_limit: int | None = None,
+        while_limits: dict[tuple[str, int], int] | None = None,
     ) -> None:
-        self.while_limit = while_limit  # None when a spec is stepped by hand
+        self.while_limits = while_limits  # None when a spec is stepped by hand
         self.choose = choose
         self.records = records
 
@@ -272,7 +272,7 @@ def record_place(name: str) -> Destination | None:
 
 def current_run() -> Run | None:
     """The run of the reference interpreter; None when a spec is stepped by hand."""
-    return _runs[-1] if _runs and _runs[-1].while_limit is not None else None
+    return _runs[-1] if _runs and _runs[-1].while_limits is not None else None
 
 
 def require(condition: object) -> None:

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import lru_cache
 from types import CodeType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from weakref import WeakSet
 
 from .declarations import current_run
@@ -26,27 +26,11 @@ from .ir.traps import failed_check
 from .labels import Trapped
 from .plain import plain
 
-if TYPE_CHECKING:
-    from .shape import Shape
-
-WHILE_LIMIT = 32
-"""Rounds of a `while` loop, at most, unless the spec sets `while_limit`."""
-
-MOST_ROUNDS = 5_000
-"""The largest `while_limit`."""
-
 printing: WeakSet[type] = WeakSet()
 """The specs in which the front end has met a `print`."""
 
 _HOOKS = "__quorate__"
 _listeners: list[io.StringIO] = []
-
-
-def while_limit(shape: Shape) -> Any:
-    """The value that a spec gives to `while_limit`; None if that is a state variable."""
-    if "while_limit" in shape.variables:
-        return None
-    return shape.parameters.get("while_limit", getattr(shape.spec, "while_limit", WHILE_LIMIT))
 
 
 def text_of(node: ast.Assert | ast.Raise) -> str:
@@ -64,7 +48,7 @@ def instrument(function: Any, source: str) -> None:
 @lru_cache(maxsize=16)
 def _compiled(source: str, path: str) -> dict[tuple[int, str], CodeType]:
     with warnings.catch_warnings(action="ignore"):  # The import has shown them.
-        tree = ast.fix_missing_locations(_Rewriter().visit(ast.parse(source)))
+        tree = ast.fix_missing_locations(_Rewriter(path).visit(ast.parse(source)))
         codes = [compile(tree, path, "exec", dont_inherit=True, optimize=0)]
     for code in codes:
         codes.extend(one for one in code.co_consts if isinstance(one, CodeType))
@@ -87,6 +71,9 @@ def _deferred(value: ast.expr | None) -> ast.expr:
 
 
 class _Rewriter(ast.NodeTransformer):
+    def __init__(self, path: str) -> None:
+        self.path = path
+
     def visit_Assert(self, node: ast.Assert) -> ast.stmt:
         claim = text_of(ast.Assert(node.test))
         node.msg = _hook(_fail, text_of(node), claim, node.lineno, _deferred(node.msg))
@@ -100,7 +87,7 @@ class _Rewriter(ast.NodeTransformer):
     def visit_While(self, node: ast.While) -> list[ast.stmt]:
         self.generic_visit(node)
         name = f"@rounds{node.lineno}"
-        counted = _hook(_next_round, ast.Name(name, ast.Load()), node.lineno)
+        counted = _hook(_next_round, ast.Name(name, ast.Load()), self.path, node.lineno)
         node.body.insert(0, ast.Assign([ast.Name(name, ast.Store())], counted))
         first = ast.Assign([ast.Name(name, ast.Store())], ast.Constant(0))
         return [ast.copy_location(first, node), node]
@@ -126,9 +113,9 @@ def _fail(text: str, claim: str, line: int, message: Callable[[], object]) -> ob
     raise Trapped(replace(trap, subject=text, message=whole))
 
 
-def _next_round(done: int, line: int) -> int:
+def _next_round(done: int, path: str, line: int) -> int:
     run = current_run()
-    if run is not None and done == run.while_limit:
+    if run is not None and run.while_limits and done == run.while_limits.get((path, line)):
         raise Trapped(failed_check(TrapKind.LIMIT, str(done), line))
     return done + 1
 

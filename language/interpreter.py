@@ -55,7 +55,6 @@ class Reference:
         self._actions = actions
         self._properties = properties
         self._refinements = refinements
-        self._while_limit = instrumented.while_limit(shape) or 1
         self.left_out = 0
 
     def initial_states(self) -> list[State | Trap]:
@@ -148,7 +147,9 @@ class Reference:
             chooser = _Chooser(script)
             instrumented.discard_output()
             try:
-                with running(Run(chooser.choose, self._shape.record_place, self._while_limit)):
+                with running(
+                    Run(chooser.choose, self._shape.record_place, self._shape.while_limits)
+                ):
                     outcome: State | Trap = _trapping(run)
             except Trapped as error:
                 yield tuple(chooser.chosen), error.trap
@@ -191,7 +192,7 @@ class Reference:
         def no_choice(options: list[Any]) -> Any:
             raise TypeError("choose() belongs in an action or in start")
 
-        with running(Run(no_choice, self._shape.record_place, self._while_limit)):
+        with running(Run(no_choice, self._shape.record_place, self._shape.while_limits)):
             return _trapping(run)
 
     def _live(self, state: State) -> Any:

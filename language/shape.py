@@ -98,6 +98,10 @@ class Shape:
     resolver: Resolver
     universe: Universe
     unfolded: frozenset[str] = frozenset()  # sizes that translation computes nothing from
+    # The limit of each `while` by file and line, noted by the front end for the interpreter.
+    while_limits: dict[tuple[str, int], int] = dataclasses.field(
+        default_factory=dict, compare=False
+    )
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:

@@ -40,7 +40,7 @@ def instrument(body: Body) -> None:
 def claim(body: Body, node: ast.Assert | ast.Raise) -> list[Stmt]:
     """Translate `assert` or `raise`."""
     if isinstance(node, Limit):
-        limit = str(instrumented.while_limit(body.shape))
+        limit = str(body.shape.while_limits[body.file.path, node.lineno])
         return [_check(body, condition(body, node.test), node, TrapKind.LIMIT, limit)]
     body.unit.assertions += 1
     _require_text(body, [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause])

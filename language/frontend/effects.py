@@ -37,6 +37,7 @@ class Effect(NamedTuple):
 
 
 ANYWHERE = "*"
+CHOICE = Effect("", 1)
 
 
 def effects_of(body: Body, node: ast.AST) -> set[Effect]:
@@ -109,7 +110,7 @@ def _of_call(
                     yield from _of_helper(body, function, within, inner)
     for one in (getattr(one, "__func__", one) for one in called):
         if any(one is steering for steering in _STEERING):
-            yield Effect("")
+            yield CHOICE if one is declarations.choose else Effect("")
         elif is_helper(one):
             try:
                 source, _ = body.sources.function(one)

@@ -13,15 +13,22 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache
 
 from ..diagnostics import Code
-from ..instrumented import MOST_ROUNDS, while_limit
 from ..ir.nodes import Apply, Bind, Expr, For, If, Local, Op, Stmt
 from ..ir.types import BOOL, OptionType, Type
-from ..ir.walk import find, locals_bound, rewritten
+from ..ir.walk import find, has_choice, locals_bound, rewritten
 from . import assertions, construct, searches, sequencing, statements
 from .context import Body, Skip
+from .effects import CHOICE, effects_of
 from .expressions import expression
 from .flow import Flow
 from .scopes import assigned_in
+from .unrolling import unrolled
+
+WHILE_LIMIT, CHOOSING_LIMIT = 32, 6
+"""The default `while_limit`, and the one for loops that choose, which are written out."""
+
+MOST_ROUNDS = 5_000
+"""The largest `while_limit`."""
 
 _TRUE, _FALSE = construct.truth(True), construct.truth(False)
 
@@ -153,12 +160,15 @@ def _carried(body: Body, node: ast.For | ast.While) -> list[str]:
 
 def _counted(body: Body, node: ast.While) -> ast.For:
     """A `while` as a loop over its rounds, and one more in which the test has to be false."""
-    limit = while_limit(body.shape)
-    if type(limit) is not int or not 0 < limit <= MOST_ROUNDS:
+    shape = body.shape
+    usual = CHOOSING_LIMIT if CHOICE in effects_of(body, node) else WHILE_LIMIT
+    limit = shape.parameters.get("while_limit", getattr(shape.spec, "while_limit", usual))
+    if "while_limit" in shape.variables or type(limit) is not int or not 0 < limit <= MOST_ROUNDS:
         message = f"while_limit must be a constant from 1 to {MOST_ROUNDS:,}"
         advice = "write `while_limit = 200` in the class, without a type"
         body.fail(Code.DECLARATION, message, node.test, advice)
     assertions.instrument(body)
+    shape.while_limits[body.file.path, node.lineno] = limit
     number = sequencing.new_name(body, node.test, "round")
     check = assertions.Limit(ast.Compare(number, [ast.Lt()], [ast.Constant(limit)]))
     source = ast.Call(ast.Name("range", ast.Load()), [ast.Constant(limit + 1)], [])
@@ -210,16 +220,21 @@ def _flagged(
         arms[leaving[name]].insert(0, Bind(name, kind, value, made.span))
         if option is not kind:  # It shows the analyses that the value is there.
             tests[leaving[name]] = construct.negation(Apply(BOOL, Op.IS_NONE, (kept,)))
-    if going:
+    if isinstance(current.node, ast.While) and has_choice(made.body):
+        out += unrolled(body, made, used, current.node)
+    elif going:
         inner = made.body
         match inner:
             case (If(test, then, ()),):  # the form that `ir/claims.py` knows
                 going, inner = [*going, test], then
-        made = replace(made, body=(If(construct.junction(Op.AND, going), inner, (), made.span),))
+        turn = If(construct.junction(Op.AND, going), inner, (), made.span)
+        out.append(replace(made, body=(turn,)))
+    else:
+        out.append(made)
     _, after = arms.popitem()
     for flag, arm in reversed(arms.items()):
         after = [If(tests[flag], tuple(arm), tuple(after), made.span)] if arm or after else []
-    return [*out, made, *after]
+    return [*out, *after]
 
 
 def _redirected(made: For, name: str, kept: Local) -> For:

@@ -64,7 +64,7 @@ def failed_check(kind: TrapKind, label: str, line: int | None) -> Trap:
     where = "" if line is None else f" in line {line}"
     if kind is TrapKind.ASSERT:
         return Trap(kind, label, f"`{label}`{where}", line)
-    more = 4 * int(label) if label.isdecimal() else "..."
+    more = 2 * int(label) if label.isdecimal() else "..."
     advice = f"if it does end, write `while_limit = {more}` in the class"
     return Trap(kind, "while", f"the `while`{where} goes on after {label} rounds; {advice}", line)
 

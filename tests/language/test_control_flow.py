@@ -156,6 +156,7 @@ def test_a_step_does_what_it_does_to_a_plain_object(body: str) -> None:
         ("self.out = self.pair(choose({1, 2}), self.pick())", {11, 12, 13, 21, 22, 23}),
         ("if choose([True, False]):\n self.out = 1", {-1, 1}),
         ("self.out = self.n and choose(self.e)", {0}),
+        ("while self.n < 3:\n self.n += choose({1, 2})\n self.out += 1", {1, 2}),
         ("self.out = 0 * choose(self.e)", set()),
     ],
 )
@@ -178,6 +179,7 @@ def test_a_choice_may_stand_in_an_expression(body: str, results: set[int]) -> No
             "None",
         ),
         ("x = 1\ndef f(): return x\nself.out = sum(f() for x in self.q)", "another name"),
+        ("while self.q:\n if self.n: self.pick()\n if self.e: self.pick()", "while_limit = 2"),
         ("print(self.tick())", "cannot have effects"),
         ("self.out = self.q and self.n", "write `bool"),
         ("require(x > 0 for x in self.q)", "always true"),
