@@ -12,9 +12,9 @@ from functools import cache
 from typing import Any, get_args
 
 from ...language.ir.nodes import Span, SpecIR
-from ...language.ir.types import Type
+from ...language.ir.types import DictType, Type
 
-_TYPES = frozenset(get_args(Type))
+_TYPES = frozenset((*get_args(Type), DictType))
 _PLAIN = (str, int, type(None))
 
 

@@ -22,6 +22,7 @@ from ...language.ir.nodes import (
 )
 from ...language.ir.python import PythonWriter
 from ...language.ir.types import (
+    DictType,
     IntType,
     MapType,
     NodeType,
@@ -101,6 +102,8 @@ class PredicateWriter(PythonWriter):
     def expr(self, expr: Expr) -> str:
         """Translate an expression, with shortcuts for the usual invariants of logs."""
         match expr:
+            case _ if isinstance(expr.type, DictType):
+                raise NotPython("it uses a dict, where a Map is needed")
             case Apply(_, Op.LE, (least, Apply(_, Op.MIN, several))):  # cheaper than min()
                 tests = tuple(Apply(expr.type, Op.LE, (least, one)) for one in several)
                 return self.expr(Apply(expr.type, Op.AND, tests))

@@ -23,10 +23,19 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ...language.flaws import with_flaws
+from ...language.frozen_dicts import FrozenDict
 from ...language.growing import with_room
 from ...language.instance import Instance
 from ...language.ir.nodes import Action, Kind
-from ...language.ir.types import MapType, NodeType, RecordType, Type, UnionType
+from ...language.ir.types import (
+    DictType,
+    MapType,
+    NodeType,
+    OptionType,
+    RecordType,
+    Type,
+    UnionType,
+)
 from ...language.values import Value
 from ...traces.itf_values import fail
 from ...traces.log_map import Line, LogMap
@@ -71,7 +80,7 @@ class Told:
         """The part of a state that was logged."""
         value = state[self.position]
         for key in self.at:
-            value = value[key]
+            value = value.get(key) if isinstance(value, FrozenDict) else value[key]
         return value
 
     def changed(self, state: tuple[Value, ...], value: Value) -> tuple[Value, ...]:
@@ -276,17 +285,23 @@ class _EventReader:
                 position, kind = self._variables[name]
                 key = self._own(kind, node) if group == "state" else None
                 if key is not None:
-                    assert isinstance(kind, MapType)
-                    kind = kind.value
+                    kind = _entry_type(kind)
                 pattern = self._values.read(value, kind, f"{where}, {name}")
                 told = Told(name, position, () if key is None else (key,), pattern)
                 yield from (told,) if isinstance(pattern, Exact) else _by_key(told, where)
 
     def _own(self, kind: Type, node: str) -> Value | None:
         """The key of the node's own value, where a variable has one for each node."""
-        if isinstance(kind, MapType) and isinstance(kind.key, NodeType):
+        if isinstance(kind, MapType | DictType) and isinstance(kind.key, NodeType):
             return self._values.names(kind.key).get(node)
         return None
+
+
+def _entry_type(kind: Type) -> Type:
+    """The type of a node's own value. In a dict, null stands for a node without an entry."""
+    assert isinstance(kind, MapType | DictType)
+    plain = isinstance(kind, MapType) or isinstance(kind.value, OptionType)
+    return kind.value if plain else OptionType(kind.value)
 
 
 def _by_key(told: Told, where: str) -> Iterator[Told]:

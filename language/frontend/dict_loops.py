@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import ast
 import copy
+from dataclasses import replace
 from functools import lru_cache
 
 from ..diagnostics import Code
@@ -16,7 +17,7 @@ from ..ir import dicts
 from ..ir.definedness import reads
 from ..ir.nodes import Apply, Assign, Bind, Const, Expr, For, Key, Local, Mutate, Op, Stmt
 from ..ir.types import DictType, RecordType, strings
-from ..ir.walk import find, statements_of
+from ..ir.walk import find, locals_bound, statements_of
 from . import dict_changes, tables
 from .context import Body, Walked
 from .dict_reads import VIEWS, written
@@ -139,8 +140,17 @@ def _is_key(expr: Expr, own: Local, loop: For) -> bool:
 
 def _origin(expr: Expr, loop: For) -> Expr:
     expr = bare(expr)
+    if isinstance(expr, Apply) and expr.op is Op.FIELD:
+        return replace(expr, args=(_origin(expr.args[0], loop),))
     if not isinstance(expr, Local):
         return expr
     values = [one.value for one in loop.body if isinstance(one, Bind) and one.name == expr.name]
     once = sum(one.name == expr.name for one in find(loop.body, Bind)) == 1
-    return bare(values[0]) if once and values else expr
+    if not (once and values):
+        return expr
+    at = next(at for at, one in enumerate(loop.body) if getattr(one, "name", "") == expr.name)
+    return (
+        _origin(values[0], replace(loop, body=loop.body[:at]))
+        if not reads(values[0]) & locals_bound(loop.body[at:])
+        else expr
+    )

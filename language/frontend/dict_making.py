@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import typing
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -169,6 +170,7 @@ def plain(body: Body, value: Any, kind: DictType, node: ast.expr) -> Expr:
 
 def called(body: Body, function: Any, node: ast.Call, expected: Type | None) -> Expr | None:
     """A call of `dict`, `dict.fromkeys`, `Counter` or `defaultdict`; None for other functions."""
+    function = typing.get_origin(function) or function
     if function is dict:
         return from_arguments(body, node, expected)
     if function is Counter:
