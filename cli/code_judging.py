@@ -14,6 +14,7 @@ from ..language.counting import counted
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
 from ..language.instance import Instance
+from ..language.ir.room import RoomLimitError
 from ..reports.judged import Judged, SourceLine, Standing
 from ..traces.adapter import Control
 from ..traces.compared import unshown_lines
@@ -113,6 +114,8 @@ def judge_code(case: CodeCase, limits: Limits, trace_dir: Path, *, cache: bool =
             _keep(_key(case, model, limits, source), found)
     except (UsageError, SpecErrors, SpecProblem) as error:
         return case.failed(str(error))
+    except RoomLimitError as limit:
+        return case.unanswered(str(limit))
     return found
 
 

@@ -13,6 +13,7 @@ from ..checkers.errors import SpecProblem
 from ..language.failures import UsageError
 from ..language.instance import Instance
 from ..language.ir.nodes import Kind
+from ..language.ir.room import RoomLimitError
 from ..reports.contents import Case, Conformed, Fault, Flaw, OutOfReach, Protocol
 from ..reports.counterexample import Counterexample, counterexample
 from ..reports.implementations import implementations, instances
@@ -191,6 +192,6 @@ def _listing(model: Model, instance: Instance, entry: str, effort: Effort) -> Li
     path = Path(sys.modules[model.spec.__module__].__file__ or "")
     try:
         lines = lines_of(instance, max_states=effort.max_states, time_limit=effort.seconds)
-    except SpecProblem:
+    except (SpecProblem, RoomLimitError):
         return None
     return listing(path, relative(str(path)), entry, lines)

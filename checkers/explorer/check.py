@@ -45,6 +45,9 @@ from .workers import Words
 
 ENGINE = "explore"
 
+DEEPEST = 1_000_000
+"""The default depth limit if a variable has no bounds: a lone counter would fill the memory."""
+
 LOOK_AFTER = 3.0
 """Seconds of a search before it first looks for values that keep growing."""
 
@@ -259,6 +262,8 @@ class Check:
             self._add(assertions.start_failure(self.compiled.instance, trap))
             return
         if finding.kind is Found.TRAP:
+            if self.compiled.instance.provisional:  # OutOfRoom needs no trace, which is slow
+                self.compiled.instance.evaluator().successors(self.compiled.unpack(finding.before))
             trace, trap = self.witness.trap(self._path(finding.before, finding.level))
             self._add(assertions.failure(trace))
             return
@@ -447,6 +452,8 @@ def check(
 ) -> CheckResult:
     """Compile and run a check. See `explore`."""
     options.validate()
+    if options.limits.max_depth is None and any(is_open(v.type) for v in instance.ir.variables):
+        options = replace(options, limits=replace(options.limits, max_depth=DEEPEST))
     doubted: list[For] = []
     spent = 0.0
     while True:

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
+from itertools import pairwise
 
 from ..memory import machine_memory, peak_memory
 from . import control as c
@@ -410,9 +411,8 @@ class Search:
 
     def _levels(self) -> list[int]:
         """The number of states on each level, without an empty last level."""
-        workers = self.crew.workers
-        ranges = [[w.range(level + 1) for w in workers] for level in range(len(workers[0].levels))]
-        counts = [sum(end - start for start, end in level) for level in ranges]
+        starts = map(sum, zip(*(worker.levels for worker in self.crew.workers), strict=True))
+        counts = [end - start for start, end in pairwise([*starts, self._distinct()])]
         return counts if counts[-1] else counts[:-1]
 
     def _distinct(self) -> int:

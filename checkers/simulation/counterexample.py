@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 
+from ...language.growing import with_room
 from ...language.instance import Instance
 from ...language.ir.nodes import Property
 from ...language.labels import Label, Trap
@@ -113,7 +114,7 @@ def tightened(
     def made(sizes: Mapping[str, int]) -> Trace | None:
         instance = resized(sizes)
         item = next(one for one in instance.ir.properties if one.name == name)
-        return Counterexample(instance, item).of(labels)
+        return with_room(instance, lambda: Counterexample(instance, item).of(labels))
 
     trace = made(chosen)
     if trace is None:

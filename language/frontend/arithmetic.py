@@ -104,10 +104,8 @@ def binary(body: Body, sign: ast.operator, left: Expr, right: Expr, node: ast.ex
         left, right = require_int(body, left, node), require_int(body, right, node)
     if kind in _PLAIN:
         return construct.arithmetic(_PLAIN[kind], [left, right], body.span(node))
-    if kind in (ast.Div, ast.MatMult):
-        advice = "write `a // b`, or multiply the other side: `2 * votes > total`"
-        message = "`/` gives a float" if kind is ast.Div else "ints have no `@`"
-        body.fail(Code.SUBSET, message, node, advice if kind is ast.Div else "")
+    if kind not in (*_BITWISE, ast.Pow, ast.LShift, ast.RShift):
+        body.fail(Code.TYPE, "ints have no such operator", node)
     steps = Steps(body, node)
     left, right = steps.held(left), steps.held(right)
     if kind in _BITWISE:

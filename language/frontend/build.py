@@ -40,7 +40,7 @@ from .dict_encoding import encoded
 from .initial import plain_value
 from .inlining import value_of, without_docstring
 from .methods import check_methods
-from .parameters import require_few_values
+from .parameters import drawing_keys, require_few_values
 from .refinement import refinement_mapping
 from .scopes import assigned_names
 from .source import Sources
@@ -125,11 +125,17 @@ class Builder:
             span = body.span(body.node)
             assert isinstance(method.mark.kind, Kind)
             made = Action(method.name, method.mark.kind, parameters, _live(statements), span)
-            if not self.followed and not sink.all() and not _never(made):
-                require_few_values(body, made)
-            return made
+            return drawing_keys(made)
 
-        return self.attempt(build)
+        made = self.attempt(build)
+        if made is None or self.followed or _never(made):
+            return made
+        try:  # on the finished IR, in which the engines look for the guards
+            body = self.body(Unit(self.ruled_out), self.sink, method.function, method.owner)
+            require_few_values(body, made)
+        except Skip:
+            return None
+        return made
 
     def _parameters(self, body: Body, unit: Unit) -> tuple[Parameter, ...]:
         stored = assigned_names(body.node)

@@ -2,16 +2,44 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from ..diagnostics import Code
+from ..ir import dicts
 from ..ir.drawing import drawn_from, to_try
-from ..ir.nodes import Action, Apply, Op, Parameter
-from ..ir.room import is_open, is_wide
-from ..ir.types import INT, BagType, SeqType, SetType, is_subtype
+from ..ir.nodes import Action, Apply, Expr, Op, Parameter, Require, Stmt
+from ..ir.room import is_open
+from ..ir.signatures import comparable, element_type
+from ..ir.types import BOOL, INT, BagType, SeqType, SetType, is_subtype
+from ..ir.walk import locals_read
 from .arithmetic import ends
 from .context import Body
 
 MOST_TRIED = 2**20
 """Values of an action's parameters that engines run through in each state, at most."""
+
+
+def drawing_keys(action: Action) -> Action:
+    """Turn guards `k in d` on parameters without bounds into tests on the set of keys."""
+    names = {one.name for one in action.parameters if is_open(one.type)}
+
+    def drawing(test: Expr) -> Expr:
+        match test:
+            case Apply(op=Op.AND):
+                return replace(test, args=tuple(map(drawing, test.args)))
+            case Apply(
+                op=Op.NOT, args=(Apply(op=Op.IS_NONE, args=(Apply(name=dicts.SLOT) as get,)),)
+            ):
+                if get.op is Op.GET and names & locals_read(key := get.args[1]):
+                    keys = dicts.keys(get.args[0])
+                    if comparable(element_type(keys.type), key.type):
+                        return Apply(BOOL, Op.CONTAINS, (keys, key), span=test.span)
+        return test
+
+    def guard(one: Stmt) -> Stmt:
+        return replace(one, condition=drawing(one.condition)) if isinstance(one, Require) else one
+
+    return replace(action, body=tuple(map(guard, action.body))) if names else action
 
 
 def require_few_values(body: Body, action: Action) -> None:
@@ -26,8 +54,7 @@ def require_few_values(body: Body, action: Action) -> None:
                 message = f"{argument.arg!r} has no bounds, and no guard gives its values"
                 body.fail(Code.SIZE, message, argument, _advice(body, parameter))
             case Apply(op=Op.RANGE, args=(first, last)):
-                if not (is_wide(first.type) or is_wide(last.type)):
-                    count *= max(1, ends(last)[0] - ends(first)[1])
+                count *= max(1, ends(last)[0] - ends(first)[1])
     if count > MOST_TRIED:
         advice = "use narrower types, or begin with `require(x in self....)` or `x == ...`"
         body.fail(Code.SIZE, f"{count:,} values of the parameters", body.node, advice)
@@ -35,10 +62,11 @@ def require_few_values(body: Body, action: Action) -> None:
 
 def _advice(body: Body, parameter: Parameter) -> str:
     name = parameter.name
+    order = f"list the other parameters that the guard reads before {name!r}"
     if parameter.type == INT:
         return (
             f"begin with `require(0 <= {name} <= 3)` or `require({name} in self....)`, "
-            f"or write `{name}: Annotated[int, between(0, 3)]`"
+            f"or write `{name}: Annotated[int, between(0, 3)]`; {order}"
         )
     holders = (
         one.name
@@ -46,7 +74,4 @@ def _advice(body: Body, parameter: Parameter) -> str:
         if isinstance(one.type, SetType | SeqType | BagType)
         and is_subtype(parameter.type, one.type.element)
     )
-    return (
-        f"begin with `require({name} in self.{next(holders, '...')})`, "
-        "and list the parameters that this guard reads first"
-    )
+    return f"begin with `require({name} in self.{next(holders, '...')})`; {order}"

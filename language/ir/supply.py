@@ -265,6 +265,8 @@ def _after(known: Known, step: Step) -> Known:
 def _bare(value: Expr) -> Expr:
     """A value without the conversions that cannot fail."""
     match value:
+        case Const(IntType(), int(known)):
+            return number(known)
         case Apply(kind, Op.COERCE, (inner,)) if is_subtype(inner.type, kind):
             return _bare(inner)
     return value

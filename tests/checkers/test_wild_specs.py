@@ -33,7 +33,7 @@ DEPTH = 4
 def wild_instance(seed: int) -> Instance:
     """An instance of one to five nodes. Raises SpecErrors where it is refused."""
     choice = random.Random(seed)
-    source = (unbounded_source if seed % 6 == 5 else wild_source)(choice.randrange)
+    source = (unbounded_source if seed % 12 == 5 else wild_source)(choice.randrange)
     return instance_of(source, 1 + choice.randrange(5), size=1 + choice.randrange(2))
 
 

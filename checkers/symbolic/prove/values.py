@@ -17,6 +17,7 @@ import z3
 
 from ....language.ir.nodes import Span
 from ....language.ir.types import (
+    INT,
     IntType,
     MapType,
     SeqType,
@@ -175,6 +176,8 @@ def as_tuple(value: Meaning) -> Tuple:
 def describe(kind: Any) -> str:
     """A type, for a message."""
     match kind:
+        case IntType() if kind == INT:
+            return 'an int that no parameter bounds, as `between(0, "terms")` would'
         case IntType(low, high):
             return f"integers from {low} to {high}"
         case Ordered(parameter):
