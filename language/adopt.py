@@ -7,6 +7,7 @@ checks the declared bounds, and returns a live value. `freeze` goes the other wa
 from __future__ import annotations
 
 import dataclasses
+from collections import deque
 from collections.abc import Iterator, Mapping
 from enum import Enum
 from typing import Any, NamedTuple, NoReturn
@@ -269,7 +270,7 @@ def freeze(value: Any) -> Value:
             return Text(value)
         case tuple() if is_row(value):
             return assembled(type(value), map(freeze, value))
-        case list() | tuple():
+        case list() | tuple() | deque():
             return FrozenSeq(freeze(item) for item in value)
         case dict():
             return FrozenMap({key: freeze(item) for key, item in value.items()})

@@ -7,6 +7,8 @@ collection in a state variable keeps to its declared bounds.
 
 from __future__ import annotations
 
+import copy
+from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, overload
 
@@ -24,6 +26,7 @@ from .adopt import (
 from .frozen import FrozenSeq, FrozenSet
 from .ir.nodes import TrapKind
 from .ir.types import BagType, MapType, SeqType, SetType, Sort
+from .methods import ListMethods, SetMethods, detached
 from .values import FrozenBag, FrozenMap, Node, Value, order_key
 
 if TYPE_CHECKING:
@@ -60,10 +63,10 @@ def _sorted(items: Iterable[Any]) -> list[Any]:
     return sorted(items, key=order_key)
 
 
-class Set(Live, Generic[T]):
+class Set(SetMethods, Generic[T]):
     """A finite set. Elements are values: to change one, remove it and add another."""
 
-    __slots__ = ("_items", "_place")
+    __slots__ = ()
     _items: set[Any]
     _place: Destination | None
 
@@ -92,7 +95,7 @@ class Set(Live, Generic[T]):
 
     def discard(self, item: T) -> None:
         """Remove an element; nothing happens where it is absent."""
-        self._items.discard(self._element(item))
+        self._items.discard(freeze(item) if self._spelled else self._element(item))
 
     def remove(self, item: T) -> None:
         """Remove an element that is there; otherwise the step has no meaning (a trap)."""
@@ -102,15 +105,18 @@ class Set(Live, Generic[T]):
             trap(TrapKind.MISSING, subject, f"{subject} has no {item!r} to remove")
         self._items.remove(value)
 
+    def _new(self, items: Iterable[Any]) -> Set[Any]:
+        return Set(items)
+
     def _element(self, item: T) -> Value:
         value = freeze(item)
         if self._place is not None and isinstance(self._place.type, SetType):
             return check(value, self._place.of(self._place.type.element))
         return value
 
-    def update(self, items: Iterable[T]) -> None:
-        """Add every element of another collection."""
-        for item in _sorted(freeze(item) for item in items):
+    def update(self, *others: Iterable[T]) -> None:
+        """Add every element of other collections."""
+        for item in _sorted(freeze(item) for items in others for item in items):
             self.add(item)
 
     def clear(self) -> None:
@@ -127,13 +133,13 @@ class Set(Live, Generic[T]):
         return len(self._items)
 
     def __or__(self, other: Iterable[T]) -> Set[T]:
-        return Set([*self._items, *other])
+        return self._derived(Set([*self._items, *other]))
 
     def __and__(self, other: Iterable[T]) -> Set[T]:
-        return Set(self._items & Set(other)._items)
+        return self._derived(Set(self._items & Set(other)._items))
 
     def __sub__(self, other: Iterable[T]) -> Set[T]:
-        return Set(self._items - Set(other)._items)
+        return self._derived(Set(self._items - Set(other)._items))
 
     __ror__ = __or__
     __rand__ = __and__
@@ -265,6 +271,12 @@ class Map(Live, Generic[K, V]):
     def __ror__(self, other: Mapping[K, V]) -> dict[K, V]:
         return {**other, **self._items}
 
+    def __deepcopy__(self, memo: object) -> dict[K, V]:
+        return {key: copy.deepcopy(value) for key, value in self._items.items()}
+
+    def __copy__(self) -> dict[K, V]:
+        return dict(self._items)
+
     def keys(self) -> Set[K]:
         """All keys."""
         return Set(self._items)
@@ -293,10 +305,10 @@ class Map(Live, Generic[K, V]):
         return repr(self._items)
 
 
-class Seq(Live, Generic[T]):
+class Seq(ListMethods, Generic[T]):
     """A sequence of bounded length."""
 
-    __slots__ = ("_items", "_place")
+    __slots__ = ()
     _items: list[Any]
     _place: Destination | None
 
@@ -319,22 +331,20 @@ class Seq(Live, Generic[T]):
 
     def append(self, item: T) -> None:
         """Add an element at the end."""
-        value: Any = freeze(item)
+        value: Any = item
         place = self._place
         if place is not None and isinstance(place.type, SeqType):
-            value = check(value, place.of(place.type.element))
+            value = check(freeze(item), place.of(place.type.element))
             check_size(len(self._items) + 1, place.type.capacity, place.subject, "elements")
             value = adopt(value, place.of(place.type.element, f"{place.subject}[.]"))
         self._items.append(value)
 
     def pop(self, index: int = -1) -> T:
-        """Take the last element, or with index 0 the first; the only two ends there are."""
-        if index not in (0, -1):
-            raise TypeError("pop() takes the last element, pop(0) the first")
+        """Take the element at an index, by default the last."""
         if not self._items:
             subject = self._place.subject if self._place else "sequence"
             trap(TrapKind.MISSING, subject, f"{subject} is empty: there is nothing to pop")
-        return self._items.pop(index)  # type: ignore[no-any-return]
+        return detached(self._items.pop(self._position(index)))  # type: ignore[no-any-return]
 
     def clear(self) -> None:
         """Remove every element."""
@@ -353,11 +363,17 @@ class Seq(Live, Generic[T]):
     def __getitem__(self, index: slice) -> Seq[T]: ...
     def __getitem__(self, index: int | slice) -> T | Seq[T]:
         if isinstance(index, slice):
-            return Seq(self._items[index])
+            return self._derived(Seq(self._items[index]))
         return self._items[self._position(index)]  # type: ignore[no-any-return]
 
-    def __setitem__(self, index: int, item: T) -> None:
-        value: Any = freeze(item)
+    def _new(self, items: Iterable[Any]) -> Seq[Any]:
+        return Seq(items)
+
+    def __setitem__(self, index: int | slice, item: Any) -> None:
+        if isinstance(index, slice):
+            self._splice(index, item)
+            return
+        value: Any = item
         if self._place is not None and isinstance(self._place.type, SeqType):
             element = self._place.type.element
             value = adopt(item, self._place.of(element, f"{self._place.subject}[.]"))
@@ -367,19 +383,23 @@ class Seq(Live, Generic[T]):
         return freeze(item) in self.frozen()
 
     def __iter__(self) -> Iterator[T]:
+        if self._spelled or self._place is None:
+            return iter(self._items)
         return iter([copied(item) for item in self._items])
 
     def __len__(self) -> int:
         return len(self._items)
 
     def __add__(self, other: Iterable[T]) -> Seq[T]:
-        return Seq([*self._items, *other])
+        return self._derived(Seq([*self._items, *other]))
 
     def __radd__(self, other: Iterable[T]) -> Seq[T]:
-        return Seq([*other, *self._items])
+        made: Seq[T] = Seq()
+        made._items = [*other, *self._items]
+        return made.frozen() if isinstance(other, tuple) else made  # type: ignore[no-any-return]
 
     def __eq__(self, other: object) -> bool:
-        if isinstance(other, Seq | list | tuple | Empty):
+        if isinstance(other, Seq | list | tuple | deque | Empty):
             return bool(self.frozen() == tuple(freeze(item) for item in other))
         return NotImplemented
 

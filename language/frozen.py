@@ -44,6 +44,10 @@ class FrozenSet(frozenset[T]):
     def __sub__(self, other: Any) -> Any:
         return self._again(super().__sub__(other))
 
+    def __xor__(self, other: Any) -> Any:
+        return self._again(super().__xor__(other))
+
+    __rxor__ = __xor__
     __ror__ = __or__
     __rand__ = __and__
 
@@ -72,7 +76,32 @@ class FrozenSeq(tuple[T, ...]):
         return FrozenSeq((*self, *(freeze(item) for item in other)))
 
     def __radd__(self, other: Iterable[Any]) -> Any:
-        return FrozenSeq(other) + self
+        if isinstance(other, tuple):
+            return FrozenSeq(other) + self
+        from .collections import Seq
+
+        return Seq(self).__radd__(other)  # `local += field` ends here, and has to stay mutable
+
+    def __mul__(self, times: SupportsIndex) -> Any:
+        return FrozenSeq(tuple(self) * times)
+
+    __rmul__ = __mul__
+
+    def __lt__(self, other: Iterable[Any]) -> bool:
+        return tuple(self) < tuple(other)
+
+    def __le__(self, other: Iterable[Any]) -> bool:
+        return tuple(self) <= tuple(other)
+
+    def __gt__(self, other: Iterable[Any]) -> bool:
+        return tuple(self) > tuple(other)
+
+    def __ge__(self, other: Iterable[Any]) -> bool:
+        return tuple(self) >= tuple(other)
+
+    def copy(self) -> FrozenSeq[T]:
+        """The same elements."""
+        return self
 
     def __eq__(self, other: object) -> bool:
         return super().__eq__(tuple(other) if isinstance(other, list) else other)

@@ -29,6 +29,9 @@ from .values import State, Value
 
 R = TypeVar("R")
 
+_OF_SEQUENCES = ("not in ", "be zero", "zip() argument", "extended slice", "must be non-negative")
+"""Parts of the messages with which CPython refuses an operation on a list or an iterator."""
+
 TRIED = 1024
 """Values of an action's parameters, at most, that are all tried, whatever its guards say."""
 
@@ -243,7 +246,11 @@ def _trapping(run: Callable[[], R]) -> R:
         raise Trapped(Trap(TrapKind.MISSING, "key", message)) from None
     except IndexError as error:  # of a built-in tuple or list
         raise Trapped(Trap(TrapKind.INDEX, str(error).split()[0], str(error))) from None
+    except StopIteration:
+        raise Trapped(Trap(TrapKind.INDEX, "next", "next() finds no element")) from None
     except ValueError as error:
+        if any(text in str(error) for text in _OF_SEQUENCES):
+            raise Trapped(Trap(TrapKind.INDEX, "list", str(error))) from None
         if "values to unpack" in str(error):
             raise Trapped(Trap(TrapKind.INDEX, "unpacking", str(error))) from None
         if "empty" not in str(error):

@@ -1,8 +1,8 @@
 """The reference semantics, with the limits of engines that CPython does not have.
 
 CPython computes `x * x % 7` for any x, and `range(n)` for any n. Engines stop at 64 bits and at
-provisional room. They also have no floats for `2 ** -1`. The evaluator finds these cases here;
-CPython decides all others.
+provisional room. They also have no floats for `2 ** -1`, and resolve no tie by the order of a set.
+The evaluator finds these cases here; CPython decides all others.
 """
 
 from __future__ import annotations

@@ -1,27 +1,59 @@
-"""Finds locals that alias a state variable's mutable collection under CPython.
+"""Tracks which locals share a mutable object under CPython.
 
-Stores copy, and what is in sets and records is frozen; a local is a second name. Reading it after
-the variable was changed in place would differ between CPython and compiled code, so that is
-refused (`Code.ALIAS`), and this module says which locals it is about.
+The IR has only values, but a local of Python's is a second name. Each such local has a set of
+facts, and branches merge by union:
+
+- `log`, `$rows`: it shares an object with this variable or local, its roots. A change in place of a
+  root makes the local stale.
+- `^...`: the object itself, not only an element, has another name.
+- `@3`: it is exactly the path `Unit.links[3]`. With any other `@` fact, the link is lost.
+
+A stale local is read and changed through its link (`links.py`), or refused if it has none.
+
+NOTE(marks): a copy has the same IR as its original. It gets a `Span` object of its own, which
+survives `replace`, and its facts are kept under the identity of that span.
 """
 
 from __future__ import annotations
 
 import ast
+import re
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import lru_cache
 
-from ..collections import Seq, Set
 from ..diagnostics import Code
-from ..ir.nodes import Apply, Comprehension, Do, Expr, Local, Op, Var
-from ..ir.types import BagType, DictType, MapType, OptionType, SeqType, SetType, Type
+from ..ir import dicts
+from ..ir.nodes import Apply, Comprehension, Const, Do, Expr, Local, Op, Span, Var
+from ..ir.types import (
+    BagType,
+    DictType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    is_tuple,
+)
+from ..ir.walk import inner_types, locals_bound, locals_read, state_read
+from . import ordering
 from .context import Body, Unit
 from .scopes import assigned_names
 
-_SAME = (Op.GET, Op.AT, Op.COERCE, Op.NARROW)
-_ELEMENTS = (
-    Op.SET, Op.SEQ, Op.UNION, Op.INTERSECTION, Op.DIFFERENCE, Op.CONCAT, Op.TAKE, Op.DROP,
-)  # fmt: skip
+Facts = frozenset[str]
+
+LOCAL, SAME, LINK = "$", "^", "@"
+UNKNOWN = "$?"  # a root that never changes: a constant, or another element of the same list
+FROZEN, STORED, DEQUE = "!frozen", "!stored", "!deque"
+CHANGEABLE = "!changeable"  # it is not known to be a tuple or a frozenset
+ITEM, GROWS, RESIZES = "[]", "+", "*"
+"""Steps in the position of a change: a subscript, an append, any other method."""
+
+_NONE: Facts = frozenset()
+_FOREIGN = frozenset({UNKNOWN, SAME})
+_STEPS = Op.GET, Op.AT, Op.FIELD
+_JOINS = Op.UNION, Op.INTERSECTION, Op.DIFFERENCE, Op.CONCAT, Op.TAKE, Op.DROP
 
 
 def may_be_live(kind: Type) -> bool:
@@ -31,57 +63,334 @@ def may_be_live(kind: Type) -> bool:
     return isinstance(kind, SetType | SeqType | BagType | MapType | DictType)
 
 
-def variables_shared(unit: Unit, expr: Expr) -> frozenset[str]:
-    """The variables whose live collections the value of an expression is, or has elements of."""
-    if not may_be_live(expr.type):
-        return frozenset()
+def holds_live(kind: Type) -> bool:
+    """True if a value can be mutable, or refer to something mutable as a tuple does."""
+    if may_be_live(kind):
+        return True
+    if isinstance(kind, RecordType) and not (kind.spelled or is_tuple(kind)):
+        return False
+    return any(map(holds_live, inner_types(kind)))
+
+
+def is_immutable(kind: Type) -> bool:
+    """True for a collection that is declared as a tuple or a frozenset."""
+    return getattr(kind, "spelled", "") in ("tuple", "frozenset")
+
+
+def itself(local: str) -> Facts:
+    """The facts that say that a value is the object of a local."""
+    return frozenset({LOCAL + local, SAME + LOCAL + local})
+
+
+def roots_in(facts: Facts) -> Facts:
+    """The roots among some facts."""
+    return frozenset(fact for fact in facts if fact[0] not in "^@!")
+
+
+def as_element(facts: Facts) -> Facts:
+    """The facts that a collection gets from one of its elements."""
+    return roots_in(facts) | ({UNKNOWN} if FROZEN in facts else _NONE)
+
+
+def elements_of(unit: Unit, collection: Expr) -> Facts:
+    """The facts that a new collection gets by taking the elements of this one."""
+    kind = collection.type.inner if isinstance(collection.type, OptionType) else collection.type
+    inner = [kind.value] if hasattr(kind, "value") else inner_types(kind)
+    return as_element(facts_of(unit, collection)) if any(map(holds_live, inner)) else _NONE
+
+
+def variables_shared(unit: Unit, expr: Expr) -> Facts:
+    """The variables and locals that the value of an expression shares an object with."""
+    return roots_in(facts_of(unit, expr)) - {UNKNOWN}
+
+
+def is_new(unit: Unit, expr: Expr) -> bool:
+    """True for a mutable object that has no name yet."""
+    return not any(fact[0] == SAME or fact == FROZEN for fact in facts_of(unit, expr))
+
+
+def is_value(unit: Unit, expr: Expr) -> bool:
+    """True for what is certainly a tuple or a frozenset."""
+    if FROZEN not in facts_of(unit, expr):
+        return False
     match expr:
-        case Var():
-            return frozenset() if expr.after else frozenset({expr.name})
-        case Local():
-            return unit.aliases.get(expr.name, frozenset())
+        case _ if mark_of(unit, expr) is not None:
+            return is_immutable(expr.type) or isinstance(expr.type, SetType)
+        case Local() if expr.name in unit.aliases:
+            return CHANGEABLE not in unit.aliases[expr.name]
         case Do():
-            return variables_shared(unit, expr.result)
+            return is_value(unit, expr.result)
+        case Apply(op=op) if op in (Op.COERCE, Op.NARROW, *_JOINS):
+            return is_value(unit, expr.args[0])
+    return is_immutable(expr.type)
+
+
+def mark_of(unit: Unit, expr: Expr) -> Facts | None:
+    """The facts that `marked` gave to an expression."""
+    found = unit.marks.get(id(expr.span))
+    same = found and getattr(found[0], "args", 0) is getattr(expr, "args", 0)
+    return found[1] if found and same and type(found[0]) is type(expr) else None
+
+
+def marked(body: Body, value: Expr, node: ast.AST, facts: Facts) -> Expr:
+    """An expression with other facts than its IR shows. See NOTE(marks)."""
+    if isinstance(value, Do):
+        return replace(value, result=marked(body, value.result, node, facts))
+    made = replace(value, span=replace(value.span or body.span(node)))
+    body.unit.marks[id(made.span)] = made, facts
+    if order := body.unit.orders.get(id(value.span)):
+        body.unit.orders[id(made.span)] = order
+    return made
+
+
+def copy_of(body: Body, value: Expr, node: ast.AST, more: Facts = _NONE) -> Expr:
+    """A shallow copy: a new object with the same elements."""
+    return marked(body, value, node, elements_of(body.unit, value) | more)
+
+
+def looked_up(body: Body, value: Expr, node: ast.expr) -> Expr:
+    """The value of a name, attribute or subscript. It is never new, even if it is a literal."""
+    if isinstance(value, Var | Local) or getattr(value, "op", None) in (*_STEPS, Op.DOMAIN):
+        return value
+    if isinstance(getattr(node, "slice", None), ast.Slice) or not holds_live(value.type):
+        return value
+    facts = facts_of(body.unit, value)
+    return marked(body, value, node, facts | _FOREIGN) if is_new(body.unit, value) else value
+
+
+def facts_of(unit: Unit, expr: Expr) -> Facts:
+    """The facts of the value of an expression, without links."""
+    if not holds_live(expr.type):
+        return _NONE
+    if (mark := mark_of(unit, expr)) is not None:
+        return mark | {FROZEN} if getattr(expr.type, "spelled", "") == "tuple" else mark
+    match expr:
+        case Var() if may_be_live(expr.type) and not expr.after:
+            return _declared(expr.type) | {expr.name, SAME}
+        case Local(name=name) if name in unit.aliases or name in unit.types:
+            return itself(name) | {f for f in unit.aliases.get(name, ()) if f[0] != LINK}
+        case Var() | Local():
+            return _FOREIGN | {FROZEN}
+        case Do():
+            return without(facts_of(unit, expr.result), locals_bound(expr.body))
         case Comprehension():
-            sources = (binder.source for binder in expr.binders)
-            return _of_elements(unit, expr.body.type, expr.body, *sources)
-        case Apply(_, op, args) if op in _SAME:
-            return variables_shared(unit, args[0])
-        case Apply(_, Op.IF, (_, then, orelse)):
-            return variables_shared(unit, then) | variables_shared(unit, orelse)
-        case Apply(DictType(value=inner), Op.WITH | Op.FIELD, args):
-            return _of_elements(unit, inner, *args)
-        case Apply(_, Op.EACH, (value,)):
-            return variables_shared(unit, value)
-        case Apply(kind, op, args) if op in _ELEMENTS:
-            assert isinstance(kind, SetType | SeqType)
-            return _of_elements(unit, kind.element, *args)
-    return frozenset()
+            return as_element(facts_of(unit, expr.body))
+        case Apply():
+            return _of_operator(unit, expr)
+    return _NONE
 
 
-def _of_elements(unit: Unit, element: Type, *parts: Expr) -> frozenset[str]:
-    if not may_be_live(element):
-        return frozenset()
-    return frozenset().union(*(variables_shared(unit, part) for part in parts))
+def without(facts: Facts, gone: frozenset[str]) -> Facts:
+    """The facts of a result once the locals that held it are gone."""
+    held = (fact[2:] for fact in facts if fact.startswith(SAME + LOCAL))
+    return facts.difference(*(itself(name) for name in held if name.rstrip("'") in gone))
+
+
+def _declared(kind: Type) -> Facts:
+    kind = kind.inner if isinstance(kind, OptionType) else kind
+    deque = getattr(kind, "spelled", "") == "deque"
+    return frozenset({FROZEN} if is_immutable(kind) else {DEQUE} if deque else ())
+
+
+def _of_operator(unit: Unit, expr: Apply) -> Facts:
+    op, args = expr.op, expr.args
+    if op in (Op.COERCE, Op.NARROW, Op.IF):
+        return _NONE.union(*(facts_of(unit, arg) for arg in args))
+    if op is Op.FIELD and isinstance(args[0].type, DictType):  # its keys, or a copy
+        return elements_of(unit, args[0]) if isinstance(expr.type, DictType) else _NONE
+    if op in _STEPS:
+        outer = facts_of(unit, args[0])
+        roots = roots_in(outer)
+        if not may_be_live(expr.type) and not any(root[0] == LOCAL for root in roots):
+            roots = _NONE if path_of(unit, args[0]) else roots  # The state has frozen it.
+        frozen = FROZEN in outer or not may_be_live(args[0].type)
+        return (roots or _FOREIGN) | {SAME} | ({FROZEN} if frozen else _declared(expr.type))
+    if op in _JOINS:
+        frozen = any(FROZEN in facts_of(unit, arg) for arg in args)
+        return _NONE.union(*(elements_of(unit, arg) for arg in args), [FROZEN] * frozen)
+    if op is Op.WITH:
+        return elements_of(unit, args[0]) | as_element(facts_of(unit, args[2]))
+    own = {Op.DOMAIN: _FOREIGN, Op.RANGE: {FROZEN}, Op.EACH: {FROZEN}}.get(op, _NONE)
+    return _NONE.union(own, _declared(expr.type), *(as_element(facts_of(unit, a)) for a in args))
+
+
+# --- Links ---
+
+
+def path_of(unit: Unit, expr: Expr) -> Expr | None:
+    """The path from a variable or a local to the object that an expression is, if there is one."""
+    if not may_be_live(expr.type) or mark_of(unit, expr) is not None:
+        return None
+    match expr:
+        case Var(after=False):
+            return expr
+        case Local():
+            return link_of(unit, expr.name) or expr
+        case Apply(op=Op.COERCE, args=(inner,)):
+            return path_of(unit, inner)
+        case Apply(op=Op.IF, args=(test, then, orelse)):
+            one, other = path_of(unit, then), path_of(unit, orelse)
+            if isinstance(orelse, Const):  # `d.get(k)`
+                return one and replace(expr, args=(test, one, orelse))
+            return one and other and replace(expr, args=(test, one, other))
+        case Apply(op=Op.NARROW, args=(inner,)):
+            return _present(unit, inner)
+        case Apply(op=Op.FIELD, args=(inner,)) if isinstance(inner.type, DictType):
+            return None
+        case Apply(op=op, args=(inner, *keys)) if op in _STEPS:
+            outer = path_of(unit, inner)
+            return outer and replace(expr, args=(outer, *keys))
+    return None
+
+
+def _present(unit: Unit, option: Expr) -> Expr | None:
+    path = path_of(unit, option)
+    if isinstance(path, Apply) and path.op is Op.IF and isinstance(path.args[2], Const):
+        path = path.args[1]
+    if path is None or not isinstance(path.type, OptionType):
+        return path
+    return Apply(path.type.inner, Op.NARROW, (path,))
+
+
+def link_of(unit: Unit, local: str) -> Expr | None:
+    """The path that a local stands for, if it still does."""
+    found = [fact[1:] for fact in unit.aliases.get(local, ()) if fact[0] == LINK]
+    if len(found) != 1 or not found[0]:
+        return None
+    path = unit.links[int(found[0])]
+    gone = any(name in unit.types and name not in unit.defined for name in locals_read(path))
+    return None if gone else path
+
+
+def positions(path: Expr) -> list[tuple[str, ...]]:
+    """The root and the steps of a path, for each way through its conditions."""
+    match path:
+        case Var():
+            return [(path.name,)]
+        case Local():
+            return [(LOCAL + path.name,)]
+        case Apply(op=Op.IF, args=(_, then, orelse)):
+            return [*positions(then), *positions(orelse)]
+        case Apply(op=Op.NARROW, args=(outer,)):
+            return positions(outer)
+        case Apply(args=(outer, *_)):
+            return [(*at, path.name if path.op is Op.FIELD else ITEM) for at in positions(outer)]
+    return []
+
+
+def _key_roots(path: Expr) -> set[str]:
+    """The roots that the keys and conditions of a path read."""
+    if not isinstance(path, Apply):
+        return set()
+    keys, outer = path.args[1:], path.args[:1]
+    if path.op is Op.IF:
+        # The test of `d.get(k)` changes only if the entry is replaced.
+        keys, outer = () if _is_get(path) else outer, keys
+    own = {*state_read(keys), *(LOCAL + name for name in locals_read(keys))}
+    return own.union(*map(_key_roots, outer))
+
+
+def _is_get(path: Apply) -> bool:
+    test, entry, default = path.args
+    known = isinstance(entry, Apply) and entry.name == dicts.KNOWN and isinstance(default, Const)
+    return known and isinstance(test, Apply) and test.op is Op.NOT
+
+
+def _counts_from_end(path: Expr) -> bool:
+    if not isinstance(path, Apply):
+        return False
+    negative = path.op is Op.AT and getattr(path.args[1].type, "low", 0) < 0
+    return negative or any(map(_counts_from_end, path.args))
+
+
+def note_change(unit: Unit, at: tuple[str, ...], span: Span | None) -> None:
+    """Record that the object at a position is replaced, or with GROWS or RESIZES, changed."""
+    root, whole = at[0], at[:-1] if at[-1] in (GROWS, RESIZES) else at
+    for local, facts in unit.aliases.items():
+        linked = [unit.links[int(f[1:])] for f in facts if f[0] == LINK and f != LINK]
+        if not linked and root not in facts:
+            continue
+        ways = [way for path in linked for way in positions(path)]
+        below = [way for way in ways if way[: len(whole)] == whole and len(way) >= len(at)]
+        moved = below and (at[-1] != GROWS or any(map(_counts_from_end, linked)))
+        untouched = whole == at and LINK not in facts and below == ways != []
+        if root in facts and len(at) > 1 and not untouched:
+            unit.stale[local] = span
+        if moved or any(root in _key_roots(path) for path in linked):
+            unit.aliases[local] = facts | {LINK}
+
+
+def note_rebound(unit: Unit, local: str) -> None:
+    """Record that a local gets another value, or goes out of scope."""
+    if local in unit.linked or local in unit.aliases:
+        note_change(unit, (LOCAL + local,), None)
+    if unit.aliases.pop(local, None) is not None:
+        for other, facts in unit.aliases.items():
+            unit.aliases[other] = _renamed(facts, local)
+    unit.stale.pop(local, None)
+
+
+def _renamed(facts: Facts, local: str) -> Facts:
+    old = facts & itself(local)
+    return facts - old | {f"{fact}'" for fact in old} if old else facts
 
 
 def note_alias(unit: Unit, local: str, value: Expr) -> None:
     """Remember what a local that is set to `value` shares; it is up to date now."""
-    unit.stale.pop(local, None)
-    unit.aliases.pop(local, None)
-    shared = variables_shared(unit, value)
-    if shared:
-        unit.aliases[local] = shared
+    if not holds_live(value.type):
+        note_rebound(unit, local)
+        return
+    facts, path, link = facts_of(unit, value), path_of(unit, value), LINK
+    if path is not None and local not in (read := locals_read(path)):
+        if path not in unit.links:
+            unit.links.append(path)
+        unit.linked |= read
+        link += str(unit.links.index(path))
+    facts = facts - {CHANGEABLE} if is_value(unit, value) else facts | {CHANGEABLE}
+    ordering.note_local(unit, local, value)
+    note_rebound(unit, local)
+    unit.aliases[local] = _renamed(facts, local) | {link}
 
 
 def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
     """Record the aliases of a local that iterates over a collection."""
-    unit.stale.pop(local, None)
-    unit.aliases.pop(local, None)
-    if may_be_live(kind):
-        shared = variables_shared(unit, source)
-        if shared:
-            unit.aliases[local] = shared
+    note_rebound(unit, local)
+    if holds_live(kind):
+        frozen = not isinstance(source.type, SeqType) or is_immutable(kind)
+        stored = path_of(unit, source) and not variables_shared(unit, source) - state_read(source)
+        inert = not may_be_live(kind) and (stored or not isinstance(source.type, SeqType))
+        shared = _NONE if inert else elements_of(unit, source)
+        unit.aliases[local] = shared.union(_FOREIGN, [LINK], [FROZEN] * frozen)
+        unit.aliases[local] |= _NONE if is_immutable(kind) else {CHANGEABLE}
+
+
+def note_taken(unit: Unit, taken: Local, source: Expr) -> None:
+    """Record that a local has an element which was removed from a list."""
+    path = path_of(unit, source)
+    if path is not None and taken.name in unit.aliases:
+        others = roots_in(facts_of(unit, path)) - {at[0] for at in positions(path)}
+        unit.aliases[taken.name] = _declared(taken.type).union(others, [LINK], others and [SAME])
+
+
+def note_stored(unit: Unit, value: Expr) -> None:
+    """Record that the state has taken a copy of a local, where plain Python would share it."""
+    path = path_of(unit, value)
+    if isinstance(path, Local) and path.name in unit.aliases:
+        unit.aliases[path.name] |= {STORED}
+
+
+def is_inside_local(body: Body, key: str, root: str = "") -> bool:
+    """True if a narrowed path reads inside a mutable local, which shares with `root` if given."""
+    for name in re.findall(r"(?<![.\w])(\w+)[.\[]", key):
+        found = body.names.get(name)
+        if not isinstance(found, Local) or not may_be_live(found.type):
+            continue
+        if not root or root in body.unit.aliases.get(found.name, ()):
+            return True
+    return False
+
+
+# --- Syntax ---
 
 
 def is_python_set(body: Body, node: ast.expr) -> bool:
@@ -105,15 +414,6 @@ def require_hashable(body: Body, node: ast.expr) -> None:
         advice = "write `Set(...)`, or `Seq(...)` of a list"
         message = "CPython cannot hold this in a set"
         body.fail(Code.TYPE, message, node, advice)
-
-
-def is_copy(body: Body, node: ast.expr) -> bool:
-    """True for an explicit copy of a collection, such as `Set(self.sent)`."""
-    match node:
-        case ast.Call(func=ast.Name() as function, args=[_]):
-            found = body.global_value(function.id)
-            return found is not None and found.value in (Set, Seq, set, frozenset)
-    return False
 
 
 def _builtin(

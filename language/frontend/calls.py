@@ -33,19 +33,24 @@ from ..ir.types import (
 from ..records import default_of
 from ..rows import is_record_class
 from . import (
+    aliases,
     arithmetic,
+    collection_methods,
     construct,
     dict_making,
     dict_reads,
     eager,
+    functions,
     members,
     mixed,
+    ordering,
     ranges,
     refusals,
+    streams,
     texts,
     tuples,
 )
-from .comprehensions import as_sequence, as_set, fold_bool, fold_int, set_comprehension, source_of
+from .comprehensions import as_set, fold_bool, fold_int, set_comprehension, source_of
 from .context import Body, Constant
 from .effects import is_helper
 from .expressions import (
@@ -63,7 +68,7 @@ from .inlining import Target, inline_value, method_of
 from .narrowing import classes_of
 from .operators import _needs_hint, ordered
 from .truths import bool_call
-from .typing_rules import describe, join
+from .typing_rules import BLANK_LIST, BLANK_SET, describe, join
 
 Builtin = Callable[[Body, ast.Call, Type | None], Expr]
 
@@ -85,10 +90,13 @@ def call(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None) -> Expr:
     if (made := dict_making.called(body, value, node, expected)) is not None:
         return made
+    if (made := functions.call(body, value, node, expected)) is not None:
+        return made
     builtin = _builtin(value)
     if builtin is not None:
         _refuse_keywords(body, value, node)
-        return builtin(body, node, expected)
+        made = builtin(body, node, expected)
+        return ordering.counted(body.unit, made) if value is range else made
     refusals.refuse_call(body, value, node)
     if texts.builds(value):
         texts.refuse_building(body, node)
@@ -130,6 +138,8 @@ def _collection_method(body: Body, function: ast.Attribute, node: ast.Call) -> E
     if function.attr == "_replace" and tuples.is_positional(base.type):
         return _replace(body, members.with_receiver(node), None, named=True)
     if (found := members.use(body, base, function, node)) is not None:
+        return found
+    if (found := collection_methods.value(body, base, function.attr, node)) is not None:
         return found
     if isinstance(base.type, BagType) and function.attr == "count":
         (argument,) = arguments(body, node, 1)
@@ -322,18 +332,27 @@ def _range(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 
 
 def _set(body: Body, node: ast.Call, expected: Type | None) -> Expr:
+    function = getattr(meaning(body, node.func), "value", None)
     if not node.args:
-        return _empty(body, node, expected if isinstance(expected, SetType) else None)
-    (argument,) = arguments(body, node, 1)
-    if isinstance(argument, ast.GeneratorExp):
-        return set_comprehension(body, argument, expected)
-    return as_set(body, argument)
+        made = _empty(body, node, expected if isinstance(expected, SetType) else BLANK_SET)
+    elif isinstance(argument := arguments(body, node, 1)[0], ast.GeneratorExp):
+        made = set_comprehension(body, argument, expected)
+    else:
+        made = as_set(body, argument)
+    facts = frozenset([aliases.FROZEN] if function is frozenset else [])
+    made = aliases.marked(body, made, node, facts)
+    return ordering.marked(body.unit, made, loose=function is not Set)
 
 
 def _sequence(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     if not node.args:
-        return _empty(body, node, expected if isinstance(expected, SeqType) else None)
-    return as_sequence(body, *arguments(body, node, 1))
+        return _empty(body, node, expected if isinstance(expected, SeqType) else BLANK_LIST)
+    made = streams.listed(body, arguments(body, node, 1)[0])
+    return aliases.marked(body, made, node, frozenset({aliases.UNKNOWN}))  # It freezes elements.
+
+
+def _nothing(body: Body, node: ast.Call, expected: Type | None) -> Expr:
+    return aliases.marked(body, _empty(body, node, expected), node, frozenset({aliases.FROZEN}))
 
 
 def _empty(body: Body, node: ast.Call, expected: Type | None) -> Expr:
@@ -393,7 +412,7 @@ _BUILTINS: list[tuple[Any, Builtin]] = [
     (Set, _set),
     (Seq, _sequence),
     (dataclasses.replace, _replace),
-    (declarations.empty, _empty),
+    (declarations.empty, _nothing),
     (declarations.each, _each),
     (declarations.is_quorum, _is_quorum),
     (declarations.require, _statement_only),

@@ -22,16 +22,31 @@ from ..ir.types import (
     SetType,
     Type,
 )
-from . import construct, dict_reads, eager, enumerations, tables, targets, tuples
+from . import (
+    aliases,
+    construct,
+    dict_reads,
+    eager,
+    enumerations,
+    lowering,
+    ordering,
+    tables,
+    targets,
+    tuples,
+)
 from .aliases import require_hashable
 from .context import Body
 from .expressions import coerce, condition, expression, expression_hinted
 from .narrowing import learn
-from .typing_rules import describe, most_elements
+from .typing_rules import BLANK_SET, describe, is_blank, most_elements
 
 
 def source_of(body: Body, node: ast.expr) -> Expr:
     """Translate the source of a loop: a collection, the keys of a map, or a range."""
+    from . import streams
+
+    if streams.is_lazy(body, node):
+        return streams.listed(body, node)
     expr = tables.in_order(body, node) or tuples.as_sequence(body, expression(body, node), node)
     if isinstance(expr.type, DictType):
         return dict_reads.keys_of(body, expr)
@@ -44,20 +59,18 @@ def source_of(body: Body, node: ast.expr) -> Expr:
 
 def as_set(body: Body, node: ast.expr) -> Expr:
     """The distinct elements of a collection, or the keys of a map: `Set(x)`, `{*x}`."""
+    from . import streams
+
+    if isinstance(node, ast.ListComp) or streams.is_lazy(body, node):
+        return lowering.Block(body, node).gathered(*streams.stream(body, node))
     source = source_of(body, node)
     if isinstance(source.type, SetType):
         return source
+    if is_blank(source.type) and not construct.may_trap(source):
+        return Apply(BLANK_SET, Op.SET, span=source.span)
     local = Local(element_type(source), body.unit.fresh("element"))
     binder = Binder(local.name, local.type, source)
     return Comprehension(SetType(local.type), Fold.SET, (binder,), local, span=body.span(node))
-
-
-def as_sequence(body: Body, node: ast.expr) -> Expr:
-    """The operand of `Seq(x)` or `[*x]`, which has to be a sequence."""
-    source = tuples.as_sequence(body, expression(body, node), node)
-    if not isinstance(source.type, SeqType):
-        body.fail(Code.TYPE, f"a sequence is needed, this is {describe(source.type)}", node)
-    return source
 
 
 def element_type(source: Expr) -> Type:
@@ -76,11 +89,21 @@ def binders_of(body: Body, generators: list[ast.comprehension]) -> Iterator[tupl
         for generator in generators:
             if generator.is_async:
                 body.fail(Code.SUBSET, "async is outside the language", generator.target)
-            binders.append(_binder(body, generator))
+            binders += _binders(body, generator)
         yield tuple(binders)
     finally:
         body.names, body.narrowed = names, before
         body.unit.defined = defined
+
+
+def _binders(body: Body, generator: ast.comprehension) -> list[Binder]:
+    from . import streams
+
+    if isinstance(generator.iter, ast.ListComp) or streams.is_lazy(body, generator.iter):
+        (*outer, last), value = streams.evaluated(body, generator.iter)
+        targets.bind(body, generator.target, value)
+        return [*outer, _filtered(body, generator, last)]
+    return [_filtered(body, generator, _binder(body, generator))]
 
 
 def _binder(body: Body, generator: ast.comprehension) -> Binder:
@@ -93,15 +116,19 @@ def _binder(body: Body, generator: ast.comprehension) -> Binder:
         _bind_view(body, target, pair[1], local)
     else:
         targets.bind(body, target, local)
-    for bound in ast.walk(target):
+    aliases.note_element(body.unit, name, local.type, source)
+    return Binder(name, local.type, source)
+
+
+def _filtered(body: Body, generator: ast.comprehension, binder: Binder) -> Binder:
+    for bound in ast.walk(generator.target):
         if isinstance(bound, ast.Name):
             body.narrowed = _without(body.narrowed, bound.id)
     tests = []
     for test in generator.ifs:
         tests.append(condition(body, test))
         body.narrowed = {**body.narrowed, **learn(body, test, True)}
-    where = construct.junction(Op.AND, tests) if tests else None
-    return Binder(name, local.type, source, None if where and construct.is_true(where) else where)
+    return lowering.where(binder, construct.junction(Op.AND, tests)) if tests else binder
 
 
 def _without(narrowed: dict[str, Type], name: str) -> dict[str, Type]:
@@ -203,6 +230,7 @@ def set_comprehension(
         require_hashable(body, node.elt)
     with binders_of(body, node.generators) as binders:
         value = expression_hinted(body, node.elt, hint)
+    ordering.require_fixed(body, value, node.elt)
     return Comprehension(SetType(value.type), Fold.SET, binders, value, span=body.span(node))
 
 

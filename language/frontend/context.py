@@ -84,6 +84,7 @@ class Unit:
         self.flow: dict[str, Type] | None = None  # in that round: what locals hold at this point
         self.place: Span | None = None  # of the function, for errors without a node
         self.optional: dict[tuple[Span, ...], Type] = {}  # see `optionals.py`
+        self.filled: dict[object, Type] = {}  # see `blanks.py`
         self.begin()
 
     def begin(self) -> None:
@@ -99,6 +100,16 @@ class Unit:
         self.aliases: dict[str, frozenset[str]] = {}
         self.stale: dict[str, Span | None] = {}
         self.walked: dict[Span | None, list[Walked]] = {}  # by the place of the loop
+        self.links: list[Expr] = []  # from here to `outside`, see `aliases.py`
+        self.linked: set[str] = set()  # the locals that links read
+        self.marks: dict[int, tuple[Expr, frozenset[str]]] = {}
+        self.writing: tuple[str, ...] = ()  # the position that the statement at hand changes
+        self.changes: list[tuple[tuple[str, ...], Span]] = []  # all such positions so far
+        self.outside = 0  # the number of names that were taken before the innermost `Do`
+        self.unfilled: dict[str, list[object]] = {}  # locals that were only given `[]` or `set()`
+        self.orders: dict[int, tuple[Span, type, frozenset[str]]] = {}  # see `ordering.py`
+        self.loosened = False  # there is a loose list
+        self.translated: dict[ast.expr, Expr] = {}  # kept from then on
         self.dead = 0  # within how many branches that these parameters rule out
         # The first statements of those that were translated, for their errors, here or before.
         self.ruled_out = set(self._ruled_out)

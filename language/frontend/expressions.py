@@ -31,10 +31,10 @@ from ..ir.types import (
     is_subtype,
 )
 from ..rows import is_record_class
-from . import construct, enumerations, mixed, refusals, tables, texts, tuples
+from . import aliases, construct, enumerations, mixed, ordering, refusals, tables, texts, tuples
 from .context import Body, Constant, Lost, Meaning, SpecObject
 from .scopes import assigned_names
-from .typing_rules import describe, fits, join
+from .typing_rules import describe, fits, has_blank, join
 
 
 def expression(body: Body, node: ast.expr, expected: Type | None = None, label: str = "") -> Expr:
@@ -97,6 +97,12 @@ def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = ""
     if not fits(expr.type, target):
         message = f"{describe(target)} is needed, this is {describe(expr.type)}"
         body.fail(Code.TYPE, message, node, enumerations.apart(body, target, expr.type))
+    if has_blank(expr.type) and not has_blank(target):
+        from .blanks import converted
+
+        expr = converted(body, expr, target, node)
+        if expr.type == target:
+            return expr
     return Apply(target, Op.COERCE, (expr,), label=label, span=span)
 
 
@@ -224,11 +230,14 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
     """Translate an expression; `expected` is a hint for displays and None, not a demand."""
     if translator := _translators().get(type(node)):
         value = translator(body, node, expected)
-        return _sized()(body, value) if isinstance(value.type, SetType) else value
+        value = _sized()(body, value) if isinstance(value.type, SetType) else value
+        if type(value) is not Local and type(node) in (ast.Name, ast.Attribute, ast.Subscript):
+            value = aliases.looked_up(body, value, node)
+        if body.unit.loosened:
+            ordering.check(body, node, value)
+        return value
     what = type(node).__name__
     advice = "docs/language.md lists what a spec may contain"
-    if isinstance(node, ast.ListComp):
-        advice = "count with `sum(test for x in xs)`, or make a set: `{... for x in xs}`"
     body.fail(Code.SUBSET, f"{SUBSET_NAMES.get(what, what)} is outside the language", node, advice)
 
 
@@ -241,7 +250,7 @@ def _sized() -> Callable[[Body, Expr], Expr]:
 
 @cache
 def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
-    from . import calls, comprehensions, dict_making, operators, truths
+    from . import calls, comprehensions, dict_making, functions, operators, truths
 
     return {
         ast.Constant: _literal,
@@ -258,6 +267,8 @@ def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
         ast.Tuple: tuples.display,
         ast.JoinedStr: texts.refuse_building,
         ast.List: operators.list_display,
+        ast.ListComp: functions.list_comprehension,
+        ast.GeneratorExp: functions.iterator,
         ast.SetComp: comprehensions.set_comprehension,
         ast.Dict: dict_making.display,
         ast.DictComp: comprehensions.dict_comprehension,
@@ -266,8 +277,6 @@ def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
 
 SUBSET_NAMES = {
     "Lambda": "a lambda",
-    "ListComp": "a list comprehension",
-    "GeneratorExp": "a generator outside any(), all(), sum(), min(), max() and choose()",
     "Await": "await",
     "Yield": "yield",
     "YieldFrom": "yield",
@@ -364,6 +373,10 @@ def _local(body: Body, name: str, found: Local, node: ast.Name) -> Expr:
     if name in unit.types and name not in unit.defined:
         body.fail(Code.NAME, f"{node.id!r} may have no value here", node)
     if name in unit.stale:
+        from .links import current
+
+        if (present := current(body, name, node)) is not None:
+            return present
         span = unit.stale[name]
         line = span.line if span else "?"
         if node.id in body.interim:
@@ -504,8 +517,11 @@ def label_of(expr: Expr) -> str:
 
 
 def _slice(body: Body, base: Expr, bounds: ast.Slice, capacity: int, node: ast.Subscript) -> Expr:
-    if bounds.step is not None:
-        body.fail(Code.SUBSET, "a slice with a step is outside the language", node)
+    from .slices import sliced
+
+    ends = [end for end in (bounds.lower, bounds.upper) if end is not None]
+    if bounds.step is not None or not ends or any(map(is_none, ends)):
+        return sliced(body, base, bounds, node)
     result = base
     # The end first: s[a:b] is s[:b][a:] as long as both count from the front.
     if bounds.upper is not None:
@@ -514,8 +530,7 @@ def _slice(body: Body, base: Expr, bounds: ast.Slice, capacity: int, node: ast.S
     if bounds.lower is not None:
         first = int_expression(body, bounds.lower)
         if bounds.upper is not None and isinstance(first.type, IntType) and first.type.low < 0:
-            advice = "slice in two steps"
-            body.fail(Code.SUBSET, "a slice from a negative index to an end", node, advice)
+            return sliced(body, base, bounds, node)
         result = Apply(base.type, Op.DROP, (result, first), span=body.span(node))
     return result
 

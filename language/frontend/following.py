@@ -63,7 +63,9 @@ def passes(body: Body, loop: ast.For, most: int, names: Mapping[str, Meaning]) -
 def _carried(body: Body, names: Mapping[str, Meaning], outer: set[str]) -> object:
     """A snapshot of the facts that one pass hands to the next: types, names, shared collections."""
     unit = body.unit
-    aliases = {local: shared for local, shared in unit.aliases.items() if local in outer}
+    aliases = {
+        local: shared for local, shared in unit.aliases.items() if local.lstrip("~") in outer
+    }
     stale = {local: span for local, span in unit.stale.items() if local in outer}
     return len(unit.grown), dict(names), aliases, stale, dict(body.narrowed)
 

@@ -17,12 +17,14 @@ from ..ir.drawing import parameter_of
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import ANY_INT, BOOL, OptionType, Type
 from ..ir.walk import state_written
+from . import aliases
 from .aliases import note_alias
 from .closures import capture
 from .context import Body, Constant, Meaning, SpecObject, open_body
 from .effects import effects_of, is_helper
 from .expressions import condition, constant, expression, expression_hinted, meaning
 from .scopes import assigned_names
+from .typing_rules import has_blank
 
 MAX_DEPTH = 24
 
@@ -157,7 +159,8 @@ def _argument(
     expr = _fitted(body, argument, kind)
     # A parameter stays one, so that a guard in the helper can say what its values are drawn from.
     simple = isinstance(expr, Const) or parameter_of(expr) is not None or _is_domain(expr)
-    if not rebound and (simple or (not by_value and _is_path(expr))):
+    copied = aliases.may_be_live(expr.type) and aliases.is_new(body.unit, expr)
+    if not rebound and not copied and (simple or (not by_value and _is_path(expr))):
         return expr
     return bind_local(child, name, expr, binds, node)
 
@@ -187,6 +190,10 @@ def bind_local(body: Body, name: str, expr: Expr, out: list[Stmt], node: ast.AST
     """Bind a fresh local to a value."""
     unit = body.unit
     local = unit.fresh(name)
+    if has_blank(expr.type):
+        from .blanks import typed
+
+        expr = typed(body, local, expr, node)
     kind = unit.store(local, expr.type) or expr.type
     unit.defined.add(local)
     note_alias(unit, local, expr)
@@ -199,9 +206,13 @@ def bind_local(body: Body, name: str, expr: Expr, out: list[Stmt], node: ast.AST
 def inline_value(body: Body, target: Target, node: ast.Call, *, tested: bool = False) -> Expr:
     """A call of a helper that has a value and no effects."""
     child = child_body(body, target, node)
-    binds = bind_arguments(body, child, target, node, by_value=False)
-    child.tested = tested
-    result = value_of(child)
+    child.tested, unit = tested, body.unit
+    outside, unit.outside = unit.outside, len(unit.names)
+    try:
+        binds = bind_arguments(body, child, target, node, by_value=False)
+        result = value_of(child)
+    finally:
+        unit.outside = outside
     if not binds and not isinstance(result, Do):
         return result
     inner = result.body if isinstance(result, Do) else ()
@@ -267,12 +278,20 @@ def inline_effects(body: Body, target: Target, node: ast.Call) -> tuple[list[Stm
     binds = bind_arguments(body, child, target, node, by_value=True)
     made = returning(child, without_docstring(child.node), _return_type(child))
     _returned(body, child, list(made.body))
-    return [*binds, *made.body], made.result
+    result = made.result
+    if aliases.may_be_live(result.type):
+        facts = aliases.facts_of(body.unit, Do(made.type, (*binds, *made.body), result))
+        if not any(fact[0] == aliases.SAME for fact in facts):
+            result = aliases.marked(body, result, node, facts)
+    return [*binds, *made.body], result
 
 
 def _returned(body: Body, child: Body, statements: list[Stmt]) -> None:
     """Drop the caller's facts about everything that a helper has changed."""
     body.unit.stale.update(child.stale_at_return)
+    if any(at[0][0] == aliases.LOCAL for at, _ in body.unit.changes):
+        known = body.narrowed.items()
+        body.narrowed = {key: kind for key, kind in known if not aliases.is_inside_local(body, key)}
     for variable in state_written(statements):
         forget_variable(body, variable)
 
@@ -293,5 +312,6 @@ def reads_property(body: Body, key: str) -> bool:
 def forget_variable(body: Body, variable: str) -> None:
     """Drop what tests have shown of a state variable that is stored to."""
     for key in list(body.narrowed):
-        if f".{variable}" in key or reads_property(body, key):
+        shared = aliases.is_inside_local(body, key, variable)
+        if shared or f".{variable}" in key or reads_property(body, key):
             del body.narrowed[key]

@@ -34,6 +34,7 @@ from ..ir.types import (
     is_subtype,
 )
 from . import (
+    aliases,
     arithmetic,
     construct,
     dict_making,
@@ -41,13 +42,14 @@ from . import (
     eager,
     enumerations,
     members,
+    ordering,
     ranges,
     refusals,
     texts,
     tuples,
 )
 from .aliases import is_range, require_hashable
-from .comprehensions import as_sequence, as_set, element_type
+from .comprehensions import as_set, element_type
 from .context import Body
 from .expressions import (
     coerce,
@@ -62,7 +64,7 @@ from .expressions import (
 )
 from .inlining import bind_local
 from .narrowing import contradictory, learn
-from .typing_rules import describe, fits, join
+from .typing_rules import BLANK_LIST, describe, fits, join
 
 COMPARISONS = {ast.Lt: Op.LT, ast.LtE: Op.LE, ast.Gt: Op.LT, ast.GtE: Op.LE}
 SET_OPERATORS = {
@@ -96,6 +98,8 @@ def binary_operator(body: Body, node: ast.BinOp, expected: Type | None) -> Expr:
 
 def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """A binary operator on translated operands."""
+    from . import collection_methods, slices
+
     kind = type(operator)
     if kind is ast.Div:
         refusals.refuse_division(body, node)
@@ -108,10 +112,17 @@ def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: as
     if arithmetic.is_number(left) and arithmetic.is_number(right):
         return arithmetic.binary(body, operator, left, right, node)
     sets = isinstance(left.type, SetType) and isinstance(right.type, SetType)
+    if sets and kind is ast.BitXor:
+        return collection_methods.exclusive(body, left, right, node)
+    for items, times in ((left, right), (right, left)) if kind is ast.Mult else ():
+        if isinstance(times.type, IntType):
+            repeated = tuples.as_sequence(body, items, node)
+            if isinstance(repeated.type, SeqType):
+                return slices.repeated(body, repeated, times, node)
     if sets and kind in SET_OPERATORS:
         return _set_operator(body, SET_OPERATORS[kind], left, right, node)
     if isinstance(left.type, SeqType) and isinstance(right.type, SeqType) and kind is ast.Add:
-        element = join(left.type.element, right.type.element)
+        element = getattr(join(left.type, right.type), "element", None)
         if element is not None:
             kinds = SeqType(element, left.type.capacity), SeqType(element, right.type.capacity)
             args = coerce(body, left, kinds[0], node), coerce(body, right, kinds[1], node)
@@ -218,6 +229,8 @@ def _needs_hint(node: ast.expr) -> bool:
 
 
 def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr:
+    from . import streams
+
     span = body.span(node)
     if isinstance(right, ast.Tuple | ast.Set | ast.List):
         for item in [left, *right.elts] if isinstance(right, ast.Set) else []:
@@ -229,6 +242,8 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
             if not isinstance(item, ast.Constant) and meaning(body, item) is None
         ]
         return eager.after(body, late, construct.junction(Op.OR, tests, span))
+    if streams.is_lazy(body, right):
+        return streams.has(body, right, expression(body, left))
     collection = tuples.as_sequence(body, expression(body, right), right)
     if isinstance(collection.type, DictType | MapType):
         return dict_reads.contains(body, collection, left)
@@ -281,6 +296,8 @@ def _order(
 
 def ordered(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`left < right` or `left <= right`, of whatever has an order."""
+    from . import slices
+
     a, b = unify(body, *arithmetic.compared(body, left, right, node), node)
     span = body.span(node)
     match a.type:
@@ -297,6 +314,8 @@ def ordered(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr
             return tuples.order(body, op, a, b, node)
         case EnumType():
             return enumerations.order(body, op, a, b, node)
+        case SeqType():
+            return slices.order(body, op, a, b, node)
         case SetType():
             subset = Apply(BOOL, Op.SUBSET, (a, b), span=span)
             if op is Op.LE:
@@ -353,16 +372,18 @@ def set_display(body: Body, node: ast.Set, expected: Type | None) -> Expr:
     result = parts[0]
     for part in parts[1:]:
         result = binary(body, ast.BitOr(), result, part, node)
-    return result
+    return ordering.marked(body.unit, aliases.marked(body, result, node, frozenset()), loose=True)
 
 
 def list_display(body: Body, node: ast.List, expected: Type | None) -> Expr:
     """[a, b], [*q, a]: a sequence."""
+    from . import streams
+
     hint = expected.element if isinstance(expected, SeqType) else None
     span = body.span(node)
     if not node.elts:
         if not isinstance(expected, SeqType):
-            body.fail(Code.TYPE, "an empty list of what?", node, "write empty()")
+            return Apply(BLANK_LIST, Op.SEQ, span=span)
         return Apply(SeqType(expected.element, 0), Op.SEQ, span=span)
     parts: list[Expr] = []
     run: list[Expr] = []
@@ -373,10 +394,11 @@ def list_display(body: Body, node: ast.List, expected: Type | None) -> Expr:
             parts.append(Apply(SeqType(element, len(args)), Op.SEQ, args, span=span))
             run = []
         if isinstance(item, ast.Starred):
-            parts.append(as_sequence(body, item.value))
+            parts.append(streams.listed(body, item.value))
         elif item is not None:
             run.append(expression_hinted(body, item, hint))
     result = parts[0]
     for part in parts[1:]:
         result = binary(body, ast.Add(), result, part, node)
-    return result
+    starred = any(isinstance(item, ast.Starred) for item in node.elts)
+    return aliases.copy_of(body, tuples.as_list(result), node) if starred else result

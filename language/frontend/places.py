@@ -20,7 +20,7 @@ from ..ir.nodes import (
 )
 from ..ir.traps import place_name
 from ..ir.types import BagType, DictType, IntType, MapType, OptionType, SeqType, SetType, Type
-from . import construct, dict_reads, refusals
+from . import aliases, construct, dict_reads, ordering, refusals
 from .context import Body, Constant, SpecObject
 from .effects import ANYWHERE, own_effects
 from .expressions import (
@@ -49,7 +49,12 @@ CHANGES: dict[type, dict[str, Change]] = {
         "remove": Change.REMOVE,
         "clear": Change.CLEAR,
     },
-    SeqType: {"append": Change.APPEND, "pop": Change.POP_LAST, "clear": Change.CLEAR},
+    SeqType: {
+        "append": Change.APPEND,
+        "pop": Change.POP_LAST,
+        "popleft": Change.POP_FIRST,
+        "clear": Change.CLEAR,
+    },
 }
 
 
@@ -108,6 +113,8 @@ def _inner(body: Body, outer: Path, index: ast.expr, node: ast.expr) -> Path:
 
 def assign(body: Body, where: Path, value: Expr, node: ast.expr) -> Stmt:
     """Store a value; what tests have shown of the variable no longer holds."""
+    ordering.require_fixed(body, value, node)
+    aliases.note_stored(body.unit, value)
     stored = coerce(body, value, where.type, node, place_name(where))
     changed(body, where, node, in_place=bool(where.steps))
     return Assign(where, stored, body.span(node))
@@ -116,10 +123,11 @@ def assign(body: Body, where: Path, value: Expr, node: ast.expr) -> Stmt:
 def changed(body: Body, where: Path, node: ast.AST, *, in_place: bool) -> None:
     """Note that a variable changed: for flow typing and for locals that share its collections."""
     forget_variable(body, where.var)
-    if in_place:
-        for local, shared in body.unit.aliases.items():
-            if where.var in shared:
-                body.unit.stale[local] = body.span(node)
+    at = body.unit.writing
+    if at[:1] != (where.var,):
+        at = (where.var, aliases.RESIZES) if in_place else (where.var,)
+    body.unit.changes.append((at, body.span(node)))
+    aliases.note_change(body.unit, at, body.span(node))
 
 
 def change_statement(body: Body, node: ast.Call) -> list[Stmt]:
@@ -230,6 +238,9 @@ def _argument_type(change: Change, kind: Type) -> Type | None:
 
 def _changed_by(body: Body, node: ast.expr, kind: Type, where: Path) -> Expr:
     value = expression_stored(body, node, kind, place_name(where))
+    ordering.require_fixed(body, value, node)
+    if isinstance(where.type, SeqType):
+        aliases.note_stored(body.unit, value)
     if isinstance(value.type, SetType) and isinstance(kind, SetType):
         kind = SetType(kind.element, value.type.capacity)
     return coerce(body, value, kind, node, place_name(where))

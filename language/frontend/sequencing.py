@@ -16,8 +16,8 @@ from typing import Any, TypeVar
 from .. import declarations
 from ..diagnostics import Code
 from ..ir.nodes import Bind, Expr, Stmt
-from . import construct, dict_changes, dict_loops, statements
-from .aliases import may_be_live
+from . import construct, dict_changes, dict_loops, edits, statements
+from .aliases import may_be_live, roots_in
 from .context import Body, Lost
 from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
 from .expressions import expression, meaning
@@ -31,7 +31,9 @@ def valued(body: Body, node: ast.expr) -> tuple[list[Stmt], Expr] | None:
     if not isinstance(node, ast.Call) or not own_effects(body, node):
         return None
     target = helper_of(body, node.func)
-    return _method(body, node) if target is None else inline_effects(body, target, node)
+    return (
+        edits.valued(body, node, _method) if target is None else inline_effects(body, target, node)
+    )
 
 
 def _method(body: Body, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
@@ -321,7 +323,8 @@ class _Order:
         for other, level in later:
             # A local may be another name for any collection.
             unknown = other.isidentifier() and other != root and level > 0 and depth > 0
-            aliased = unknown and getattr(body.names.get(other), "name", "") in body.unit.aliases
+            facts = body.unit.aliases.get(getattr(body.names.get(other), "name", ""), frozenset())
+            aliased = unknown and bool(roots_in(facts))
             same = other == root or (other == ANYWHERE and (depth or not root.isidentifier()))
             if aliased or (same and level <= depth):
                 message = f"{ast.unparse(node)} may be replaced before this statement uses it"

@@ -27,20 +27,25 @@ from ..ir.nodes import (
 from ..ir.traps import place_name
 from ..ir.types import OptionType, RecordType, SetType, Type, UnionType
 from . import (
+    aliases,
     assertions,
+    blanks,
     closures,
     construct,
     dict_changes,
     eager,
+    edits,
     loops,
     optionals,
+    ordering,
     refusals,
     returns,
     sequencing,
+    streams,
     targets,
     tuples,
 )
-from .aliases import is_copy, is_python_set, may_be_live, note_alias, note_element
+from .aliases import is_python_set, may_be_live, note_alias, note_element
 from .comprehensions import element_type, set_comprehension, source_of
 from .context import Body, Constant, Lost, Skip, SpecObject
 from .effects import ANYWHERE, effects_of
@@ -86,6 +91,7 @@ def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[S
                     return out, ended
                 done = statement(body, node)
             except Skip:
+                blanks.explore(body, written)
                 body.errors += 1
                 body.failed.update(assigned_in([written]), tested_in(written))
                 if isinstance(written, ast.Return):
@@ -120,6 +126,10 @@ def _branch(
 
 def statement(body: Body, node: ast.stmt) -> list[Stmt]:
     """Translate one statement that does not jump."""
+    return edits.statement(body, node, _plain)
+
+
+def _plain(body: Body, node: ast.stmt) -> list[Stmt]:
     if (changes := dict_changes.statement(body, node)) is not None:
         return changes
     match node:
@@ -178,10 +188,9 @@ def _assign(body: Body, target: ast.expr, value: ast.expr, annotated: Type | Non
         if isinstance(value, ast.BoolOp) and is_only_tested(body.node, target.id):
             return [_assign_local(body, target, condition(body, value), None)]
         hint = annotated or _annotated_local(body, target.id)
-        bind = _assign_local(body, target, expression_hinted(body, value, hint), annotated)
-        if isinstance(bind, Bind) and is_copy(body, value):
-            body.unit.aliases.pop(bind.name, None)
-        return [bind]
+        return [_assign_local(body, target, expression_hinted(body, value, hint), annotated)]
+    if not edits.in_state(body, target):
+        return _store(body, target, _unpacked(body, target, value), value)
     where = place(body, target)
     stored = expression_stored(body, value, where.type, place_name(where))
     return [_assign_place(body, target, where, stored, value)]
@@ -231,9 +240,16 @@ def _annotated_local(body: Body, name: str) -> Type | None:
 
 def _store(body: Body, target: ast.expr, value: Expr, node: ast.expr) -> list[Stmt]:
     if isinstance(target, ast.Tuple | ast.List):
+        if len(target.elts) > 1:
+            ordering.require_fixed(body, value, node)
         return targets.unpack(body, target, value, _store)
     if isinstance(target, ast.Name):
         return [_assign_local(body, target, value, None)]
+    return edits.assigned(body, target, value, node)
+
+
+def store_in_state(body: Body, target: ast.expr, value: Expr, node: ast.expr) -> list[Stmt]:
+    """Store a translated value to a variable, or a part of one."""
     return [_assign_place(body, target, place(body, target), value, node)]
 
 
@@ -255,7 +271,7 @@ def _assign_local(body: Body, target: ast.Name, value: Expr, annotated: Type | N
 def _bind(body: Body, name: str, value: Expr, node: ast.expr) -> Stmt:
     """Bind a local; its type grows to hold the value."""
     unit = body.unit
-    value = optionals.typed(body, name, value, node)
+    value = blanks.typed(body, name, optionals.typed(body, name, value, node), node)
     kind = unit.store(name, value.type)
     if kind is None:
         known = unit.types.get(name, value.type)
@@ -291,7 +307,7 @@ def _choose(body: Body, target: ast.expr, node: ast.Call, annotated: Type | None
     if isinstance(options, ast.GeneratorExp):
         source: Expr = set_comprehension(body, options, None)
     else:
-        source = source_of(body, options)
+        source = streams.options(body, options)
     element = element_type(source)
     name = body.unit.fresh(target.id if isinstance(target, ast.Name) else "chosen")
     choice = Choose(Binder(name, element, source), body.span(node))
@@ -322,10 +338,10 @@ def _is_parameter(body: Body, name: str) -> bool:
 def popped(body: Body, value: ast.expr) -> tuple[list[Stmt], Expr] | None:
     """Translate `self.queue.pop(0)`. Returns the statements, and the local with the element."""
     match value:
-        case ast.Call(func=ast.Attribute(value=inner, attr="pop")):
+        case ast.Call(func=ast.Attribute(value=inner, attr="pop" | "popleft" as method)):
             where = place(body, inner)
             base = expression(body, inner)
-            change = mutate(body, where, "pop", value)
+            change = mutate(body, where, method, value)
             index = 0 if change.change is Change.POP_FIRST else -1
             at = (base, construct.integer(index))
             element = Apply(element_type(base), Op.AT, at, label=place_name(where))
@@ -333,7 +349,7 @@ def popped(body: Body, value: ast.expr) -> tuple[list[Stmt], Expr] | None:
             # Of an empty sequence the change says what is missing, not the index.
             out: list[Stmt] = [If(empty, (change,), span=change.span)]
             taken = bind_local(body, "taken", element, out, value)
-            body.unit.aliases.pop(taken.name, None)
+            aliases.note_taken(body.unit, taken, base)
             return [*out, change], taken
     return None
 
@@ -435,7 +451,7 @@ def _for(body: Body, node: ast.For) -> list[Stmt]:
         statements = rebindable(body, bound, node.body)
         statements += block(body, node.body, None)[0]
         for name, before in names.items():  # An inner loop or case may have taken the name.
-            if (now := body.names[name]) != before:
+            if (now := body.names[name]) != before and not name.startswith("_given"):
                 names[name] = now if isinstance(now, Lost) else Lost(node.lineno)
         flow.leave(False)
         flow.enter({})
@@ -445,6 +461,7 @@ def _for(body: Body, node: ast.For) -> list[Stmt]:
     body.names = {**names, **dict.fromkeys(bound, Lost(node.lineno))}
     for name in bound:
         forget(body, name)
+    aliases.note_rebound(body.unit, local.name)
     binder = Binder(local.name, local.type, source)
     return [For(binder, tuple(statements), body.span(node))]
 
@@ -455,7 +472,8 @@ def rebindable(body: Body, names: Sequence[str], nodes: Sequence[ast.stmt]) -> l
     out: list[Stmt] = []
     for name in names:
         found = body.names[name]
-        if name in stored and isinstance(found, Expr):
+        shares = isinstance(found, Apply) and aliases.variables_shared(body.unit, found)
+        if (shares or name in stored) and isinstance(found, Expr):
             body.names[name] = bind_local(body, name, found, out, nodes[0])
     return out
 
@@ -468,8 +486,13 @@ def _stable(body: Body, loop: ast.For) -> dict[str, Type]:
     if written is not None and body.narrowed:
         roots = {effect.root for effect in effects_of(body, loop)}
         written = None if ANYWHERE in roots else written | {r[1:] for r in roots if r[:1] == "."}
+    deep = [one.root for one in effects_of(body, loop) if one.depth] if body.narrowed else []
+    if any(root.isidentifier() for root in deep):  # The local may be a second name.
+        written = None
     kept = {}
     for key, kind in body.narrowed.items():
+        if (deep or written is None) and aliases.is_inside_local(body, key):
+            continue
         names, attributes = _words(key)
         of_spec = bool(names & specs)
         if of_spec and written != set() and reads_property(body, key):

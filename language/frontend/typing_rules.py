@@ -29,7 +29,24 @@ from ..ir.types import (
     strings,
     tuple_of,
 )
+from ..ir.walk import inner_types
 from ..records import confusable
+
+_ZERO = IntType(0, 0)
+BLANK_LIST, BLANK_SET = SeqType(_ZERO, 0, "list"), SetType(_ZERO, 0, "set")
+"""The types of `[]` and `set()`. See `blanks.py`."""
+
+
+def is_blank(kind: Type | None) -> bool:
+    """True for the type of an empty list or set of unknown elements."""
+    return isinstance(kind, SeqType | SetType) and kind.capacity == 0 and kind.element == _ZERO
+
+
+def has_blank(kind: Type) -> bool:
+    """True if a type is blank, or has a blank part."""
+    if isinstance(kind, IntType | UnionType) or (type(kind) is RecordType and kind.name != "tuple"):
+        return False
+    return is_blank(kind) or any(map(has_blank, inner_types(kind)))
 
 
 def fits(source: Type, target: Type) -> bool:
@@ -57,7 +74,7 @@ def fits(source: Type, target: Type) -> bool:
         case UnionType(a), UnionType(b):
             return set(a) <= set(b)
         case (SetType(a), SetType(b)) | (SeqType(a), SeqType(b)) | (BagType(a), BagType(b)):
-            return fits(a, b)
+            return is_blank(source) or fits(a, b)
         case MapType(k, a), MapType(j, b):
             return k == j and fits(a, b)
     return source == target
@@ -87,6 +104,8 @@ def join(a: Type, b: Type) -> Type | None:
             return None
         case ((RecordType() | UnionType()), (RecordType() | UnionType())):
             return _union(a, b)
+        case (SetType(), SetType()) | (SeqType(), SeqType()) if is_blank(a) or is_blank(b):
+            return b if is_blank(a) else a
         case SetType(x, m), SetType(y, n):
             inner = join(x, y)
             capacity = None if m is None or n is None else max(m, n)

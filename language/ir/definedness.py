@@ -44,6 +44,9 @@ from .walk import locals_bound, parts_of, state_written
 Reads = frozenset[str]
 """The names that an expression reads. State variables have the prefix `self.`."""
 
+FITS = "a computed list"
+"""The label of a COERCE of a list that has room by construction."""
+
 _STEPS = 5  # inequalities that a proof may put together
 _LARGE = 400  # nodes of a local's value that is still looked into
 
@@ -265,6 +268,8 @@ def has_value(expr: Apply, known: Known) -> bool:
         case Op.FLOORDIV | Op.MOD:
             kind = expr.args[1].type
             return isinstance(kind, IntType) and not kind.low <= 0 <= kind.high
+        case Op.COERCE if expr.label == FITS:
+            return True
         case Op.COERCE:
             return fitting(known.plain(expr.args[0]), expr.args[0].type, expr.type, known)
         case Op.CHECK:

@@ -17,6 +17,18 @@ ASSERTIONS = "assertions"
 NO_KEY, NO_ELEMENT = "key of ", "element of "
 """Beginnings of the label of a NARROW that stands for a look-up in a collection."""
 
+TIE = "a tie in "
+"""Starts the label of a check that the order of a set makes no difference."""
+
+_TIES = {
+    "next": "take any of them with `choose(x for x in ... if ...)`, or the least with `min(...)`",
+    "for": "take any of them with `choose(x for x in ... if ...)`, or loop over `sorted(...)`",
+    "sorted": "break the tie in the key: `key=lambda x: (x.first, x.second)`",
+}
+_ANY_BEST = (
+    "take any of them: `best = {}(key(x) for x in s)`, `choose(x for x in s if key(x) == best)`"
+)
+
 _MESSAGES = {
     TrapKind.BOUND: "a value of {} leaves its declared bound",
     TrapKind.INDEX: "{} has no element at this index",
@@ -29,8 +41,8 @@ _MESSAGES = {
 
 OVERFLOW = "a 64-bit int"
 NEGATIVE = "an exponent or a shift count"
-LIMITS = (OVERFLOW, NEGATIVE)
-"""The subjects of the traps of arithmetic that the reference leaves to the evaluator."""
+LIMITS = (OVERFLOW, NEGATIVE, *(TIE + word for word in (*_TIES, "min", "max")))
+"""The subjects of the traps that the reference leaves to the evaluator."""
 
 
 def may_overflow(expr: Expr) -> bool:
@@ -42,6 +54,13 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
     """The trap of a kind raised at a node."""
     subject = _subject(kind, node)
     line = None if node.span is None else node.span.line
+    if subject.startswith(TIE):
+        word = subject.removeprefix(TIE)
+        advice = _TIES.get(word, _ANY_BEST.format(word))
+        message = (
+            f"`{word}` in line {line} finds several elements, and a set has no first; {advice}"
+        )
+        return Trap(kind, subject, message, line)
     if kind in (TrapKind.ASSERT, TrapKind.LIMIT):
         return failed_check(kind, subject, line)
     if kind is TrapKind.NARROW and subject.startswith(NO_KEY):

@@ -102,10 +102,7 @@ def test_the_translation_computes_what_python_does(body: str, right: int) -> Non
 @pytest.mark.parametrize(
     ("body", "reason"),
     [
-        ("self.out = max(self.seen, key=abs)", "`key=abs` in max"),
-        ("self.out = sum(self.seen, start=5)", "`start=5` in sum"),
         ("self.out = len([*self.bag])", "a sequence is needed"),
-        ("self.out = len(Seq(1 for x in self.seen))", "a generator outside"),
         ("require(self.either[0] is One(0))", "`is` compares objects"),
         ("require(self.seen == range(1, 3))", "a range does not compare"),
         ("for x in frozenset({8, 1}):\n self.out = x", "order of Python's own sets"),

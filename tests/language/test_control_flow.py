@@ -169,7 +169,7 @@ def test_a_choice_may_stand_in_an_expression(body: str, results: set[int]) -> No
     [
         ("self.q.append(self.reset())", "may be replaced"),
         ("self.qs[0].append(len(self.qs.pop(0)))", "may be replaced"),
-        ("self.e = self.q + [self.q.pop()]", "changed by a later part"),
+        ("self.e = [self.q][0] + [self.q.pop()]", "changed by a later part"),
         ("require(any(self.tick() for x in self.q))", "write a loop"),
         ("x = 0.5\ny = x + 1\nself.out = y", "floats round"),
         ("require(self.no is not None and self.m)\nself.out = self.no.a", "no variable"),

@@ -149,9 +149,9 @@ class StaleInNextRound(Spec):
 
     @action
     def send(self) -> None:
-        before = self.sent
+        before = [self.sent]
         for node in self.nodes:
-            require(node not in before)
+            require(node not in before[0])
             self.sent.add(node)
 
 

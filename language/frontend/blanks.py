@@ -1,0 +1,87 @@
+"""Empty collections whose element type is not known yet: `[]`, `set()`.
+
+Their type has no room, so it converts to any other list or set. A local that starts so takes its
+type from a later store, and the unit is translated again with that knowledge.
+"""
+
+from __future__ import annotations
+
+import ast
+from typing import cast
+
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Binder, Comprehension, Expr, Fold, Local, Op
+from ..ir.types import BOOL, MapType, OptionType, RecordType, SeqType, SetType, Type, is_tuple
+from . import aliases, construct, lowering, statements, tuples
+from .context import Body, Restart
+from .typing_rules import has_blank, is_blank, join
+
+
+def converted(body: Body, value: Expr, target: Type, node: ast.expr) -> Expr:
+    """A value with blanks in it, with the element types of the target in their place."""
+    if isinstance(value, Local):
+        _learn(body, value.name, target.inner if isinstance(target, OptionType) else target)
+    block = lowering.Block(body, node)
+    made = block.done(_converted(block, value, target))
+    return aliases.marked(body, made, node, aliases.facts_of(body.unit, value))
+
+
+def typed(body: Body, local: str, value: Expr, node: ast.AST) -> Expr:
+    """The value to store to a local, with the element types that later stores have shown."""
+    unit = body.unit
+    if not has_blank(value.type):
+        _learn(body, local, value.type)
+        return value
+    # The numbers in the names of locals change when skipped code comes back.
+    key = (*body.site, body.span(node), value.span)
+    if key not in unit.filled:
+        unit.unfilled.setdefault(local, []).append(key)
+        return value
+    kind = join(value.type, unit.filled[key]) or value.type
+    return lowering.Block(body, cast(ast.expr, node)).fitted(value, kind)
+
+
+def _learn(body: Body, local: str, kind: Type) -> None:
+    unit = body.unit
+    if local in unit.unfilled and not has_blank(kind):
+        unit.filled |= dict.fromkeys(unit.unfilled[local], kind)
+        raise Restart
+
+
+def _converted(block: lowering.Block, value: Expr, target: Type) -> Expr:
+    span = block.span
+    match value.type, target:
+        case OptionType(inner), OptionType():
+            present = block.fitted(Apply(inner, Op.NARROW, (value,)), target)
+            return block.either(Apply(BOOL, Op.IS_NONE, (value,)), construct.none(target), present)
+        case _, OptionType(inner):
+            return _converted(block, value, inner)
+        case _ if is_blank(value.type):
+            if construct.may_trap(value):
+                block.local(value)
+            return Apply(target, Op.SEQ if isinstance(target, SeqType) else Op.SET, span=span)
+        case SeqType(_, capacity), SeqType(element):
+            binder, item = block.each(value)
+            return block.collected([binder], block.fitted(item, element), capacity)
+        case SetType(), SetType(element):
+            binder, item = block.each(value)
+            return block.gathered([binder], block.fitted(item, element))
+        case MapType(key, old), MapType(_, new):
+            binder, item = block.each(construct.domain(key))
+            entry = block.fitted(Apply(old, Op.GET, (block.let(value), item)), new)
+            binders: tuple[Binder, ...] = (binder,)
+            return Comprehension(target, Fold.MAP, binders, entry, span=span)
+        case RecordType(), RecordType(_, fields) if is_tuple(target):
+            pairs = zip(tuples.parts(block.let(value)), fields, strict=True)
+            return tuples.make([block.fitted(item, kind) for item, (_, kind) in pairs], span)
+    advice = "say the type where it is first set: `found: list[Node] = []`"
+    block.body.fail(Code.TYPE, "an empty collection of what?", block.node, advice)
+
+
+def explore(body: Body, node: ast.stmt) -> None:
+    """Look for stores below a test that has failed, perhaps for want of an element type."""
+    if isinstance(node, ast.If) and body.unit.unfilled:
+        sink, body.sink = body.sink, type(body.sink)()
+        for arm in (node.body, node.orelse):
+            statements.block(body, arm, None)
+        body.sink = sink

@@ -1,0 +1,141 @@
+"""Tracks collections whose order is an accident: built-in sets, and lists made from them.
+
+Such a collection is called loose. A loose list may be counted, searched, sorted or turned into a
+set. It may not be indexed, compared or stored.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterable
+
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Binder, Comprehension, Do, Expr, Local, Op
+from ..ir.room import parts
+from ..ir.types import OptionType, SeqType, SetType, Type
+from .context import Body, Unit
+
+KEY = "~"
+"""The order of a local is kept in `Unit.aliases`, under its name with this prefix."""
+
+_LOOSE, _FIXED, _COUNTED = frozenset({"~loose"}), frozenset({"~fixed"}), frozenset({"~counted"})
+_NATIVE = frozenset({"~loose", "~native"})
+"""A set of Python's own class. With a `Set` as the other operand, an operator gives a `Set`."""
+
+
+def _order(unit: Unit, expr: Expr) -> frozenset[str]:
+    kind = expr.type.inner if isinstance(expr.type, OptionType) else expr.type
+    if not isinstance(kind, SetType | SeqType):
+        return frozenset()
+    if (mark := unit.orders.get(id(expr.span))) and mark[1] is type(kind):
+        return mark[2]
+    match expr:
+        case Local() if KEY + expr.name in unit.aliases:
+            return unit.aliases[KEY + expr.name]
+        case Do():
+            return _order(unit, expr.result)
+        case Apply(op=Op.COERCE | Op.NARROW | Op.TAKE | Op.DROP | Op.CONCAT | Op.IF):
+            return frozenset().union(*(_order(unit, arg) for arg in expr.args))
+        case Apply(op=Op.UNION | Op.INTERSECTION | Op.DIFFERENCE):
+            each = [_order(unit, arg) for arg in expr.args]
+            if all(one >= _NATIVE for one in each):
+                return _NATIVE
+            return _FIXED if each[0] == _FIXED or each == [_NATIVE, _FIXED] else _LOOSE
+        case Apply(op=Op.SET) | Comprehension():
+            return _NATIVE
+        case Apply(op=Op.RANGE):
+            return _COUNTED
+    return _LOOSE if isinstance(kind, SetType) and kind.spelled else _FIXED
+
+
+def is_loose(unit: Unit, expr: Expr) -> bool:
+    """True if the order of a collection may be an accident."""
+    return _order(unit, expr) >= _LOOSE
+
+
+def is_counted(unit: Unit, expr: Expr) -> bool:
+    """True for a range."""
+    return _order(unit, expr) == _COUNTED
+
+
+def any_loose(unit: Unit, binders: Iterable[Binder]) -> bool:
+    """True if the order of some bindings may be an accident."""
+    return any(is_loose(unit, binder.source) for binder in binders)
+
+
+def marked(unit: Unit, expr: Expr, *, loose: bool) -> Expr:
+    """Record the order of an expression that has a span of its own. See NOTE(marks)."""
+    if isinstance(expr, Do):
+        marked(unit, expr.result, loose=loose)
+    elif expr.span is not None:
+        unit.orders[id(expr.span)] = expr.span, type(expr.type), _NATIVE if loose else _FIXED
+    return expr
+
+
+def counted(unit: Unit, expr: Expr) -> Expr:
+    """Record that a set stands for a range."""
+    if isinstance(expr, Do):
+        counted(unit, expr.result)
+    elif expr.span is not None:
+        unit.orders[id(expr.span)] = expr.span, SetType, _COUNTED
+    return expr
+
+
+def note_local(unit: Unit, local: str, value: Expr) -> None:
+    """Record the order of a local that is set to a value."""
+    if order := _order(unit, value):
+        unit.aliases[KEY + local] = order
+
+
+def loosen(unit: Unit, local: str) -> None:
+    """Record that a list was filled in an accidental order."""
+    unit.aliases[KEY + local] = _LOOSE
+    unit.loosened = True
+
+
+def has_sets(kind: Type) -> bool:
+    """True if a type has a set in it."""
+    return any(isinstance(part, SetType) for part in parts(kind))
+
+
+def require_fixed(body: Body, value: Expr, node: ast.AST, advice: str = "") -> None:
+    """Refuse a loose list."""
+    if not body.unit.loosened:
+        return
+    kind = value.type.inner if isinstance(value.type, OptionType) else value.type
+    if isinstance(kind, SeqType) and kind.capacity > 1 and is_loose(body.unit, value):
+        message = "this depends on the order of a set or dict, which is not fixed"
+        advice = advice or "fix an order with `sorted(...)`, or take any element with `choose(...)`"
+        body.fail(Code.ORDER, message, node, advice)
+
+
+def check(body: Body, node: ast.expr, made: Expr) -> None:
+    """Refuse an expression that observes the order of a loose list among its operands."""
+    seen = body.unit.translated
+    seen[node] = made
+    operands: list[ast.expr | None] = []
+    match node:
+        case ast.Subscript(slice=ast.Slice(lower=None, upper=None)):
+            operands = [node.value] if getattr(node.slice, "step", None) else []
+        case ast.Subscript():
+            operands = [node.value, node.slice]
+        case ast.Compare(ops=[ast.In() | ast.NotIn()]):
+            operands = [node.left, *getattr(node.comparators[0], "elts", ())]
+        case ast.Compare(comparators=[ast.List(elts=[] | [ast.Name()]) | ast.Constant()]):
+            pass
+        case ast.Compare():
+            operands = [node.left, *node.comparators]
+        case ast.List() | ast.Tuple() | ast.Set():
+            operands = [*node.elts]
+        case ast.Dict():
+            operands = [*node.keys, *node.values]
+        case ast.SetComp():
+            operands = [node.elt]
+        case ast.DictComp():
+            operands = [node.key, node.value]
+        case ast.Call() if isinstance(made, Apply) and made.op in (Op.RECORD, Op.EACH):
+            for arg in made.args:
+                require_fixed(body, arg, node)
+    for operand in operands:
+        if operand is not None and operand in seen:
+            require_fixed(body, seen[operand], operand)

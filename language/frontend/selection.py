@@ -1,0 +1,245 @@
+"""`sorted`, `min`, `max` and `next`.
+
+Of equal elements of a sequence the first wins, as in Python. A set has no first, so there a tie
+between different results is a trap.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable
+
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Binder, Comprehension, Expr, Fold, If, Local, Op
+from ..ir.orders import permuted
+from ..ir.traps import TIE
+from ..ir.types import BOOL, BoolType, IntType, OptionType, RecordType, SeqType
+from . import (
+    aliases,
+    collection_methods,
+    comprehensions,
+    construct,
+    expressions,
+    functions,
+    lowering,
+    operators,
+    ordering,
+    sequencing,
+    slices,
+    streams,
+    tuples,
+)
+from .context import Body
+
+
+def _key(body: Body, node: ast.expr | None) -> Callable[[Expr], Expr]:
+    def key(value: Expr) -> Expr:
+        if node is None or expressions.is_none(node):
+            return value
+        found = functions.applied(body, node, value)
+        if isinstance(found.type, OptionType) and getattr(node, "attr", "") == "get":
+            return Apply(found.type.inner, Op.NARROW, (found,), span=body.span(node))
+        return found
+
+    return key
+
+
+def _less(block: lowering.Block, left: Expr, right: Expr) -> Expr:
+    body, node = block.body, block.node
+    if ordering.has_sets(left.type):
+        message = "`<` of sets means subset, which does not put them in one order"
+        body.fail(Code.ORDER, message, node, "give a key: `key=len`")
+    return operators.ordered(body, Op.LT, _numbered(block, left), _numbered(block, right), node)
+
+
+def _numbered(block: lowering.Block, key: Expr) -> Expr:
+    if tuples.is_positional(key.type):
+        return tuples.make([_numbered(block, part) for part in tuples.parts(key)])
+    if isinstance(key.type, BoolType):
+        return comprehensions.as_int(block.body, key, block.node)
+    return key
+
+
+def _has_no_first(body: Body, elements: streams.Stream) -> bool:
+    """True if the elements come from a built-in set, or are ordered by interchangeable nodes."""
+
+    def unordered(binder: Binder) -> bool:
+        source = binder.source
+        whole = isinstance(source, Apply) and source.op in (Op.RANGE, Op.DOMAIN)
+        counted = whole or ordering.is_counted(body.unit, source)
+        return not isinstance(source.type, SeqType) and (not counted or bool(permuted(binder.type)))
+
+    binders = elements.binders
+    return ordering.any_loose(body.unit, binders) or any(map(unordered, binders))
+
+
+def sorted_call(body: Body, node: ast.Call) -> Expr:
+    """`sorted(items, key=..., reverse=...)`."""
+    block = lowering.Block(body, node)
+    source = functions.given(body, node, "iterable", "*", "key=", "reverse=")["iterable"]
+    made = in_order(block, streams.stream(body, source), node)
+    return aliases.copy_of(body, block.done(made), node)
+
+
+def in_order(block: lowering.Block, elements: streams.Stream, node: ast.Call) -> Expr:
+    """The sorted list of some elements, by the keywords of a call."""
+    body = block.body
+    given = functions.given(body, sequencing.edited(node, args=[]), "*", "key=", "reverse=")
+    down: Expr = construct.truth(False)
+    if "reverse" in given:
+        down = block.let(expressions.condition(body, given["reverse"]))
+    most = lowering.room_for(body, lowering.rounds_of(elements.binders))
+    unordered = _has_no_first(body, elements)
+    if "key" not in given and isinstance(elements.value.type, IntType) and unordered:
+        rising = _counted(block, elements, most)
+        if construct.is_false(down):
+            return rising
+        return block.either(down, slices.backwards(block, rising), rising)
+    key, made = _key(body, given.get("key")), block.empty(elements.value.type, most)
+    inner = lowering.Block(body, node)
+    item = inner.let(elements.value)
+    own = inner.let(key(item))
+    binder, other = inner.each(made)
+    before = inner.either(down, _less(inner, key(other), own), _less(inner, own, key(other)))
+    if unordered and "key" in given:
+        tie = [inner.equal(key(other), own), construct.negation(inner.equal(other, item))]
+        tied = Comprehension(BOOL, Fold.ANY, (binder,), construct.junction(Op.AND, tie))
+        inner.require(construct.negation(tied), f"{TIE}sorted")
+    at = inner.let(inner.count([lowering.where(binder, construct.negation(before))]))
+    longer = inner.joined(inner.take(made, at), inner.listed(item), inner.drop(made, at))
+    block.loop(elements.binders, *inner.out, inner.set(made, longer))
+    aliases.note_alias(body.unit, made.name, block.listed(elements.value))
+    return made
+
+
+def _counted(block: lowering.Block, elements: streams.Stream, most: int) -> Expr:
+    """Sort ints by counting each, so that no loop depends on the order of nodes."""
+    distinct, value = block.each(block.gathered(*elements))
+    *outer, last = elements.binders
+    copies = block.count([*outer, lowering.where(last, block.equal(elements.value, value))])
+    made = block.collected([distinct, streams.counting(block, copies)[0]], value, most)
+    aliases.note_alias(block.body.unit, made.name, block.listed(value))
+    return made
+
+
+def extreme(body: Body, node: ast.Call, *, largest: bool) -> Expr | None:
+    """`min` or `max`. None if it is of plain ints or members, for which the IR has operators."""
+    several = len(node.args) > 1 or any(isinstance(one, ast.Starred) for one in node.args)
+    call, names = node, dict(body.unit.names)
+    if several:
+        call = sequencing.edited(
+            node, args=[ast.copy_location(ast.List(node.args, ast.Load()), node)]
+        )
+    given = functions.given(body, call, "iterable", "*", "key=", *["default="] * (not several))
+    if several and "key" not in given and not any(isinstance(a, ast.Starred) for a in node.args):
+        kind = expressions.expression(body, node.args[0]).type
+        body.unit.names = names
+        if not isinstance(kind, RecordType | SeqType):
+            return None
+    block, elements = lowering.Block(body, node), streams.stream(body, given["iterable"])
+    default = _default(block, given.get("default"), elements.value)
+    numbers = all(isinstance(one.type, IntType) for one in (elements.value, default) if one)
+    if numbers and "key" not in given and not several:
+        body.unit.names = names
+        return None
+    key = _key(body, given.get("key"))
+
+    def beats(one: Expr, other: Expr) -> Expr:
+        return _less(block, other, one) if largest else _less(block, one, other)
+
+    if _has_no_first(body, elements):
+        values = block.let(block.gathered(*elements))
+        (binder, item), (rivals, rival) = block.each(values), block.each(values)
+        beaten = Comprehension(BOOL, Fold.ANY, (rivals,), beats(key(rival), key(item)))
+        best = block.gathered([lowering.where(binder, construct.negation(beaten))], item)
+        found = _only(block, best, "max" if largest else "min")
+    else:
+        found, inner = block.empty(elements.value.type, 1), lowering.Block(body, node)
+        value = inner.let(elements.value)
+        better = beats(inner.let(key(value)), key(block.at(found, construct.integer(0))))
+        test = construct.junction(Op.OR, [_is_empty(found), better])
+        block.loop(elements.binders, *inner.out, If(test, (block.set(found, block.listed(value)),)))
+    return _result(block, found, elements, default)
+
+
+def first(body: Body, node: ast.Call) -> Expr:
+    """`next(iterator, default)`."""
+    given = functions.given(body, node, "iterator", "default=")
+    block, source = lowering.Block(body, node), given["iterator"]
+    elements = streams.stream(body, source)
+    if not streams.is_lazy(body, source):
+        advice = f"write `next(iter({ast.unparse(source)}))`"
+        body.fail(Code.TYPE, "next() needs a generator or an iterator", source, advice)
+    default = _default(block, given.get("default"), elements.value)
+    if _has_no_first(body, elements):
+        if all(binder.condition is None for binder in elements.binders):
+            plain = isinstance(source, ast.Call) and ast.unparse(source.func) == "iter"
+            text = ast.unparse(source.args[0] if isinstance(source, ast.Call) and plain else source)
+            advice = f"take any element, `choose({text})`, or the least: `min({text})`"
+            body.fail(Code.ORDER, "a set has no first element", node, advice)
+        return _result(block, _only(block, block.gathered(*elements), "next"), elements, default)
+    found = block.empty(elements.value.type, 1)
+    waiting = [
+        lowering.where(
+            Binder(one.name, one.type, one.source, _is_empty(found)),
+            one.condition or construct.truth(True),
+        )
+        for one in elements.binders
+    ]
+    block.loop(waiting, block.set(found, block.listed(elements.value)))
+    return _result(block, found, elements, default)
+
+
+def _default(block: lowering.Block, node: ast.expr | None, like: Expr) -> Expr | None:
+    return node and block.let(collection_methods.item(block.body, node, like.type))
+
+
+def _is_empty(items: Expr) -> Expr:
+    return lowering.calculated(Op.EQ, construct.size(items), 0)
+
+
+def _only(block: lowering.Block, candidates: Expr, function: str) -> Local:
+    """A list of one of the candidates, if any. Traps if the caller could tell them apart."""
+    candidates = block.let(candidates)
+    binder, item = block.each(candidates)
+    seen = candidates
+    if isinstance(item.type, RecordType):
+        fields = dict(zip(dict(item.type.fields), tuples.parts(item), strict=True))
+        read = _fields_read(block.body.node, block.node)
+        if read and read <= fields.keys():
+            seen = block.gathered([binder], tuples.make([fields[name] for name in sorted(read)]))
+    block.require(lowering.calculated(Op.LE, construct.size(seen), 1), TIE + function)
+    found = block.empty(item.type, 1)
+    block.loop([binder], block.set(found, block.listed(item)))
+    return found
+
+
+def _fields_read(function: ast.FunctionDef, call: ast.expr) -> set[str]:
+    """The fields that a function reads of the result of a call; "" stands for any other use."""
+    parents = {child: node for node in ast.walk(function) for child in ast.iter_child_nodes(node)}
+    uses: list[ast.AST] = [call]
+    match parents.get(call):
+        case ast.Assign(targets=[ast.Name(id=name) as target]):
+            uses = [n for n in parents if getattr(n, "id", "") == name and n is not target]
+    read = set()
+    for use in uses:
+        match parents.get(use):
+            case ast.Attribute(attr=field):
+                read.add(field)
+            case ast.Subscript(slice=ast.Constant(value=int(index))):
+                read.add(f"_{index}")
+            case ast.Compare(comparators=[ast.Constant(value=None)]):
+                pass
+            case ast.If(test=test) | ast.IfExp(test=test) if test is use:
+                pass
+            case _:
+                read.add("")
+    return read
+
+
+def _result(
+    block: lowering.Block, found: Local, elements: streams.Stream, default: Expr | None
+) -> Expr:
+    aliases.note_alias(block.body.unit, found.name, block.listed(elements.value))
+    value = block.at(found, construct.integer(0), "the selection")
+    return block.done(value if default is None else block.either(_is_empty(found), default, value))
