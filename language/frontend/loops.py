@@ -77,7 +77,7 @@ def is_plain(body: Body, node: ast.For | ast.While) -> bool:
 
 
 def _is_current(body: Body, node: ast.For) -> bool:
-    return body.loop is not None and body.loop.node.lineno == node.lineno
+    return body.loop is not None and body.span(body.loop.node) == body.span(node)
 
 
 def begin_pass(body: Body, node: ast.For, flow: Flow) -> None:

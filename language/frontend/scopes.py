@@ -44,6 +44,8 @@ def _stored(node: ast.AST) -> Iterator[str]:
     if not isinstance(node, _SCOPES):
         for child in ast.iter_child_nodes(node):
             yield from _stored(child)
+    else:
+        yield from (one.target.id for one in ast.walk(node) if isinstance(one, ast.NamedExpr))
 
 
 @lru_cache(maxsize=4096)

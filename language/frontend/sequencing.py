@@ -16,9 +16,9 @@ from typing import Any, TypeVar
 from .. import declarations
 from ..diagnostics import Code
 from ..ir.nodes import Bind, Expr, Stmt
-from . import construct, dict_changes, dict_loops, edits, statements
+from . import construct, dict_changes, dict_loops, edits, expansion, statements
 from .aliases import may_be_live, roots_in
-from .context import Body, Lost
+from .context import Body, Lost, Skip
 from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
 from .expressions import expression, meaning
 from .inlining import helper_of, inline_effects
@@ -265,22 +265,38 @@ class _Order:
         arms = (others, first) if isinstance(node.op, ast.And) else (first, others)
         return self.pure(located(ast.IfExp(first, *arms), node))
 
-    def _comprehension(
-        self, node: ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
-    ) -> ast.expr:
+    def _comprehension(self, node: expansion.Comprehension) -> ast.expr:
         first, *others = node.generators
         made = edited(node, generators=[edited(first, iter=self.pure(first.iter)), *others])
-        if effects_of(self.body, made):
-            loop = f"for {ast.unparse(first.target)} in {ast.unparse(first.iter)}:"
-            message = "a comprehension cannot choose, assign or change anything"
-            self.body.fail(Code.EFFECT, message, node, f"write a loop: `{loop}`")
-        return made
+        if not effects_of(self.body, made):
+            return made
+        if isinstance(made, ast.GeneratorExp):
+            message = "a generator would have its effects only when its elements are used"
+            self.body.fail(Code.EFFECT, message, node, f"write `[{ast.unparse(node)[1:-1]}]`")
+        return self._after(*expansion.collected(self.body, made))
+
+    def _after(self, nodes: list[ast.stmt], value: ast.expr) -> ast.expr:
+        errors = self.body.errors
+        for node in nodes:
+            self.emit(node)
+        if self.body.errors > errors:
+            raise Skip
+        return value
 
     def call(self, node: ast.expr) -> ast.expr:
         """A call with pure operands."""
         assert isinstance(node, ast.Call)
         if not self.inside(node):
             return node
+        if node.args and isinstance(items := node.args[0], ast.GeneratorExp):
+            function = getattr(meaning(self.body, node.func), "value", None)
+            if function in (any, all):
+                return self._after(*expansion.searched(self.body, items, function is any))
+            alone = len(_operands(node)) == 1  # Other operands would come before the elements.
+            if alone and function in (sum, min, max, list, set, frozenset, tuple, sorted):
+                node = edited(
+                    node, args=[located(ast.ListComp(items.elt, items.generators), items)]
+                )
         if isinstance(node.func, ast.Attribute) and helper_of(self.body, node.func) is None:
             later = {one for part in _operands(node) for one in effects_of(self.body, part)}
             node = edited(node, func=edited(node.func, value=self.path(node.func.value, later)))

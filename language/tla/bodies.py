@@ -31,7 +31,7 @@ from ..ir.nodes import (
     Stmt,
 )
 from ..ir.types import BagType, BoolType, SeqType, SetType
-from ..ir.walk import children, find, has_choice, state_written, statements_of
+from ..ir.walk import children, find, has_choice, locals_read, state_written, statements_of
 from .expressions import Expressions, one_copy, with_copy
 from .loops import Changed, Rounds
 from .scope import Scope
@@ -273,7 +273,9 @@ class Bodies(Expressions):
             whole = enabled
         elif whole != TRUE:
             whole = Quantified("\\A", bound, whole)
-        rounds = Rounds(self.words, bound, binder.source.type, binder.type, inner)
+        limits = (one for one in find(body, Apply) if one.op is Op.CHECK and one.name == "limit")
+        of_while = binder.name in locals_read(tuple(limits))
+        rounds = Rounds(self.words, bound, binder.source.type, binder.type, inner, of_while)
         after = rounds.results(changed, scope)
         for ours, _, name, old in places:
             ours[name] = scope.held(name, after[old])

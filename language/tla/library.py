@@ -35,6 +35,11 @@ Total(S, f(_)) ==
 FoldSeq(step(_, _), first, s) ==
     LET after[n \\in 0 .. Len(s)] == IF n = 0 THEN first ELSE step(after[n - 1], s[n])
     IN  after[Len(s)]""",
+    "FoldRounds": """\
+\\* The rounds S = 0 .. n of a `while`. The sets make TLC finish each round before the next.
+FoldRounds(step(_, _), first, S) ==
+    LET after[n \\in S] == {step(x, n) : x \\in IF n = 0 THEN {first} ELSE after[n - 1]}
+    IN  CHOOSE x \\in after[Max(S)] : TRUE""",
     "FoldSet": """\
 \\* The same for the elements of a set, in the order of before(_, _).
 FoldSet(step(_, _), first, S, before(_, _)) ==
@@ -45,6 +50,7 @@ FoldSet(step(_, _), first, S, before(_, _)) ==
     IN  after[S]""",
 }
 _NEEDS = {
+    "FoldRounds": ("Max",),
     "Position": ("Min", "Max"),
     "Take": ("Position",),
     "Drop": ("Position",),

@@ -66,6 +66,7 @@ class Rounds:
     collection: Type
     element: Type
     inner: Scope
+    of_while: bool = False
 
     def results(self, changed: list[Changed], scope: Scope) -> dict[Name, Term]:
         """The values after the loop, by the names in a round."""
@@ -141,6 +142,8 @@ class Rounds:
         if isinstance(self.collection, SeqType):
             assert isinstance(self.bound.source, Call)
             return self.words.library("FoldSeq", step, first, *self.bound.source.arguments)
+        if self.of_while:
+            return self.words.library("FoldRounds", step, first, self.bound.source)
         a, b = (Name(self.words.names.bound(name)) for name in ("a", "b"))
         order = Lambda((a.text, b.text), before(self.words, self.element, a, b))
         return self.words.library("FoldSet", step, first, self.bound.source, order)
