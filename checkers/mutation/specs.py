@@ -27,7 +27,7 @@ from ...language.ir.nodes import (
 from ...language.ir.signatures import natural_type
 from ...language.ir.types import BOOL, IntType
 from ...language.ir.verifier import verify
-from ...language.ir.walk import conjuncts, mapped, parts_of
+from ...language.ir.walk import conjuncts, find, mapped, parts_of
 
 _OTHER = {Op.LT: Op.LE, Op.LE: Op.LT, Op.AND: Op.OR, Op.OR: Op.AND, Op.MIN: Op.MAX, Op.MAX: Op.MIN}
 _SAID = {
@@ -72,8 +72,12 @@ def mistakes(ir: SpecIR) -> tuple[Mistake, ...]:
     """All mistakes that can be made in the actions and the start of a spec, in order of place."""
     found: dict[Mistake, None] = {}
     for body in (ir.start, *(action.body for action in ir.actions)):
+        # An assertion is a claim, and claims are not mutated.
+        checks = tuple(one for one in find(body, Apply) if one.op is Op.CHECK)
+        claimed = set(map(id, parts_of(checks)))
         for node in parts_of(body):
-            found.update(dict.fromkeys(_mistakes(node)))
+            if id(node) not in claimed:
+                found.update(dict.fromkeys(_mistakes(node)))
     return tuple(
         sorted(found, key=lambda one: (one.span.file, one.span.line, one.span.column, one.kind))
     )

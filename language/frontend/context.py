@@ -96,6 +96,7 @@ class Unit:
         self.bound: set[str] = set()  # locals that were stored to, on any way
         self.blank: dict[str, tuple[Span, ...]] = {}  # locals that were only given None
         self.assertions = 0
+        self.claiming: dict[ast.AST, Expr] = {}  # expressions with assertions in their helpers
         self.defined: set[str] = set()
         self.aliases: dict[str, frozenset[str]] = {}
         self.stale: dict[str, Span | None] = {}

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import ast
 from collections.abc import Iterable
 
 from ..ir.dicts import is_item
 from ..ir.nodes import Apply, Bind, Do, Expr, Op, Stmt
-from ..ir.walk import parts_of
+from ..ir.walk import locals_bound, parts_of
 from .context import Body
 
 _FAILING = Op.AT, Op.CHECK, Op.FLOORDIV, Op.MOD
@@ -22,6 +23,27 @@ def evaluated(body: Body, operands: Iterable[Expr]) -> list[Stmt]:
             for part in parts_of(one)
         )
     ]
+
+
+def keeping_claims(body: Body, node: ast.expr, value: Expr) -> Expr:
+    """Put back operands with assertions that were folded away, as in `isinstance(f(x), A)`."""
+    known, kept = body.unit.claiming, locals_bound(value)
+    operands = [known.pop(one) for one in _strict(node) if one in known]
+    known[node] = after(body, [one for one in operands if not locals_bound(one) <= kept], value)
+    return known[node]
+
+
+def _strict(node: ast.expr) -> list[ast.AST]:
+    """The operands that Python evaluates in any case."""
+    match node:
+        case ast.Call():
+            receiver = getattr(node.func, "value", node.func)
+            return [receiver, *node.args, *(keyword.value for keyword in node.keywords)]
+        case ast.Compare():
+            return [node.left, node.comparators[0]]
+        case ast.Attribute() | ast.Subscript() | ast.BinOp() | ast.UnaryOp():
+            return list(ast.iter_child_nodes(node))
+    return [part.iter for part in getattr(node, "generators", ())[:1]]
 
 
 def after(body: Body, operands: Iterable[Expr], result: Expr) -> Expr:

@@ -13,6 +13,7 @@ from types import FunctionType
 from typing import Any, NamedTuple
 
 from .. import declarations
+from .closures import Unassigned
 from .context import Body
 from .source import SourceError
 
@@ -104,7 +105,11 @@ def _of_call(
                 yield Effect(root, depth + 1)
             if depth == 0 and not root.startswith("."):
                 called += [vars(one)[name] for one in body.shape.spec.__mro__ if name in vars(one)]
-        case ast.Name(id=name) if called[0] is None:
+        case ast.Name(id=name) if called[0] is None or called[0] is Unassigned:
+            while not any(inner.name == name for inner in _nested(within)):
+                if (outer := getattr(function, "enclosing", None)) is None:
+                    break
+                function, within = outer.function, outer.node
             for inner in _nested(within):
                 if inner.name == name:
                     yield from _of_helper(body, function, within, inner)

@@ -31,7 +31,18 @@ from ..ir.types import (
     is_subtype,
 )
 from ..rows import is_record_class
-from . import aliases, construct, enumerations, mixed, ordering, refusals, tables, texts, tuples
+from . import (
+    aliases,
+    construct,
+    eager,
+    enumerations,
+    mixed,
+    ordering,
+    refusals,
+    tables,
+    texts,
+    tuples,
+)
 from .context import Body, Constant, Lost, Meaning, SpecObject
 from .scopes import assigned_names
 from .typing_rules import describe, fits, has_blank, join
@@ -229,12 +240,15 @@ def narrow_to(body: Body, expr: Expr, target: Type, node: ast.expr) -> Expr:
 def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
     """Translate an expression; `expected` is a hint for displays and None, not a demand."""
     if translator := _translators().get(type(node)):
+        claims = body.unit.assertions
         value = translator(body, node, expected)
         value = _sized()(body, value) if isinstance(value.type, SetType) else value
         if type(value) is not Local and type(node) in (ast.Name, ast.Attribute, ast.Subscript):
             value = aliases.looked_up(body, value, node)
         if body.unit.loosened:
             ordering.check(body, node, value)
+        if body.unit.assertions > claims:
+            value = eager.keeping_claims(body, node, value)
         return value
     what = type(node).__name__
     advice = "docs/language.md lists what a spec may contain"

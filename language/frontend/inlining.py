@@ -22,7 +22,7 @@ from .aliases import note_alias
 from .closures import capture
 from .context import Body, Constant, Meaning, SpecObject, open_body
 from .effects import effects_of, is_helper
-from .expressions import condition, constant, expression, expression_hinted, meaning
+from .expressions import condition, constant, expression, expression_hinted, is_none, meaning
 from .scopes import assigned_names
 from .typing_rules import has_blank
 
@@ -144,6 +144,14 @@ def _argument(
 ) -> Meaning:
     if isinstance(argument, SpecObject):
         return argument
+    if argument is None or is_none(argument):
+        from . import optionals
+
+        said = None if annotation is None else child.annotation(annotation)
+        if rebound or not isinstance(said, OptionType) or said.inner == ANY_INT:
+            return optionals.parameter(child, name, binds)
+        if argument is None:
+            return Const(said, None)
     if not isinstance(argument, ast.AST):
         if not rebound:
             return Constant(argument)
@@ -269,14 +277,18 @@ def inline_procedure(body: Body, target: Target, node: ast.Call) -> list[Stmt]:
     return [*binds, *statements]
 
 
-def inline_effects(body: Body, target: Target, node: ast.Call) -> tuple[list[Stmt], Expr]:
+def inline_effects(
+    body: Body, target: Target, node: ast.Call, *, tested: bool = False
+) -> tuple[list[Stmt], Expr]:
     """A call of a helper for both its effects and its value."""
     from .returns import returning
 
     child = child_body(body, target, node)
     child.effects, child.guards = body.effects, body.guards
     binds = bind_arguments(body, child, target, node, by_value=True)
-    made = returning(child, without_docstring(child.node), _return_type(child))
+    child.tested = tested
+    expected = _return_type(child)
+    made = returning(child, without_docstring(child.node), None if tested else expected)
     _returned(body, child, list(made.body))
     result = made.result
     if aliases.may_be_live(result.type):

@@ -8,14 +8,14 @@ from collections.abc import Sequence
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, If, Local, Op, Stmt
-from ..ir.types import BOOL, OptionType, RecordType, SeqType, Type, UnionType, is_tuple
+from ..ir.types import BOOL, EnumType, OptionType, RecordType, SeqType, Type, UnionType, is_tuple
 from . import construct, mixed, texts, tuples
 from .context import Body, Lost
 from .expressions import condition, expression, field_of, key_of, narrow_to, unify
 from .flow import Flow
 from .inlining import bind_local
 from .narrowing import CONTRADICTION, classes_of
-from .scopes import assigned_names
+from .scopes import assigned_in, assigned_names
 from .typing_rules import describe
 
 
@@ -84,13 +84,32 @@ def _cases(
     flow.leave(then_ended or unreachable)
     # Also where the guard is False: CPython has bound the names by then.
     body.names.update(dict.fromkeys(matched.names, Lost(case.pattern.lineno)))
-    if construct.is_true(test):
+    if construct.is_true(test) or (not others and _is_exhaustive(body, node, subject.type)):
         return then, then_ended
     orelse, else_ended = _cases(body, node, subject, others, rest, result, flow)
     if unreachable:
         return orelse, else_ended
     ended = then_ended and else_ended
     return [If(test, tuple(then), tuple(orelse), body.span(case.pattern))], ended
+
+
+def _is_exhaustive(body: Body, node: ast.Match, kind: Type) -> bool:
+    """True if the cases name every member or variant, and each gives a result or sets a local."""
+    gives = (
+        isinstance(c.body[-1], ast.Return | ast.Raise) or assigned_in(c.body) for c in node.cases
+    )
+    if not isinstance(kind, EnumType | UnionType) or not all(gives):
+        return False
+    left = set(kind.members) if isinstance(kind, EnumType) else {v.name for v in kind.variants}
+    for whole in (case.pattern for case in node.cases if case.guard is None):
+        for one in whole.patterns if isinstance(whole, ast.MatchOr) else [whole]:
+            match one:
+                case ast.MatchValue() if isinstance(value := expression(body, one.value), Const):
+                    left.discard(str(value.value))
+                case ast.MatchClass(cls, first, _, second) if isinstance(kind, UnionType):
+                    if all(isinstance(p, ast.MatchAs) and not p.pattern for p in (*first, *second)):
+                        left -= {record.name for record in classes_of(body, cls)}
+    return not left
 
 
 def pattern(body: Body, node: ast.pattern, subject: Expr, source: ast.expr) -> Matched:

@@ -235,6 +235,8 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
     if isinstance(right, ast.Tuple | ast.Set | ast.List):
         for item in [left, *right.elts] if isinstance(right, ast.Set) else []:
             require_hashable(body, item)
+        if not right.elts:
+            return eager.after(body, [expression(body, left)], construct.truth(False, span))
         tests = [_equality(body, left, item, node) for item in right.elts]
         late = [
             test
@@ -340,7 +342,7 @@ def conditional(body: Body, node: ast.IfExp, expected: Type | None) -> Expr:
     finally:
         body.narrowed = before
     if len(arms) == 1:
-        return arms[0]
+        return eager.after(body, [test], arms[0])
     then, orelse = arms
     if isinstance(test, Const):
         return then if test.value else orelse

@@ -7,18 +7,29 @@ other value is noted in `Unit.optional`, and the translation starts again.
 from __future__ import annotations
 
 import ast
+from typing import cast
 
-from ..ir.nodes import Const, Expr
+from ..ir.nodes import Const, Expr, Local, Stmt
 from ..ir.types import BOOL, OptionType, Type
-from . import construct
+from . import construct, statements
 from .context import Body, Restart
 
 _UNKNOWN = OptionType(BOOL)
 
 
+def parameter(child: Body, name: str, out: list[Stmt]) -> Local:
+    """Bind a helper's parameter that is given None."""
+    node = next(n for n in ast.walk(child.node.args) if isinstance(n, ast.arg) and n.arg == name)
+    target = ast.copy_location(ast.Name(name, ast.Store()), node)
+    out.append(statements._assign_local(child, target, construct.none(_UNKNOWN), None))
+    return cast(Local, child.names[name])
+
+
 def typed(body: Body, local: str, value: Expr, node: ast.expr) -> Expr:
     """The value to store to a local, with the local's type if it is a bare None."""
     unit = body.unit
+    if unit.is_blank(value):
+        value = construct.none(_UNKNOWN, value.span)
     if not (isinstance(value, Const) and value.type == _UNKNOWN) or local in unit.hints:
         if local in unit.blank:
             unit.optional[unit.blank[local]] = value.type

@@ -11,12 +11,12 @@ import ast
 import copy
 from collections.abc import Iterator, Sequence
 from itertools import count
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from .. import declarations
 from ..diagnostics import Code
 from ..ir.nodes import Bind, Expr, Stmt
-from . import construct, dict_changes, dict_loops, edits, expansion, statements
+from . import construct, dict_changes, dict_loops, edits, expansion, returns, statements
 from .aliases import may_be_live, roots_in
 from .context import Body, Lost, Skip
 from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
@@ -53,6 +53,9 @@ def sequenced(body: Body, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
             return dict_loops.by_key(body, node)
         case ast.Match() if effects_of(body, node.subject):
             return edited(node, subject=order.pure(node.subject))
+        case ast.Return(value=ast.Call() as call) if _is_procedure(body, call):
+            order.emit(located(ast.Expr(call), node))
+            return edited(node, value=None)
         case ast.Return(value=ast.expr() as value) if effects_of(body, value):
             return edited(node, value=order.test(value) if body.tested else order.pure(value))
         case ast.Expr():
@@ -66,6 +69,12 @@ def sequenced(body: Body, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
         case ast.Delete(targets=[target]) if order.inside(target):
             return edited(node, targets=[order.path(target, set())])
     return node
+
+
+def _is_procedure(body: Body, node: ast.Call) -> bool:
+    """True for a call of a helper that has effects and returns nothing."""
+    target = helper_of(body, node.func) if own_effects(body, node) else None
+    return target is not None and not returns.has_value(body.sources.function(target.function)[0])
 
 
 def conjuncts(body: Body, test: ast.expr, out: list[Stmt]) -> Iterator[ast.expr]:
@@ -207,6 +216,16 @@ class _Order:
 
     def test(self, node: ast.expr) -> ast.expr:
         """Like `pure`, for an expression of which only the truth value is used."""
+        body = self.body
+        if isinstance(node, ast.Call) and own_effects(body, node):
+            target = helper_of(body, node.func)
+            if target is not None:
+                made, value = inline_effects(
+                    body, target, cast(ast.Call, self.call(node)), tested=True
+                )
+                name = new_name(body, node)
+                self.out += [*made, statements._assign_local(body, name, value, None)]
+                return name
         if not (isinstance(node, ast.BoolOp) and effects_of(self.body, node)):
             return self.pure(node)
         if not effects_of(self.body, _others(node)):

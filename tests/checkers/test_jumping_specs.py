@@ -36,7 +36,7 @@ def test_every_step_is_pythons(seed: int) -> None:
         if "rounds are too many" in str(errors):
             return
         raise
-    verify(made.ir)
+    assert not verify(made.ir)
     assert parse_ir(print_ir(made.ir)) == made.ir
     reference, evaluator = made.reference(), made.evaluator()
     found = reference_search(reference)

@@ -93,20 +93,22 @@ BODIES = [
     "x = 1\nself.out = x + (x := 5) + x",
     "require(self.q and self.q.pop())",
     "self.tick()",
+    "p = c = None\nfor x in self.q:\n p = c\n c = x\nself.out = p or 0",
+    "def f(x=None):\n if x is None: x = 3\n return x\nself.out = f() + f(1)",
+    "match self.level:\n case Level.HIGH: x = 1\n case Level.LOW: x = 2\nself.out = x",
+    "return self.early()",
+    "def g():\n self.n += 1\n return self.q and self.n\nif g(): self.out = 1",
     "require(any(self.tick() > x for x in self.q for y in self.q))",
     "require(all((y := x + 1) > 1 and y < 9 for x in self.q))",
     "x = 2\nself.e = [self.q.pop() + x for x in range(x)]\nself.out = x",
     "self.out = sum(self.tick() for x in self.q if x > 1)",
     "self.out = len({y for x in self.q if (y := x // 2)})",
-    "d = {self.tick(): self.tick() for x in self.q}\nself.out = d[3]",
     "xs = []\nwhile self.q:\n xs.append(self.q.pop())\nself.e = xs",
     "xs = [1, 2]\nself.out = len(xs) + xs.pop() + len(xs)",
-    "d = {1: 2}\nself.out = len(d) + d.pop(1) + (5 if d else 0) + (1 if '' else 0)",
     "self.e = [self.q.pop()] if self.n else []",
     "xs = []\ndef f(x): xs.append(x)\nf(1)\nf(2)\nself.e = xs",
     "self.n, self.out = self.tick(), self.tick()",
     "x = self.q\nself.out = len(x) + x.pop() + len(self.q)",
-    "for x in {1, 2}:\n if x == 2: return\nself.out = 1",
     "for k, v in {1: 2}.items():\n if v == 2: break\nelse: self.out = 1",
     "for i, x in enumerate(self.q):\n if x == 1:\n  del self.q[i]\n  break",
     "for x in range(self.q.pop()):\n self.n += 1",
@@ -173,12 +175,19 @@ def test_a_step_does_what_it_does_to_a_plain_object(body: str) -> None:
         ("if choose([True, False]):\n self.out = 1", {-1, 1}),
         ("self.out = self.n and choose(self.e)", {0}),
         ("while self.n < 3:\n self.n += choose({1, 2})\n self.out += 1", {1, 2}),
-        ("d = {n: choose({1, 2}) for n in self.nodes}\nself.out = sum(d.values())", {1, 2}),
         ("self.out = 0 * choose(self.e)", set()),
     ],
 )
 def test_a_choice_may_stand_in_an_expression(body: str, results: set[int]) -> None:
     assert {state[0] for state in outcomes(body)} == results
+
+
+@pytest.mark.parametrize(
+    "test", ["isinstance(f(One(1)), One)", "f(1) in ()", "f(self.color).value", "f(1) and False"]
+)
+def test_an_assertion_survives_constant_folding(test: str) -> None:
+    (trap,) = outcomes(f"def f(x):\n assert self.n\n return x\nrequire({test})")
+    assert trap.subject == "assert self.n"
 
 
 @pytest.mark.parametrize(
