@@ -278,7 +278,7 @@ def positions(path: Expr) -> list[tuple[str, ...]]:
     return []
 
 
-def _key_roots(path: Expr) -> set[str]:
+def key_roots(path: Expr) -> set[str]:
     """The roots that the keys and conditions of a path read."""
     if not isinstance(path, Apply):
         return set()
@@ -287,7 +287,7 @@ def _key_roots(path: Expr) -> set[str]:
         # The test of `d.get(k)` changes only if the entry is replaced.
         keys, outer = () if _is_get(path) else outer, keys
     own = {*state_read(keys), *(LOCAL + name for name in locals_read(keys))}
-    return own.union(*map(_key_roots, outer))
+    return own.union(*map(key_roots, outer))
 
 
 def _is_get(path: Apply) -> bool:
@@ -316,7 +316,7 @@ def note_change(unit: Unit, at: tuple[str, ...], span: Span | None) -> None:
         untouched = whole == at and LINK not in facts and below == ways != []
         if root in facts and len(at) > 1 and not untouched:
             unit.stale[local] = span
-        if moved or any(root in _key_roots(path) for path in linked):
+        if moved or any(root in key_roots(path) for path in linked):
             unit.aliases[local] = facts | {LINK}
 
 
@@ -391,14 +391,6 @@ def is_inside_local(body: Body, key: str, root: str = "") -> bool:
 
 
 # --- Syntax ---
-
-
-def is_python_set(body: Body, node: ast.expr) -> bool:
-    """True if the expression is a built-in set under CPython, with no fixed iteration order."""
-    match node:
-        case ast.Call(func=ast.Name(id="frozenset")):
-            return True
-    return _builtin(body, node, (ast.Set, ast.SetComp), frozenset())
 
 
 def is_range(body: Body, node: ast.expr) -> bool:

@@ -34,7 +34,7 @@ from ..ir.types import BoolType, Sort
 from ..ir.walk import find
 from ..shape import DeclarationError, DeclarationErrors, Method, Shape, shape_of
 from ..spec import Spec
-from . import construct, returns, starting
+from . import construct, returns, set_loops, starting
 from .context import Body, Restart, Skip, SpecObject, Unit, open_body
 from .dict_encoding import encoded
 from .initial import plain_value
@@ -75,6 +75,8 @@ class Builder:
             if not sink.all():
                 unit.settle()
                 result, sink = _settled(unit, build)
+        if unit.loose_loops and not sink.all():
+            result = set_loops.judged(_Declared(self, unit, sink, unit.place), result)
         if "dict" in self.shape.resolver.features and not sink.all():
             result = encoded(_Declared(self, unit, sink, unit.place), result)
         self.sink.extend(sink)

@@ -105,10 +105,11 @@ class Unit:
         self.linked: set[str] = set()  # the locals that links read
         self.marks: dict[int, tuple[Expr, frozenset[str]]] = {}
         self.writing: tuple[str, ...] = ()  # the position that the statement at hand changes
-        self.changes: list[tuple[tuple[str, ...], Span]] = []  # all such positions so far
+        self.changes: list[tuple[tuple[str, ...], tuple[Span, ...]]] = []  # all, with their sites
         self.outside = 0  # the number of names that were taken before the innermost `Do`
         self.unfilled: dict[str, list[object]] = {}  # locals that were only given `[]` or `set()`
         self.orders: dict[int, tuple[Span, type, frozenset[str]]] = {}  # see `ordering.py`
+        self.loose_loops: dict[tuple[Span | None, str], tuple[ast.expr, Span]] = {}  # their sources
         self.loosened = False  # there is a loose list
         self.translated: dict[ast.expr, Expr] = {}  # kept from then on
         self.dead = 0  # within how many branches that these parameters rule out

@@ -303,7 +303,7 @@ def _rebound(
         room = lowering.room_for(body, value.type.capacity)
         value = block.fitted(value, replace(value.type, capacity=room))
         unit.endless = True
-    unit.changes.append((at, block.span))
+    unit.changes.append((at, (*body.site, block.span)))
     aliases.note_change(unit, at, block.span)
     kept, before = dict(unit.aliases), unit.aliases.get(local.name, frozenset())
     made = statements._bind(body, local.name, value, block.node)

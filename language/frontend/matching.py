@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, If, Local, Op, Stmt
 from ..ir.types import BOOL, EnumType, OptionType, RecordType, SeqType, Type, UnionType, is_tuple
-from . import construct, mixed, texts, tuples
+from . import aliases, construct, mixed, ordering, texts, tuples
 from .context import Body, Lost
 from .expressions import condition, expression, field_of, key_of, narrow_to, unify
 from .flow import Flow
@@ -35,7 +35,8 @@ def match_statement(
     out: list[Stmt] = []
     subject = expression(body, node.subject)
     again = isinstance(node.subject, ast.Name) and assigned_names(body.node).get(node.subject.id, 0)
-    if again or not isinstance(subject, Const | Local):
+    ordering.require_fixed(body, subject, node.subject)
+    if again or aliases.may_be_live(subject.type) or not isinstance(subject, Const | Local):
         # Captured fields must not change under the arm that uses them.
         subject = bind_local(body, "subject", subject, out, node.subject)
     flow = Flow(body)

@@ -126,7 +126,7 @@ def changed(body: Body, where: Path, node: ast.AST, *, in_place: bool) -> None:
     at = body.unit.writing
     if at[:1] != (where.var,):
         at = (where.var, aliases.RESIZES) if in_place else (where.var,)
-    body.unit.changes.append((at, body.span(node)))
+    body.unit.changes.append((at, (*body.site, body.span(node))))
     aliases.note_change(body.unit, at, body.span(node))
 
 

@@ -16,7 +16,7 @@ from typing import Any, TypeVar, cast
 from .. import declarations
 from ..diagnostics import Code
 from ..ir.nodes import Bind, Expr, Stmt
-from . import construct, dict_changes, dict_loops, edits, expansion, returns, statements
+from . import construct, dict_changes, dict_loops, edits, expansion, iteration, returns, statements
 from .aliases import may_be_live, roots_in
 from .context import Body, Lost, Skip
 from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
@@ -50,7 +50,7 @@ def sequenced(body: Body, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
         case ast.For() if effects_of(body, node.iter):
             return dict_loops.by_key(body, edited(node, iter=order.pure(node.iter)))
         case ast.For():
-            return dict_loops.by_key(body, node)
+            return dict_loops.by_key(body, iteration.by_index(body, node))
         case ast.Match() if effects_of(body, node.subject):
             return edited(node, subject=order.pure(node.subject))
         case ast.Return(value=ast.Call() as call) if _is_procedure(body, call):

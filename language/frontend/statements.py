@@ -35,6 +35,7 @@ from . import (
     dict_changes,
     eager,
     edits,
+    iteration,
     loops,
     optionals,
     ordering,
@@ -45,7 +46,7 @@ from . import (
     targets,
     tuples,
 )
-from .aliases import is_python_set, may_be_live, note_alias, note_element
+from .aliases import may_be_live, note_alias, note_element
 from .comprehensions import element_type, set_comprehension, source_of
 from .context import Body, Constant, Lost, Skip, SpecObject
 from .effects import ANYWHERE, effects_of
@@ -432,9 +433,7 @@ def _unreached(body: Body, nodes: Sequence[ast.stmt], result: Result) -> list[St
 def _for(body: Body, node: ast.For) -> list[Stmt]:
     bound = targets.names_in(node.target)
     source = source_of(body, node.iter)
-    if is_python_set(body, node.iter):
-        advice = "write `for x in Set(...)`, which has an order"
-        body.fail(Code.ORDER, "the order of Python's own sets is not fixed", node.iter, advice)
+    watch = iteration.Watch(body, node, source)
     names = dict(body.names)
     taken, ruled_out = dict(body.unit.names), set(body.unit.ruled_out)
     statements: list[Stmt] = []
@@ -463,7 +462,9 @@ def _for(body: Body, node: ast.For) -> list[Stmt]:
         forget(body, name)
     aliases.note_rebound(body.unit, local.name)
     binder = Binder(local.name, local.type, source)
-    return [For(binder, tuple(statements), body.span(node))]
+    made = For(binder, tuple(statements), body.span(node))
+    watch.finish(made)
+    return [made]
 
 
 def rebindable(body: Body, names: Sequence[str], nodes: Sequence[ast.stmt]) -> list[Stmt]:

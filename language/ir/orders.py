@@ -50,7 +50,7 @@ from .nodes import (
 )
 from .rounds import Rounds, Trouble
 from .types import NodeType, SeqType, Type
-from .walk import children, locals_read, types_of
+from .walk import children, find, locals_read, types_of
 
 _Later = Callable[[], frozenset[str]]
 """The locals that are read later on, to be asked for: few statements want to know."""
@@ -261,6 +261,34 @@ class _Search:
             self._binder(binder, known)
             known = known.within(binder)
         self.value(expr.body, known, each)
+
+
+@dataclass
+class _Loops(_Search):
+    """Collects every loop with its context, and judges none."""
+
+    loops: list[tuple[For, frozenset[str], Known]] = field(default_factory=list)
+
+    def _matters(self, node: object) -> bool:
+        return any(find(node, For))
+
+    def _loop(self, loop: For, known: Known, later: _Later) -> Known:
+        again = partial(_after, loop.body, later)
+        self.loops.append((loop, again(), known))
+        self._binder(loop.binder, known)
+        known = known.behind(loop.body)
+        self.block(loop.body, known.within(loop.binder), again)
+        return known
+
+
+def loops_in(root: tuple[Stmt, ...] | Expr) -> list[tuple[For, frozenset[str], Known]]:
+    """Each loop, with the locals that its rounds carry and the facts before it."""
+    search = _Loops()
+    if isinstance(root, tuple):
+        search.block(root, Known(), frozenset)
+    else:
+        search.value(root, Known())
+    return search.loops
 
 
 def _unordered(binder: Binder) -> frozenset[str]:

@@ -143,7 +143,10 @@ class Rounds:
             return False
         keys = [*(keys for keys, _ in touched.reads), *(write.keys for write in touched.writes)]
         depth = min(map(len, keys))
-        return any(all(one[i] == self.element for one in keys) for i in range(depth))
+        return any(
+            _is_key_of(keys[0][i], self.element) and all(one[i] == keys[0][i] for one in keys)
+            for i in range(depth)
+        )
 
     def _commutes(self, touched: Touched) -> bool:
         writes = touched.writes
@@ -527,6 +530,14 @@ def _is_entry(place: Path) -> bool:
 
 def _keys(place: Path) -> list[Expr]:
     return [step.key for step in place.steps if isinstance(step, Key)]
+
+
+def _is_key_of(key: Expr, element: Expr) -> bool:
+    """True if a key differs between elements: it is the element, or a tuple that has it."""
+    match key:
+        case Apply(op=Op.COERCE | Op.RECORD, args=args):
+            return any(_is_key_of(arg, element) for arg in args)
+    return key == element
 
 
 def _tells(value: Expr | None, element: Expr) -> bool:

@@ -142,6 +142,19 @@ SHARING = [
     "t = []\nfor x in range(2):\n r = [x]; r.append(i); t.append(r)\nself.rows = t",
     "t = deque([i])\nwhile t:\n x = t.popleft(); self.out.append(x)\n if x > 0: t.append(x - 1)",
     "t = list(self.ss); t.sort(); self.out = t",
+    "for row in self.rows:\n row.append(i); self.out += row",
+    "for k, x in enumerate(self.xs):\n self.xs[(k + 1) % 4] += x",
+    "for k, row in enumerate(self.rows, 1):\n self.push(row, k)",
+    "for x in self.xs:\n if x == i:\n  self.xs.remove(x)\n  break",
+    "for x in self.xs[:]:\n if x >= i: self.xs.remove(x)",
+    "for a, b in zip(reversed(self.xs), range(9, 0, -2)): self.out.append(a + b)",
+    "t = []\nfor x in self.ss:\n if x > i: t.append(x)\nself.out = sorted(t)",
+    "for x in list(self.ss):\n if x > i: self.ss.remove(x)",
+    "for x in self.same({0, 1}): self.xs[x] += x; self.rows[x].append(x)",
+    "for x in {1, 3}:\n if x not in self.ss: self.ss.add(x); self.xs[0] += 1",
+    "for v in self.votes:\n if v.who == i:\n  self.out = [v.term]\n  break",
+    "t = None\nfor v in self.votes:\n if t is None or v.who > t.who: t = v\nif t: self.xs = [*t]",
+    "t = [v for v in self.votes if v.who > i]\nif t: self.out = [len(t), max(t).who]",
 ]
 
 

@@ -1,0 +1,177 @@
+"""Loops over a list or set that the loop can also reach by name.
+
+An IR loop runs over a snapshot, and Python's over the object itself. `for row in rows` becomes
+`for i in range(len(rows)): row = rows[i]` where that shows, which also makes `row` a second name. A
+loop that resizes its collection and goes on is refused.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator, Sequence
+from types import UnionType
+
+from ..diagnostics import Code
+from ..ir.nodes import Bind, Expr, For
+from ..ir.types import SeqType, SetType
+from ..ir.walk import locals_read, state_read, statements_of
+from . import (
+    aliases,
+    construct,
+    expressions,
+    links,
+    lowering,
+    ordering,
+    sequencing,
+    statements,
+    streams,
+)
+from .context import Body
+from .effects import effects_of
+
+
+def _live_path(body: Body, value: Expr) -> Expr | None:
+    """The path of a list or set that CPython iterates without a snapshot."""
+    path = aliases.path_of(body.unit, value)
+    if path is None or not isinstance(path.type, SeqType | SetType):
+        return None
+    local = any(at[0][0] == aliases.LOCAL for at in aliases.positions(path))
+    return path if local or path.type.spelled else None
+
+
+def _peek(body: Body, node: ast.expr) -> Expr:
+    names = dict(body.unit.names)
+    found = expressions.expression(body, node)
+    body.unit.names = names
+    return found
+
+
+def by_index(body: Body, node: ast.For) -> ast.For:
+    """A loop over a list as a loop over its indexes, if elements may change meanwhile."""
+    source, start = node.iter, None
+    if isinstance(source, ast.Call) and statements.is_call_of(body, source, enumerate):
+        match source.args, source.keywords:
+            case [source], []:
+                start = 0
+            case ([source, ast.Constant(int(start))], []) | (
+                [source],
+                [ast.keyword("start", ast.Constant(int(start)))],
+            ):
+                pass
+    if not isinstance(source, ast.Name | ast.Attribute | ast.Subscript):
+        return node
+    if not _changes_parts(body, node):
+        return node
+    items = _peek(body, source)
+    path = _live_path(body, items)
+    if path is None or not isinstance(items.type, SeqType) or ordering.is_loose(body.unit, items):
+        return node
+    if start is None and not aliases.may_be_live(items.type.element):
+        return node
+    index = sequencing.new_name(body, source, "index")
+    whole = links.written(body, path, source)
+    first: list[ast.stmt] = []
+    target, value = node.target, ast.Subscript(whole, index, ast.Load())
+    if start is not None:
+        if not (isinstance(target, ast.Tuple) and len(target.elts) == 2):
+            return node
+        number = ast.BinOp(index, ast.Add(), ast.Constant(start)) if start else index
+        first, target = [ast.Assign([target.elts[0]], number)], target.elts[1]
+    first = [sequencing.located(one, node.target) for one in (*first, ast.Assign([target], value))]
+    count = lowering.Block(body, source).below(construct.size(path))[0].source
+    return sequencing.edited(
+        node,
+        target=sequencing.edited(index, ctx=ast.Store()),
+        iter=lowering.named(body, count, node.iter),
+        body=[*first, *node.body],
+        indexed=source,
+    )
+
+
+def _changes_parts(body: Body, node: ast.For) -> bool:
+    if any(effect.root for effect in effects_of(body, node)):
+        return True
+    return any(isinstance(one, ast.AugAssign | ast.Expr) for one in ast.walk(node))
+
+
+class Watch:
+    """Checks what the body of a loop does to its source, and records an accidental order."""
+
+    def __init__(self, body: Body, node: ast.For, source: Expr) -> None:
+        self.body, self.node = body, node
+        self.first, self.outer = len(body.unit.changes), set(body.unit.names)
+        self.loose = ordering.is_loose(body.unit, source)
+        self.indexed: ast.expr | None = getattr(node, "indexed", None)
+        self.lazy: set[str] = set()  # the roots that the source reads while the loop runs
+        values = [source]
+        if self.indexed or streams.is_lazy(body, node.iter):
+            values = list(self._operands(self.indexed or node.iter, source))
+        self.paths = [path for value in values if (path := _live_path(body, value))]
+        if self.indexed:
+            self.lazy = {root for path in self.paths for root in aliases.key_roots(path)}
+
+    def _operands(self, node: ast.expr, source: Expr) -> Iterator[Expr]:
+        body = self.body
+        name = ast.unparse(node.func).rpartition(".")[2] if isinstance(node, ast.Call) else ""
+        if not streams.is_lazy(body, node):
+            yield _peek(body, node.value if isinstance(node, ast.Starred) else node)
+        elif name in ("zip", "enumerate", "reversed", "iter", "pairwise", "chain"):
+            for argument in getattr(node, "args", ()):
+                yield from self._operands(argument, source)
+        elif name not in ("product", "combinations", "permutations"):  # These take a snapshot.
+            read = locals_read(source)
+            self.lazy |= {*state_read(source), *(aliases.LOCAL + one for one in read)}
+            self.lazy.update(*(body.unit.aliases.get(one, ()) for one in read))
+
+    def finish(self, loop: For) -> None:
+        """Judge the translated loop."""
+        body, node, unit = self.body, self.node, self.body.unit
+        bound = [one for one in statements_of(loop.body) if isinstance(one, Bind)]
+        bound = [one for one in bound if one.name in self.outer]
+        if self.loose:
+            unit.loose_loops[loop.span, loop.binder.name] = node.iter, body.span(node.iter)
+            for one in bound:
+                if isinstance(one.type, SeqType) and one.name in locals_read(one.value):
+                    ordering.loosen(unit, one.name)
+        if not (self.paths or self.lazy):
+            return
+        changes = [(at, site[len(body.site)]) for at, site in unit.changes[self.first :]]
+        in_place = {site[-1] for _, site in unit.changes[self.first :]}
+        changes += [
+            ((aliases.LOCAL + one.name,), one.span)
+            for one in bound
+            if one.span and one.span not in in_place
+        ]
+        last = set(_last_lines(node.body, ast.Break | ast.Return))
+        if any(span.line not in last and self._disturbs(at) for at, span in changes):
+            text = ast.unparse(self.indexed or node.iter)
+            message = "the loop changes what it runs over, and goes on"
+            body.fail(Code.ALIAS, message, node.iter, f"run over a copy: `list({text})`")
+
+    def _disturbs(self, at: tuple[str, ...]) -> bool:
+        resized = at[-1] in (aliases.GROWS, aliases.RESIZES)
+        whole = at[:-1] if resized else at
+        for path in self.paths:
+            for way in aliases.positions(path):
+                # Another entry of a map of sets is most likely meant: the same would be an error.
+                if isinstance(path.type, SetType) and aliases.ITEM in way:
+                    continue
+                if way[: len(whole)] == whole if self.indexed else at[:-1] == way:
+                    return True
+        return at[0] in self.lazy
+
+
+def _last_lines(nodes: Sequence[ast.stmt], leaves: UnionType | type) -> Iterator[int]:
+    """The lines after which a loop makes no further round."""
+    ending = False
+    for node in reversed(nodes):
+        skips = any(isinstance(one, ast.Continue) for one in ast.walk(node))
+        ending = isinstance(node, leaves) or (ending and not skips)
+        if ending:
+            yield from range(node.lineno, (node.end_lineno or node.lineno) + 1)
+        elif isinstance(node, ast.For | ast.While):
+            yield from _last_lines(node.body, ast.Return)
+        elif isinstance(node, ast.If):
+            yield from (*_last_lines(node.body, leaves), *_last_lines(node.orelse, leaves))
+        elif isinstance(node, ast.Match):
+            yield from (line for case in node.cases for line in _last_lines(case.body, leaves))

@@ -1,0 +1,142 @@
+"""Judges loops over built-in sets and dicts, whose order is an accident.
+
+A loop whose rounds commute is accepted. One that picks an element by a test gets a run-time check
+that there is no tie. Any other is refused.
+"""
+
+from __future__ import annotations
+
+import ast
+import re
+from dataclasses import replace
+from typing import Any, TypeVar
+
+from ..diagnostics import Code
+from ..ir.claims import Claim, claim_of
+from ..ir.definedness import Known
+from ..ir.nodes import (
+    Action,
+    Apply,
+    Bind,
+    Change,
+    Do,
+    Expr,
+    For,
+    Index,
+    Key,
+    Local,
+    Mutate,
+    Op,
+    Refinement,
+    Span,
+    Stmt,
+)
+from ..ir.orders import loops_in
+from ..ir.rounds import Rounds
+from ..ir.traps import TIE
+from ..ir.types import SeqType, SetType
+from ..ir.walk import find, mapped, rewritten
+from . import construct, lowering, tuples
+from .context import Body
+from .dict_loops import bare
+
+N = TypeVar("N")
+
+
+def judged(body: Body, root: N) -> N:
+    """A translated unit with its checks for ties. Notes an error for each loop that is refused."""
+    loose = body.unit.loose_loops
+    checks: dict[int, list[Stmt]] = {}
+    trees: tuple[Any, ...] = root.mapping if isinstance(root, Refinement) else (root,)
+    for tree in trees:
+        for loop, carried, known in loops_in(tree.body if isinstance(tree, Action) else tree):
+            if source := loose.get((loop.span, loop.binder.name)):
+                checks[id(loop)] = _judge(body, loop, carried, known, *source)
+
+    def visit(node: Any) -> Any:
+        made = mapped(node, visit)
+        return (*checks[id(node)], made) if checks.get(id(node)) else made
+
+    return visit(root) if any(checks.values()) else root
+
+
+def _judge(
+    body: Body, loop: For, carried: frozenset[str], known: Known, source: ast.expr, span: Span
+) -> list[Stmt]:
+    trouble = Rounds(_simplified(loop), carried, known).trouble()
+    if trouble is None or not trouble.name:
+        return []
+    claim = claim_of(loop, carried, known)
+    if claim is not None and (claim.tests or claim.same) and not _appends(loop):
+        return _watched(body, loop, claim, source)
+    name, text = re.sub(r"_\d+$", "", trouble.name), ast.unparse(source)
+    name = "the way out of this loop" if name in ("kept", "broken", "returned") else name
+    message = f"{name} may depend on the order of Python's own sets and dicts, which is not fixed"
+    advice = (
+        f"take any element with `choose({text})`, "
+        f"or loop in one fixed order: over `sorted({text})`, or for nodes `Set({text})`"
+    )
+    body.sink.error(Code.ORDER, message, span, advice)
+    return []
+
+
+def _appends(loop: For) -> bool:
+    """True if a loop is there to append all matches, so that a second one is no surprise."""
+    stops = any(construct.is_true(one.value) for one in find(loop.body, Bind))
+    return not stops and any(one.change is Change.APPEND for one in find(loop.body, Mutate))
+
+
+def _simplified(loop: For) -> For:
+    """The loop in terms that `Rounds` knows. The result is not well-typed.
+
+    An index is a key. The round's element is an entry of a set. Appending to a local is a union,
+    because that list is loose afterwards.
+    """
+    own = Local(loop.binder.type, loop.binder.name)
+    tests = [one.args for one in find(loop.body, Apply) if one.op is Op.CONTAINS]
+    asked = [bare(whole) for whole, item in tests if bare(item) == own]
+
+    def simple(node: Any) -> Any:
+        match node:
+            case Index(index):
+                return Key(index)
+            case Apply(op=Op.AT):
+                return replace(node, op=Op.GET)
+            case Apply(op=Op.CONTAINS, args=(whole, item)) if isinstance(whole.type, SetType):
+                return replace(node, op=Op.GET, args=(whole, own)) if bare(item) == own else node
+            case Mutate(_, place, (item,)) if asked and isinstance(place.type, SetType):
+                entry = replace(place, steps=(*place.steps, Key(own)))
+                return replace(node, place=entry) if bare(item) == own else node
+            case Bind(value=value) if isinstance(new := bare(value), Apply):
+                if new.op is Op.CONCAT and isinstance(node.type, SeqType):
+                    return replace(node, value=replace(new, op=Op.UNION))
+                if new.op in (Op.UNION, Op.DIFFERENCE) and bare(new.args[0]) in asked:
+                    more = bare(new.args[1])
+                    if isinstance(more, Apply) and (more.op, more.args) == (Op.SET, (own,)):
+                        args = new.args[0], own, construct.truth(new.op is Op.UNION)
+                        return replace(node, value=replace(new, op=Op.WITH, args=args))
+        return node
+
+    return rewritten(loop, Index | Apply | Mutate | Bind, simple)
+
+
+def _watched(body: Body, loop: For, claim: Claim, source: ast.expr) -> list[Stmt]:
+    """Statements that trap unless a claim holds of the elements."""
+    block = lowering.Block(body, source)
+    block.span = loop.span or block.span
+    names = {one.name: body.unit.fresh(one.name) for one in claim.binds}
+
+    def prepared(value: Expr) -> Expr:
+        made = Do(value.type, claim.binds, value) if claim.binds else value
+        return rewritten(made, Local | Bind, lambda n: replace(n, name=names.get(n.name, n.name)))
+
+    binder = lowering.where(loop.binder, prepared(construct.junction(Op.AND, claim.tests)))
+
+    def distinct(*parts: Expr) -> Expr:
+        value = parts[0] if len(parts) == 1 else tuples.make(parts)
+        return construct.size(block.gathered([binder], prepared(value)))
+
+    groups = distinct(*claim.same) if claim.same else 1
+    found = distinct(*claim.same, *claim.alike)
+    block.require(lowering.calculated(Op.LE, found, groups), f"{TIE}for")
+    return block.out
