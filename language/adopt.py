@@ -33,7 +33,7 @@ from .ir.types import (
     UnionType,
 )
 from .labels import Trap, Trapped
-from .rows import Row, assembled, is_record_class, is_row
+from .rows import Row, assembled, is_record_class, is_row, rebuilt
 from .values import FrozenBag, FrozenMap, Node, Text, Universe, Value, order_key
 
 _IMMUTABLE = (IntType, BoolType, EnumType, NodeType, RecordType, UnionType)
@@ -135,7 +135,12 @@ def adopt(value: Any, place: Destination) -> Any:
 
         return Dict(place, value)
     if isinstance(place.type, _IMMUTABLE):
-        return check(value, place)
+        value = check(value, place)
+        if not hasattr(type(value), "__quorate_original__"):
+            return value
+        from .mutable import thawed
+
+        return thawed(value, place)
     from .collections import Bag, Map, Seq, Set
 
     match place.type:
@@ -182,6 +187,10 @@ def check(value: Any, place: Destination) -> Value:
             from .live_dicts import checked
 
             return checked(value, place)
+        case RecordType(spelled="TypedDict"):
+            from .mutable import checked_entries
+
+            return checked_entries(value, place)
         case RecordType("tuple", fields):
             if isinstance(value, tuple) and len(value) == len(fields):
                 pairs = zip(value, fields, strict=True)
@@ -209,6 +218,8 @@ def _check_record(value: Any, place: Destination) -> Value:
                     checked.subject = field
                 fields.append(checked)
                 same &= checked is given  # Only the type tells what `empty()` or `(1, 2)` is.
+            if variant.spelled == "mutable":
+                return assembled(place.universe.records[variant.name], fields)
             return value if same else assembled(type(value), fields)
     raise TypeError(f"{place.subject}: {value!r} is not a value of its declared type")
 
@@ -270,6 +281,8 @@ def freeze(value: Any) -> Value:
             return Text(value)
         case tuple() if is_row(value):
             return assembled(type(value), map(freeze, value))
+        case _ if twin := vars(type(value)).get("__quorate_twin__"):
+            return rebuilt(twin, value, freeze)
         case list() | tuple() | deque():
             return FrozenSeq(freeze(item) for item in value)
         case dict():

@@ -15,7 +15,7 @@ from functools import lru_cache
 from itertools import combinations
 from typing import Annotated, Any
 
-from . import dict_annotations, records
+from . import dict_annotations, mutable, records
 from .collections import Bag, Map, Nodes, Seq, Set
 from .declarations import AtMost, Between
 from .frozen_dicts import CLASSES
@@ -38,6 +38,7 @@ from .ir.types import (
     Type,
     UnionType,
     cardinality,
+    is_mutable,
     is_string,
     strings,
     tuple_of,
@@ -225,7 +226,12 @@ class Resolver:
         return kind
 
     def _element(self, annotation: Any) -> Type:
-        return self._item(typing.get_args(annotation)[0])
+        kind = self._item(typing.get_args(annotation)[0])
+        for part in parts(kind) if typing.get_origin(annotation) in (*_SETS, Bag) else ():
+            if isinstance(part, RecordType) and is_mutable(part):
+                message = f"a {part.name} can change, so a set cannot hold it"
+                raise AnnotationError(message, "declare it with `@dataclass(frozen=True)`")
+        return kind
 
     def _item(self, annotation: Any) -> Type:
         kind = self.resolve(annotation)
@@ -265,7 +271,7 @@ class Resolver:
     def record(self, annotation: type) -> RecordType:
         """The type of the instances of exactly this class."""
         name = annotation.__name__
-        if self.records.get(name, annotation) is not annotation:
+        if mutable.original(self.records.get(name, annotation)) is not annotation:
             raise AnnotationError(f"two records are named {name}")
         if name in self.record_types:
             return self.record_types[name]
@@ -273,8 +279,6 @@ class Resolver:
             raise AnnotationError(f"{name} contains itself", "records have a finite size")
         if objection := records.objection(annotation):
             raise AnnotationError(*objection)
-        if records.spelling(annotation) == "mutable":
-            raise AnnotationError(f"{name} is not frozen", "write `@dataclass(frozen=True)`")
         self._open.append(annotation)
         try:
             fields = tuple(
@@ -285,6 +289,9 @@ class Resolver:
         self.records[name] = annotation
         self.record_types[name] = RecordType(name, fields, records.spelling(annotation))
         records.keep_to_bounds(annotation)
+        if is_mutable(self.record_types[name]):
+            self.records[name] = mutable.twin(annotation)
+            self.features.add("dict")  # The same pass encodes stores to fields.
         return self.record_types[name]
 
     def _field(self, record: str, field: str, hint: Any) -> Type:
@@ -434,7 +441,7 @@ def _literal(values: tuple[Any, ...]) -> Type:
 def _one_of(variants: list[RecordType]) -> Type:
     for one, other in combinations(variants, 2):
         if records.confusable(one, other):
-            message = f"a {one.name} can be equal to a {other.name}: both are just tuples"
+            message = f"{one.name} and {other.name} cannot be told apart by their items"
             raise AnnotationError(message, "declare them with `@dataclass(frozen=True)`")
     ordered = tuple(sorted(variants, key=lambda variant: variant.name))
     return UnionType(ordered) if len(ordered) > 1 else ordered[0]

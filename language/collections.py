@@ -27,6 +27,7 @@ from .frozen import FrozenSeq, FrozenSet
 from .ir.nodes import TrapKind
 from .ir.types import BagType, MapType, SeqType, SetType, Sort
 from .methods import ListMethods, SetMethods, detached
+from .rows import rebuilt
 from .values import FrozenBag, FrozenMap, Node, Value, order_key
 
 if TYPE_CHECKING:
@@ -45,7 +46,8 @@ V = TypeVar("V")
 def copied(value: Any) -> Any:
     """A live value that shares nothing that can change with the given one."""
     if not isinstance(value, Live):
-        return value
+        changing = "__quorate_twin__" in vars(type(value))
+        return rebuilt(type(value), value, copied) if changing else value
     old: Any = value
     new: Any = object.__new__(type(value))
     new._place = old._place

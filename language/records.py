@@ -5,9 +5,10 @@ from __future__ import annotations
 import dataclasses
 import functools
 import sys
-from typing import Any
+from typing import Any, is_typeddict
 
-from .adopt import check
+from . import mutable
+from .adopt import adopt, check
 from .declarations import is_record, record_place
 from .ir.types import BoolType, EnumType, IntType, NodeType, RecordType
 from .rows import field_names, is_record_class
@@ -22,6 +23,8 @@ _FIXED = (
 
 def spelling(cls: Any) -> str:
     """The `RecordType.spelled` of a class."""
+    if is_typeddict(cls):
+        return "TypedDict"
     if issubclass(cls, tuple):
         return "NamedTuple"
     if is_record(cls):
@@ -34,6 +37,15 @@ def objection(cls: Any) -> tuple[str, str] | None:
     name = cls.__name__
     if is_record(cls):
         return None
+    if is_typeddict(cls):
+        if cls.__optional_keys__:
+            return f"{name} has optional keys", "require each key, with a type `... | None`"
+        taken = [
+            key
+            for key in field_names(cls)
+            if hasattr(mutable.FrozenEntries, key) or not key.isidentifier()
+        ]
+        return (f"{name} cannot have the key {taken[0]!r}", "rename it") if taken else None
     for method in _FIXED:
         code = getattr(getattr(cls, method, None), "__code__", None)
         if code is not None and code.co_filename not in ("<string>", __file__):
@@ -55,6 +67,8 @@ def objection(cls: Any) -> tuple[str, str] | None:
 
 def family(cls: type) -> list[type]:
     """The record classes whose instances are instances of a class."""
+    if mutable.original(cls) is not cls:
+        return []
     found = [cls] if is_record_class(cls) else []
     if cls.__module__.partition(".")[0] in sys.stdlib_module_names and not found:
         return []
@@ -68,6 +82,8 @@ def family(cls: type) -> list[type]:
 
 def confusable(one: RecordType, other: RecordType) -> bool:
     """True if instances of two classes may be equal, as NamedTuples are by their items."""
+    if "TypedDict" in (one.spelled, other.spelled):
+        return True
     if not (one.spelled == other.spelled == "NamedTuple" and len(one.fields) == len(other.fields)):
         return False
     simple = NodeType | IntType | BoolType | EnumType
@@ -82,7 +98,7 @@ def confusable(one: RecordType, other: RecordType) -> bool:
 
 def default_of(cls: Any, name: str) -> Any:
     """The default value of a field, or `dataclasses.MISSING`."""
-    if issubclass(cls, tuple):
+    if issubclass(cls, tuple | dict):
         return getattr(cls, "_field_defaults", {}).get(name, dataclasses.MISSING)
     return field_default(cls.__dataclass_fields__[name])
 
@@ -96,11 +112,14 @@ def field_default(field: dataclasses.Field[Any]) -> Any:
 
 def keep_to_bounds(cls: Any) -> None:
     """Have a class check its fields as a @record does, but only under the interpreter."""
-    if is_record(cls) or "__quorate_checked__" in vars(cls):
+    if is_record(cls) or is_typeddict(cls) or "__quorate_checked__" in vars(cls):
         return
     cls.__quorate_checked__ = True
     if issubclass(cls, tuple):
         _check_tuples(cls)
+        return
+    if spelling(cls) == "mutable":
+        cls.__setattr__ = _store
         return
     init = cls.__init__
 
@@ -112,6 +131,12 @@ def keep_to_bounds(cls: Any) -> None:
                 object.__setattr__(self, name, getattr(made, name))
 
     cls.__init__ = checking
+
+
+def _store(self: Any, name: str, value: Any) -> None:
+    if (place := record_place(type(self).__name__)) is not None:
+        value = adopt(value, mutable.field_place(place, name))
+    object.__setattr__(self, name, value)
 
 
 def _check_tuples(cls: Any) -> None:

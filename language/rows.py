@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Mapping
 from functools import lru_cache
-from typing import Any
+from typing import Any, is_typeddict
 
 
 class Row(tuple[Any, ...]):
@@ -35,9 +35,11 @@ def is_row(value: object) -> bool:
 
 
 def is_record_class(cls: object) -> bool:
-    """True for a dataclass or a NamedTuple class."""
+    """True for a dataclass, a NamedTuple or a TypedDict class."""
     return isinstance(cls, type) and (
-        dataclasses.is_dataclass(cls) or (issubclass(cls, tuple) and hasattr(cls, "_fields"))
+        dataclasses.is_dataclass(cls)
+        or is_typeddict(cls)
+        or (issubclass(cls, tuple) and hasattr(cls, "_fields"))
     )
 
 
@@ -53,6 +55,8 @@ def field_names(record: Any) -> tuple[str, ...]:
 def _declared(cls: Any) -> tuple[str, ...]:
     if dataclasses.is_dataclass(cls):
         return tuple(field.name for field in dataclasses.fields(cls))
+    if is_typeddict(cls):  # As a mapping, it is ordered by its sorted keys.
+        return tuple(sorted(cls.__annotations__))
     return tuple(cls._fields)
 
 
@@ -60,9 +64,14 @@ def assembled(cls: Any, values: Iterable[Any]) -> Any:
     """A record of these values, made without calling its constructor."""
     if issubclass(cls, tuple):
         return tuple.__new__(cls, values)
-    if issubclass(cls, int | str):  # NOTE(mixed)
+    if issubclass(cls, int | str | Mapping):  # NOTE(mixed), or a TypedDict
         return cls(*values)
     made = object.__new__(cls)
     for name, value in zip(field_names(cls), values, strict=True):
         object.__setattr__(made, name, value)
     return made
+
+
+def rebuilt(cls: type, value: Any, change: Callable[[Any], Any]) -> Any:
+    """An instance of a class, with a function applied to each field of a dataclass."""
+    return assembled(cls, (change(getattr(value, name)) for name in field_names(value)))

@@ -17,6 +17,7 @@ from typing import Any, overload
 from rpds import HashTrieMap
 
 from ...language.frozen_dicts import FrozenDict
+from ...language.mutable import FrozenEntries
 from ...language.rows import assembled, field_names, is_row
 from ...language.values import FrozenBag, FrozenMap, Node, Value
 
@@ -276,6 +277,8 @@ def _converted(
     match value:
         case frozenset() | LargeSet():
             return outer(frozenset(map(inner, value)))
+        case FrozenEntries():
+            return type(value)(*map(inner, value.values()))
         case tuple() if is_row(value):
             return assembled(type(value), map(inner, value))
         case tuple() | LongSeq():

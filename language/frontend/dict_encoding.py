@@ -45,6 +45,7 @@ from ..ir.types import (
     SeqType,
     SetType,
     Type,
+    UnionType,
     is_subtype,
 )
 from ..ir.walk import mapped
@@ -378,10 +379,13 @@ class _Store:
         if first is None:
             return stmt
         new = make.local("value", stmt.value, self.out) if isinstance(stmt, Assign) else None
-        levels, steps = [], []
+        levels, steps, wanted = [], [], []
         for depth, step in enumerate(place.steps):
             at = make.local("key", step.key if isinstance(step, Key) else step.index, self.out)
             label = place_name(replace(place, steps=place.steps[:depth]))
+            wanted.append(old.type)
+            if isinstance(step, Key) and step.record:
+                old = self.record(old, step.record)
             levels.append((old, at, label))
             steps.append(type(step)(at))
             if new is None or depth < len(place.steps) - 1 or isinstance(step, Index):
@@ -389,13 +393,24 @@ class _Store:
         if new is None:
             new = self.changed(old)
         for holder, at, label in reversed(levels[first:]):
-            new = self.outer(holder, at, new, label)
+            new = make.convert(self.outer(holder, at, new, label), wanted.pop())
         outermost = Path(place.var, tuple(steps[:first]), new.type, place.span)
         return (*self.out, Assign(outermost, new, stmt.span))
+
+    def record(self, holder: Expr, name: str) -> Expr:
+        """The record in an option or a union, which a test has shown to be there."""
+        if isinstance(holder.type, OptionType):
+            holder = self.make.apply(Op.NARROW, holder)
+        if isinstance(holder.type, UnionType):
+            variant = next(one for one in holder.type.variants if one.name == name)
+            holder = Apply(variant, Op.NARROW, (holder,), span=self.stmt.span)
+        return holder
 
     def inner(self, holder: Expr, at: Expr, label: str) -> Expr:
         if isinstance(holder.type, DictType):
             return self.make.item(holder, at, label)
+        if isinstance(holder.type, RecordType) and isinstance(at, Const):
+            return self.make.apply(Op.FIELD, holder, name=str(at.value))
         op = Op.GET if isinstance(holder.type, MapType) else Op.AT
         return self.make.apply(op, holder, at, label=label)
 
@@ -403,6 +418,10 @@ class _Store:
         make = self.make
         if isinstance(holder.type, DictType):
             return make.stored(holder, at, new, label)
+        if isinstance(holder.type, RecordType) and isinstance(at, Const):
+            pairs = zip(holder.type.fields, tuples.parts(holder), strict=True)
+            args = tuple(new if name == at.value else old for (name, _), old in pairs)
+            return Apply(holder.type, Op.RECORD, args, span=self.stmt.span)
         if isinstance(holder.type, MapType):
             return make.apply(Op.WITH, holder, at, new)
         before = make.apply(Op.CONCAT, make.apply(Op.TAKE, holder, at), make.single(holder, new))
@@ -438,9 +457,9 @@ class _Store:
 
 
 def _first_dict(kind: Type, steps: int) -> int | None:
-    """The number of steps of a path before it enters a dict."""
+    """The number of steps of a path before it enters a dict or a record."""
     for depth in range(steps):
-        if isinstance(kind, DictType):
+        if not isinstance(kind, MapType | SeqType):
             return depth
         kind = kind.value if isinstance(kind, MapType) else element_type(kind)
     return None

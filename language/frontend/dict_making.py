@@ -17,7 +17,7 @@ from ..ir import dicts
 from ..ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
 from ..ir.room import exceeds, is_open
 from ..ir.types import INT, DictType, MapType, OptionType, Type, cardinality
-from . import comprehensions, construct, eager, expressions, initial, tables
+from . import comprehensions, construct, eager, expressions, fields, initial, tables
 from .aliases import may_be_live, variables_shared
 from .context import Body
 from .dict_reads import after, as_dict, held, is_blank, key_for, of_family, written
@@ -62,6 +62,8 @@ def with_item(body: Body, whole: Expr, key: Expr, value: Expr, node: ast.expr) -
 
 def display(body: Body, node: ast.Dict, expected: Type | None) -> Expr:
     """`{k: v, **other}`."""
+    if record := fields.typed_dict(expected):
+        return fields.display(body, node, record)
     result, hint = _empty(body, expected), _hint(expected)
     inner = None if hint is None else hint.value
     if inner is None and any(map(expressions.is_none, node.values)):

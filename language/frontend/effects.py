@@ -7,6 +7,8 @@ as a value.
 from __future__ import annotations
 
 import ast
+import contextlib
+import inspect
 from collections.abc import Iterator
 from functools import lru_cache
 from types import FunctionType
@@ -103,6 +105,13 @@ def _of_call(
             root, depth = position_of(receiver)
             if name in CHANGING and root != "self":
                 yield Effect(root, depth + 1)
+            for method in record_methods(body, name).values():
+                with contextlib.suppress(SourceError):
+                    source, _ = body.sources.function(method)
+                    for own in _of_helper(body, method, source, source):
+                        # Its `self` is the receiver, not the spec.
+                        inside = own.root.startswith(".")
+                        yield Effect(ANYWHERE, own.depth + 1) if inside else own
             if depth == 0 and not root.startswith("."):
                 called += [vars(one)[name] for one in body.shape.spec.__mro__ if name in vars(one)]
         case ast.Name(id=name) if called[0] is None or called[0] is Unassigned:
@@ -122,6 +131,14 @@ def _of_call(
             except SourceError:
                 continue
             yield from _of_helper(body, one, source, source)
+
+
+def record_methods(body: Body, name: str) -> dict[str, FunctionType]:
+    """The author's methods of one name, by the record that has them."""
+    resolver = body.shape.resolver
+    having = (one for one in resolver.record_types if hasattr(resolver.records[one], name))
+    found = {one: inspect.getattr_static(resolver.records[one], name) for one in having}
+    return {record: method for record, method in found.items() if is_helper(method)}
 
 
 def is_helper(value: object) -> bool:

@@ -36,6 +36,7 @@ from . import (
     construct,
     eager,
     enumerations,
+    fields,
     mixed,
     ordering,
     refusals,
@@ -444,7 +445,7 @@ def field_of(body: Body, base: Expr, node: ast.Attribute) -> Expr:
     if isinstance(base.type, OptionType):
         advice = "guard it: `if x is not None`"
         body.fail(Code.NONE, f"this may be None: it has no field {node.attr!r}", node.value, advice)
-    if type(base.type) is RecordType:
+    if type(base.type) is RecordType and base.type.spelled != "TypedDict":
         kind = base.type.field(node.attr)
         if kind is not None:
             return Apply(kind, Op.FIELD, (base,), name=node.attr, span=span)
@@ -510,6 +511,8 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
                 return _slice(body, base, node.slice, capacity, node)
             index = int_expression(body, node.slice)
             return Apply(element, Op.AT, (base, index), label=label_of(base), span=span)
+        case RecordType(spelled="TypedDict"):
+            return fields.entry(body, base, node)
         case RecordType() if tuples.is_positional(base.type):
             return tuples.subscript(body, base, node)
         case OptionType():

@@ -103,6 +103,13 @@ def _collection(
 def _record(body: Body, value: Any, kind: RecordType | UnionType, node: ast.expr) -> Expr:
     variants = kind.variants if isinstance(kind, UnionType) else (kind,)
     for variant in variants:
+        if (
+            variant.spelled == "TypedDict"
+            and isinstance(value, Mapping)
+            and set(value) == set(dict(variant.fields))
+        ):
+            args = tuple(plain_value(body, value[n], field, node) for n, field in variant.fields)
+            return Apply(variant, Op.RECORD, args, span=body.span(node))
         if is_tuple(variant) and isinstance(value, tuple) and len(value) == len(variant.fields):
             pairs = zip(value, variant.fields, strict=True)
             args = tuple(plain_value(body, item, field, node) for item, (_, field) in pairs)

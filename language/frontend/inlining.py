@@ -21,7 +21,7 @@ from . import aliases
 from .aliases import note_alias
 from .closures import capture
 from .context import Body, Constant, Meaning, SpecObject, open_body
-from .effects import effects_of, is_helper
+from .effects import effects_of, is_helper, record_methods
 from .expressions import condition, constant, expression, expression_hinted, is_none, meaning
 from .scopes import assigned_names
 from .typing_rules import has_blank
@@ -36,6 +36,7 @@ class Target:
     function: Callable[..., Any]
     owner: type | None
     spec: SpecObject | None
+    bound: bool = dataclasses.field(default=False, kw_only=True)  # a method of a record
 
 
 def method_of(body: Body, function: ast.expr) -> Target | None:
@@ -62,6 +63,13 @@ def helper_of(body: Body, function: ast.expr) -> Target | None:
     found = None if target else meaning(body, function)
     if isinstance(found, Constant) and is_helper(found.value):
         return Target(found.value, None, None)
+    if target is None and found is None and isinstance(function, ast.Attribute):
+        methods = record_methods(body, function.attr)
+        if (
+            methods
+            and (name := getattr(expression(body, function.value).type, "name", "")) in methods
+        ):
+            return Target(methods[name], None, None, bound=True)
     return target
 
 
@@ -103,7 +111,9 @@ def child_body(body: Body, target: Target, node: ast.Call) -> Body:
 def _arguments(target: Target, node: ast.Call) -> Mapping[str, Any]:
     """The argument or default for each parameter. Raises TypeError."""
     keywords = {k.arg: k.value for k in node.keywords if k.arg}
-    leading = [] if target.spec is None else [target.spec]
+    leading: list[Any] = [] if target.spec is None else [target.spec]
+    if target.bound and isinstance(node.func, ast.Attribute):
+        leading = [node.func.value]
     bound = inspect.signature(target.function).bind(*leading, *node.args, **keywords)
     bound.apply_defaults()
     return bound.arguments

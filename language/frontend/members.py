@@ -11,6 +11,7 @@ from typing import Any
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, Op
 from ..ir.types import BOOL, EnumType, OptionType, RecordType, Type, UnionType
+from ..mutable import original
 from . import construct, eager
 from .context import Body, Constant
 from .expressions import constant, unify
@@ -20,7 +21,7 @@ from .inlining import Target, inline_value
 def class_of(body: Body, kind: Type) -> Any:
     """The class of a record or an enumeration; None for other types."""
     if isinstance(kind, RecordType):
-        return body.shape.resolver.records.get(kind.name)
+        return original(body.shape.resolver.records.get(kind.name))
     return body.shape.resolver.enums.get(kind.name) if isinstance(kind, EnumType) else None
 
 

@@ -20,7 +20,7 @@ from ..ir.nodes import (
 )
 from ..ir.traps import place_name
 from ..ir.types import BagType, DictType, IntType, MapType, OptionType, SeqType, SetType, Type
-from . import aliases, construct, dict_reads, ordering, refusals
+from . import aliases, construct, dict_reads, fields, ordering, refusals
 from .context import Body, Constant, SpecObject
 from .effects import ANYWHERE, own_effects
 from .expressions import (
@@ -65,8 +65,12 @@ def place(body: Body, target: ast.expr) -> Path:
             found = body.names.get(name)
             if isinstance(found, SpecObject):
                 return _variable(body, found, attribute, target)
+        case ast.Attribute(value=inner):
+            return fields.place(body, place(body, inner), target)
         case ast.Subscript(value=inner, slice=index):
-            return _inner(body, place(body, inner), index, target)
+            if fields.typed_dict((outer := place(body, inner)).type):
+                return fields.place(body, outer, target)
+            return _inner(body, outer, index, target)
         case ast.Tuple() | ast.List() | ast.Starred():
             advice = "one name at a time: `a = x`, then `b = y`"
             body.fail(Code.SUBSET, "several targets are outside the language", target, advice)

@@ -194,6 +194,7 @@ class Key:
 
     key: Expr
     partial: bool = field(default=False, repr=False)
+    record: str = field(default="", repr=False)  # before encoding: the key is a field of it
 
 
 @dataclass(frozen=True)

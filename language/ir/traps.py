@@ -7,7 +7,20 @@ and the trace shows them anyway.
 from __future__ import annotations
 
 from ..labels import Trap
-from .nodes import Apply, Assign, Comprehension, Expr, Index, Key, Mutate, Op, Path, TrapKind, Var
+from .nodes import (
+    Apply,
+    Assign,
+    Comprehension,
+    Const,
+    Expr,
+    Index,
+    Key,
+    Mutate,
+    Op,
+    Path,
+    TrapKind,
+    Var,
+)
 from .types import INT, IntType, is_subtype
 from .walk import find
 
@@ -111,7 +124,14 @@ def _subject(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> s
 
 def place_name(place: Path) -> str:
     """The variable, with a mark for each step: `inbox[]`, `log[][]`."""
-    return place.var + "".join("[]" if isinstance(s, Key) else "[.]" for s in place.steps)
+    name = place.var
+    for step in place.steps:
+        match step:
+            case Key(Const(value=field), record=record) if record:
+                name = f"{record}.{field}"
+            case _:
+                name += "[]" if isinstance(step, Key) else "[.]"
+    return name
 
 
 def _name(expr: Expr) -> str:

@@ -181,6 +181,13 @@ def paired(one: RecordType, other: RecordType) -> list[tuple[Type, Type]]:
     return []
 
 
+def is_mutable(kind: object) -> bool:
+    """True for a record whose fields can be assigned, or a union with one."""
+    if isinstance(kind, UnionType):
+        return any(map(is_mutable, kind.variants))
+    return isinstance(kind, RecordType) and kind.spelled in ("mutable", "TypedDict")
+
+
 def strings(values: Iterable[str]) -> EnumType:
     """The type of some strings. Their canonical order is Python's."""
     return EnumType("str", tuple(sorted(set(values))))

@@ -67,6 +67,20 @@ class Append(Message):
     seen: frozenset[Small] = field(default_factory=frozenset)
     def weight(self):
         return 5 + len(self.entries)
+@dataclass
+class Site:
+    clock: Small = 0
+    log: list[Small] = field(default_factory=list)
+    seen: set[Small] = field(default_factory=set)
+    def tick(self):
+        self.clock += 1
+        return self.clock
+    def add(self, x):
+        self.log.append(x)
+        self.seen.add(x)
+class Txn(TypedDict):
+    began: Small
+    writes: dict[Small, bool]
 ORIGIN = Point(0, 0)
 class Generated(Spec):
     nodes: Nodes
@@ -93,6 +107,11 @@ class Generated(Spec):
     phase: Literal["idle", "busy", 'a "b" %20'] = "busy"
     words: set[str] = {"x", ""}
     tape: list[int | str] = [0, "x", 4]
+    site: Site = Site(1)
+    spare: Site | None = Site(2)
+    sites: dict[bool, Site] = {False: Site(), True: Site(2, [1])}
+    ring: Annotated[list[Site], at_most(2)] = [Site(), Site(1)]
+    txn: Txn = {"began": 1, "writes": {}}
     def both(self) -> tuple[int, int]:
         return self.y, self.x + 7
     @invariant
@@ -163,7 +182,27 @@ STRINGS = [
     "for c in Color:\n self.color = c\nself.color is Color.RED.other()",
     "len(Color) + sum(c is self.color for c in Color)",
 ]
-TABLES = {"tuples": TUPLES, "records": RECORDS, "strings": STRINGS}
+CHANGES = [
+    "self.site.clock += 1\nself.site == Site(2)",
+    "self.sites[True].log.append(3)\nself.ring[-1].seen |= {2}\nsum(self.sites[True].log)",
+    "self.site.clock, self.ring[0].clock = 3, self.site.clock\nself.ring[0].clock",
+    "if self.spare:\n self.spare.clock = 0\n self.spare.log = [1]\nself.spare == Site(0, [1])",
+    "s = self.sites[True]\ns.clock = 3\ns.log.pop()\nself.sites[True].clock + len(s.log)",
+    "s = self.site\nself.site.clock = 3\ns.clock",
+    "s = self.site\nself.site = Site(3)\ns.clock",
+    "t = self.site.log\nself.site.log.append(1)\nlen(t)",
+    "t = self.site.log\nself.site.log = [1]\nlen(t)",
+    "self.site.clock + 10 * self.site.tick() + 100 * self.site.clock",
+    "self.ring[1].add(2)\nlen(self.ring[1].seen)",
+    "for s in self.sites.values():\n s.tick()\nsum(s.clock for s in self.sites.values())",
+    "for s in self.ring:\n s.clock += 1\nself.ring[1].clock",
+    "s = Site()\ns.clock = 2\ns.add(1)\nself.site = s\nself.site.clock + len(self.site.log)",
+    "s = self.ring.pop()\ns.clock += 1\nself.ring.append(s)\nself.ring[1].clock",
+    "self.txn['writes'][2] = True\nself.txn['began'] += 1\nlen(self.txn['writes'])",
+    "self.txn = {'writes': {1: True}, 'began': 0}\nt = self.txn\nt['began'] = 3\nself.txn['began']",
+    "t = Txn(began=2, writes={})\nt['began'] = 1\nt == self.txn",
+]
+TABLES = {"changes": CHANGES, "tuples": TUPLES, "records": RECORDS, "strings": STRINGS}
 
 
 def step(name: str, body: str, right: int = 0) -> str:
