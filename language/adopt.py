@@ -192,7 +192,9 @@ def check(value: Any, place: Destination) -> Value:
 
             return checked_entries(value, place)
         case RecordType("tuple", fields):
-            if isinstance(value, tuple) and len(value) == len(fields):
+            if isinstance(value := freeze(value), tuple):
+                if len(value) != len(fields):
+                    out_of_bound(place.subject, value, f"a tuple of {len(fields)}")
                 pairs = zip(value, fields, strict=True)
                 return Row(*(check(item, place.of(inner)) for item, (_, inner) in pairs))
         case RecordType() | UnionType():

@@ -251,6 +251,8 @@ def _trapping(run: Callable[[], R]) -> R:
     except ValueError as error:
         if any(text in str(error) for text in _OF_SEQUENCES):
             raise Trapped(Trap(TrapKind.INDEX, "list", str(error))) from None
+        if " is not a valid " in str(error):  # of an enumeration
+            raise Trapped(Trap(TrapKind.INDEX, str(error).split()[-1], str(error))) from None
         if "values to unpack" in str(error):
             raise Trapped(Trap(TrapKind.INDEX, "unpacking", str(error))) from None
         if "empty" not in str(error):

@@ -7,6 +7,7 @@ import dataclasses
 import types
 import typing
 from collections.abc import Callable
+from enum import Enum
 from typing import Any
 
 from .. import declarations
@@ -40,6 +41,7 @@ from . import (
     dict_making,
     dict_reads,
     eager,
+    enumerations,
     functions,
     members,
     mixed,
@@ -106,6 +108,8 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
         if not isinstance(value.__self__, type):
             return _collection_method(body, node.func, node)
         return inline_value(body, Target(value.__func__, None, None), members.with_receiver(node))
+    if isinstance(value, type) and issubclass(value, Enum):
+        return enumerations.by_value(body, value, node)
     if is_record_class(value):
         return _record(body, value, node)
     if is_helper(value):

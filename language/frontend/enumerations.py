@@ -12,7 +12,7 @@ from typing import Any
 
 from ..annotations import AnnotationError
 from ..diagnostics import Code
-from ..ir.nodes import Apply, Const, Expr, Op, Span
+from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Span
 from ..ir.types import BOOL, EnumType, IntType, SeqType, Type, UnionType, is_string
 from . import construct, texts
 from .context import Body
@@ -31,6 +31,27 @@ def listed(body: Body, members: type[Enum], node: ast.expr) -> Expr:
         body.fail(Code.TYPE, error.message, node, error.advice)
     items = tuple(Const(kind, member.name) for member in members)
     return Apply(SeqType(kind, len(items), "Enum"), Op.SEQ, items, span=body.span(node))
+
+
+def by_value(body: Body, members: type[Enum], node: ast.Call) -> Expr:
+    """`Color(value)`. A value of no member is a trap."""
+    from .expressions import constant, expression, unify
+
+    if len(node.args) != 1 or "_missing_" in vars(members):
+        body.fail(Code.CALL, f"{members.__name__}() takes the value of a member", node)
+    value, every, span = (
+        expression(body, node.args[0]),
+        listed(body, members, node),
+        body.span(node),
+    )
+    assert isinstance(every.type, SeqType)
+    held, places = Local(value.type, body.unit.fresh("value")), IntType(0, len(members))
+    index: Expr = Const(places, len(members))
+    for at, member in enumerate(members):
+        pair = unify(body, held, constant(body, member.value, node), node)
+        index = construct.conditional(construct.comparison(Op.EQ, *pair), Const(places, at), index)
+    found = Apply(every.type.element, Op.AT, (every, index), label=members.__name__, span=span)
+    return Do(found.type, (Bind(held.name, held.type, value, span),), found, span)
 
 
 def order(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:

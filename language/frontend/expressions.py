@@ -72,6 +72,8 @@ def _tested() -> Callable[[Body, ast.expr], Expr]:
 
 def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = "") -> Expr:
     """The expression as a value of `target`; ints that may not fit are checked at run time."""
+    if isinstance(expr.type, SeqType):
+        expr = tuples.of_sequence(body, expr, target, label)
     if tuples.is_positional(expr.type) and expr.type != target:
         expr = tuples.converted(body, expr, target, node, label)
     if expr.type is target:

@@ -191,7 +191,7 @@ def _equality(
     b = expression_hinted(body, right, a.type) if _needs_hint(right) else expression(body, right)
     if "dict" in body.shape.resolver.features:
         a, b = dict_reads.comparable(body, a, b, node)
-    tuples.require_same_class(body, a, b, node)
+    tuples.require_same_class(body, (a, left), (b, right), node)
     if not identity and BOOL in (a.type, b.type) and a.type != b.type:
         a, b = arithmetic.compared(body, a, b, node)
     a, b = unify(body, texts.comparable(body, a, b), texts.comparable(body, b, a), node)
@@ -261,6 +261,13 @@ def contains(
     body: Body, collection: Expr, element: Type, value: Expr, left: ast.expr, node: ast.expr
 ) -> Expr:
     """`value in collection`; an int outside the element range is simply not in it."""
+    tuples.require_class_of_elements(body, (value, left), collection, node)
+    value = texts.comparable(body, value, Local(element, ""))
+    if tuples.is_positional(element) and isinstance(value.type, SeqType):
+        return _found(body, collection, value, left, node)
+    positional = tuples.is_positional(value.type) and not fits(value.type, element)
+    if positional and not isinstance(element, OptionType):
+        return _found(body, collection, value, left, node)
     if isinstance(value.type, OptionType) and not isinstance(element, OptionType):
         inner = Apply(value.type.inner, Op.NARROW, (value,), span=body.span(left))
         present = construct.negation(Apply(BOOL, Op.IS_NONE, (value,), span=body.span(left)))

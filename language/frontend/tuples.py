@@ -7,11 +7,24 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ..diagnostics import Code
-from ..ir.nodes import Apply, Const, Expr, Op, Span
-from ..ir.types import BOOL, IntType, OptionType, RecordType, SeqType, Type, is_tuple, tuple_of
+from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Span
+from ..ir.types import (
+    BOOL,
+    IntType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    is_tuple,
+    tuple_of,
+)
 from . import construct, eager, expressions
 from .context import Body
 from .typing_rules import describe
+
+Written = tuple[Expr, ast.expr | None]
+_DISPLAYS: dict[type, str] = {ast.List: "list", ast.ListComp: "list", ast.Tuple: "tuple"}
 
 
 def is_positional(kind: Type | None) -> bool:
@@ -110,12 +123,42 @@ def alike(body: Body, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr, Ex
     return left, right
 
 
-def require_same_class(body: Body, left: Expr, right: Expr, node: ast.expr) -> None:
+def require_same_class(body: Body, left: Written, right: Written, node: ast.expr) -> None:
     """Refuse `==` between a list, a tuple and a deque, which is False whatever they hold."""
-    one, other = _class(left), _class(right)
+    one, other = (_DISPLAYS.get(type(source)) or _class(value) for value, source in (left, right))
     if one and other and one != other:
-        advice = "write `list(a) == list(b)`"
+        advice = "convert both sides: `list(a) == list(b)`"
         body.fail(Code.TYPE, f"in Python no {one} is equal to any {other}", node, advice)
+    for pair in zip(_inner(*left), _inner(*right), strict=False):
+        require_same_class(body, *pair, node)
+
+
+def require_class_of_elements(body: Body, value: Written, whole: Expr, node: ast.expr) -> None:
+    """The same for `value in whole`."""
+    if isinstance(whole.type, SeqType | SetType):
+        require_same_class(body, value, (Local(whole.type.element, ""), None), node)
+
+
+def _inner(value: Expr, source: ast.expr | None) -> list[Written]:
+    """Stand-ins for the items of a tuple, or for the first element of a sequence."""
+    kind = value.type
+    items = parts(value) if is_positional(kind) else []
+    if isinstance(kind, SeqType):
+        items = [Local(kind.element, "")]
+    return list(zip(items, getattr(source, "elts", [None] * len(items)), strict=False))
+
+
+def of_sequence(body: Body, sequence: Expr, target: Type, label: str) -> Expr:
+    """A `tuple(...)` where one of fixed length is stored. Its length is checked as a bound."""
+    target = target.inner if isinstance(target, OptionType) else target
+    if not (isinstance(target, RecordType) and is_tuple(target) and _class(sequence) == "tuple"):
+        return sequence
+    count, span = len(target.fields), sequence.span
+    held = Local(sequence.type, body.unit.fresh("items"))
+    size = Apply(IntType(count, count), Op.COERCE, (construct.size(held),), label=label, span=span)
+    first = Bind(held.name, held.type, sequence), Bind(body.unit.fresh("size"), size.type, size)
+    made = make(spread(held, count, None, span)[1], span)
+    return Do(made.type, first, made, span)
 
 
 def _class(value: Expr) -> str:
@@ -193,7 +236,9 @@ def as_list(sequence: Expr) -> Expr:
     return replace(sequence, type=replace(sequence.type, spelled="list"))
 
 
-def spread(sequence: Expr, count: int, star: int | None, span: Span) -> tuple[Expr, list[Expr]]:
+def spread(
+    sequence: Expr, count: int, star: int | None, span: Span | None
+) -> tuple[Expr, list[Expr]]:
     """The test that a sequence fits `count` targets, of which one may be starred, and its parts."""
     kind, number = sequence.type, construct.integer
     assert isinstance(kind, SeqType)

@@ -120,6 +120,7 @@ class Generated(Spec):
 """
 
 TUPLES = [
+    "self.pair = self.path\nself.pair[0] == 3 and self.path[1:] not in self.edges",
     "a, b = self.pair\n10 * a + b",
     "self.x, self.y = self.y, self.x\n10 * self.x + self.y",
     "self.x, self.queue[self.x] = 0, 3\nself.queue[0]",
@@ -166,6 +167,7 @@ RECORDS = [
     "Append(2, (1, 1)) in self.wire and Append(1) not in self.wire",
 ]
 STRINGS = [
+    "Color(self.color.other().value) is Color.GREEN and self.role not in self.words",
     "self.tape.append(self.phase)\nsum(m for m in self.tape if isinstance(m, int))",
     "self.tape[1] == 'x' and self.tape[0] != 'x' and 4 in self.tape and not self.tape[0]",
     "match self.tape[2]:\n case 'x' | str(): t = 1\n case int(n): t = n\n case _: t = 9\nt",
