@@ -34,6 +34,8 @@ from ..ir.types import (
     SeqType,
     SetType,
     Type,
+    UnionType,
+    is_mutable,
     is_tuple,
 )
 from ..ir.walk import inner_types, locals_bound, locals_read, state_read
@@ -57,10 +59,10 @@ _JOINS = Op.UNION, Op.INTERSECTION, Op.DIFFERENCE, Op.CONCAT, Op.TAKE, Op.DROP
 
 
 def may_be_live(kind: Type) -> bool:
-    """True if values of a type can be mutable collections. Fields of records are always frozen."""
+    """True if values of a type can change in place. Fields of frozen records never do."""
     if isinstance(kind, OptionType):
         return may_be_live(kind.inner)
-    return isinstance(kind, SetType | SeqType | BagType | MapType | DictType)
+    return isinstance(kind, SetType | SeqType | BagType | MapType | DictType) or is_mutable(kind)
 
 
 def holds_live(kind: Type) -> bool:
@@ -234,7 +236,9 @@ def path_of(unit: Unit, expr: Expr) -> Expr | None:
                 return one and replace(expr, args=(test, one, orelse))
             return one and other and replace(expr, args=(test, one, other))
         case Apply(op=Op.NARROW, args=(inner,)):
-            return _present(unit, inner)
+            outer = _present(unit, inner)
+            variant = isinstance(inner.type, UnionType)
+            return outer and replace(expr, args=(outer,)) if variant else outer
         case Apply(op=Op.FIELD, args=(inner,)) if isinstance(inner.type, DictType):
             return None
         case Apply(op=op, args=(inner, *keys)) if op in _STEPS:
@@ -274,7 +278,8 @@ def positions(path: Expr) -> list[tuple[str, ...]]:
         case Apply(op=Op.NARROW, args=(outer,)):
             return positions(outer)
         case Apply(args=(outer, *_)):
-            return [(*at, path.name if path.op is Op.FIELD else ITEM) for at in positions(outer)]
+            dotted = path.op is Op.FIELD and getattr(outer.type, "spelled", "") != "TypedDict"
+            return [(*at, path.name if dotted else ITEM) for at in positions(outer)]
     return []
 
 

@@ -13,11 +13,12 @@ from dataclasses import replace
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, If, Local, Op, Stmt
-from ..ir.types import MapType, RecordType, SeqType, SetType, Type
+from ..ir.types import MapType, RecordType, SeqType, SetType, Type, is_mutable
 from . import (
     aliases,
     collection_methods,
     expressions,
+    fields,
     links,
     lowering,
     operators,
@@ -25,11 +26,11 @@ from . import (
     sequencing,
     slices,
     statements,
-    tuples,
 )
 from .aliases import GROWS, RESIZES
 from .context import Body, SpecObject
 from .effects import CHANGING, own_effects
+from .inlining import helper_of
 from .typing_rules import describe, join
 
 Plain = Callable[[Body, ast.stmt], list[Stmt]]
@@ -48,7 +49,7 @@ def statement(body: Body, node: ast.stmt, plain: Plain) -> list[Stmt]:
     edited = sequencing.edited
     match node:
         case ast.Expr(ast.Call(ast.Attribute(receiver, name) as method) as call) if (
-            name in CHANGING and _is_value(body, receiver)
+            name in CHANGING and _is_value(body, receiver) and not helper_of(body, method)
         ):
 
             def called(at: ast.expr) -> list[Stmt]:
@@ -154,6 +155,10 @@ def _assign(body: Body, node: ast.Assign, target: ast.expr, plain: Plain) -> lis
     assert isinstance(target, ast.Subscript | ast.Attribute)
     if isinstance(getattr(target, "slice", None), ast.Slice):
         return _spliced(body, target, node.value)
+    if not in_state(body, target) and is_mutable(_read(body, target.value).type):
+        hint = expressions.translate(body, _loaded(target), None).type
+        value = expressions.expression_hinted(body, node.value, hint)
+        return assigned(body, target, value, node.value)
     if isinstance(target, ast.Subscript) and not in_state(body, target):
         outer = _read(body, target.value).type
         if isinstance(outer, SeqType | MapType):
@@ -335,11 +340,7 @@ def _with_part(block: lowering.Block, target: ast.Subscript | ast.Attribute, par
             at = expressions.expression(body, index, key)
             args = block.fitted(whole, kind), at, block.fitted(part, kind.value)
             return Apply(kind, Op.WITH, args, span=block.span)
-        case ast.Attribute(attr=name), RecordType() if aliases.may_be_live(kind) and kind.field(
-            name
-        ):
-            pairs = zip(kind.fields, tuples.parts(whole), strict=True)
-            parts = tuple(block.fitted(part if n == name else old, k) for (n, k), old in pairs)
-            return Apply(kind, Op.RECORD, parts, span=block.span)
+        case _, RecordType() if is_mutable(kind):
+            return fields.replaced(body, block.let(whole), target, part)
     advice = "records and tuples are values: build another one"
     body.fail(Code.EFFECT, f"a part of {describe(kind)} cannot be changed", target, advice)

@@ -7,8 +7,9 @@ import ast
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, Key, Op, Path
 from ..ir.types import OptionType, RecordType, Type, UnionType, is_mutable
-from . import expressions, texts
-from .context import Body
+from . import expressions, texts, tuples
+from .context import Body, SpecObject
+from .effects import position_of
 from .typing_rules import describe
 
 
@@ -61,8 +62,37 @@ def place(body: Body, outer: Path, target: ast.Attribute | ast.Subscript) -> Pat
         if isinstance(kind, UnionType) and is_mutable(kind):
             advice = "test for its class first: match, or isinstance"
         body.fail(Code.EFFECT, f"a field of {describe(kind)} cannot be changed", target, advice)
+    name = _name(body, kind, target)
+    step = Key(texts.literal(name, None), record=kind.name)
+    return Path(outer.var, (*outer.steps, step), read.type, body.span(target))
+
+
+def _name(body: Body, kind: RecordType, target: ast.Attribute | ast.Subscript) -> str:
     name = target.attr if isinstance(target, ast.Attribute) else key_of(body, kind, target.slice)
     if kind.field(name) is None:
         body.fail(Code.EFFECT, f"{name!r} is not a field of {kind.name}", target)
-    step = Key(texts.literal(name, None), record=kind.name)
-    return Path(outer.var, (*outer.steps, step), read.type, body.span(target))
+    return name
+
+
+def replaced(body: Body, whole: Expr, target: ast.Attribute | ast.Subscript, part: Expr) -> Expr:
+    """A record with another value in the field that a target names."""
+    kind = whole.type
+    assert isinstance(kind, RecordType)
+    name = _name(body, kind, target)
+    args = tuple(
+        expressions.coerce(body, part, inner, target, f"{kind.name}.{own}") if own == name else old
+        for (own, inner), old in zip(kind.fields, tuples.parts(whole), strict=True)
+    )
+    return Apply(kind, Op.RECORD, args, span=body.span(target))
+
+
+def kept_narrowing(body: Body, where: Path) -> dict[str, Type]:
+    """The facts that survive a store to a field: those of the record, and of paths as short."""
+    depths = [at for at, step in enumerate(where.steps) if isinstance(step, Key) and step.record]
+    kept = {}
+    for key, kind in body.narrowed.items() if depths else ():
+        root, depth = position_of(ast.parse(key, mode="eval").body)
+        of_spec = isinstance(body.names.get("self"), SpecObject) and root == f".{where.var}"
+        if of_spec and depth <= depths[-1] and key.count(".") == 1:
+            kept[key] = kind
+    return kept

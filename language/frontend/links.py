@@ -6,7 +6,7 @@ import ast
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, Local, Op, Var
-from . import aliases, expressions, lowering, sequencing
+from . import aliases, expressions, fields, lowering, sequencing
 from .context import Body, SpecObject
 
 _SPEC = "_spec_"
@@ -49,6 +49,8 @@ def written(body: Body, path: Expr, at: ast.expr) -> ast.expr:
         case Apply(op=Op.GET | Op.AT, args=(outer, key)):
             index = lowering.named(body, key, at)
             made = ast.Subscript(written(body, outer, at), index, ast.Load())
+        case Apply(op=Op.FIELD, args=(outer,)) if fields.typed_dict(outer.type):
+            made = ast.Subscript(written(body, outer, at), ast.Constant(path.name), ast.Load())
         case Apply(op=Op.FIELD, args=(outer,)):
             made = ast.Attribute(written(body, outer, at), path.name, ast.Load())
         case Apply(op=Op.IF, args=(test, then, orelse)):

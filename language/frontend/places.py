@@ -126,7 +126,9 @@ def assign(body: Body, where: Path, value: Expr, node: ast.expr) -> Stmt:
 
 def changed(body: Body, where: Path, node: ast.AST, *, in_place: bool) -> None:
     """Note that a variable changed: for flow typing and for locals that share its collections."""
+    kept = fields.kept_narrowing(body, where)
     forget_variable(body, where.var)
+    body.narrowed.update(kept)
     at = body.unit.writing
     if at[:1] != (where.var,):
         at = (where.var, aliases.RESIZES) if in_place else (where.var,)
