@@ -165,6 +165,7 @@ def arguments(body: Body, node: ast.Call, count: int) -> list[ast.expr]:
 
 def _record(body: Body, cls: type, node: ast.Call) -> Expr:
     kind = body.record(cls, node)
+    node = tuples.unstarred(body, node)
     given = _by_name(body, [name for name, _ in kind.fields], node, kind.name)
     defaults = {name: default_of(cls, name) for name, _ in kind.fields if name not in given}
     args = []

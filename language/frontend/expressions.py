@@ -245,6 +245,8 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
     if translator := _translators().get(type(node)):
         claims = body.unit.assertions
         value = translator(body, node, expected)
+        if type(node) in (ast.Set, ast.SetComp, ast.Dict, ast.DictComp, ast.Call):
+            fields.require_hashable(body, value.type, node)
         value = _sized()(body, value) if isinstance(value.type, SetType) else value
         if type(value) is not Local and type(node) in (ast.Name, ast.Attribute, ast.Subscript):
             value = aliases.looked_up(body, value, node)

@@ -6,7 +6,7 @@ import ast
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, Key, Op, Path
-from ..ir.types import OptionType, RecordType, Type, UnionType, is_mutable
+from ..ir.types import DictType, OptionType, RecordType, SetType, Type, UnionType, is_mutable
 from . import expressions, texts, tuples
 from .context import Body, SpecObject
 from .effects import position_of
@@ -96,3 +96,24 @@ def kept_narrowing(body: Body, where: Path) -> dict[str, Type]:
         if of_spec and depth <= depths[-1] and key.count(".") == 1:
             kept[key] = kind
     return kept
+
+
+def require_hashable(body: Body, kind: Type, node: ast.expr) -> None:
+    """Refuse a set of records that can change, or a dict with such keys."""
+    if isinstance(kind, SetType | DictType):
+        key = kind.element if isinstance(kind, SetType) else kind.key
+        if is_mutable(key):
+            advice = "declare it with `@dataclass(frozen=True)`"
+            body.fail(Code.TYPE, f"a {describe(key)} can change, so it has no hash", node, advice)
+
+
+def advice_on_change(name: str, kind: Type) -> str:
+    """Advice for a local record that cannot be changed; empty for other values."""
+    if is_mutable(kind):
+        return f"keep its key, and take it from the state: `{name} = self.records[key]`, say"
+    if type(kind) is not RecordType:
+        return ""
+    made = {"NamedTuple": f"{name}._replace(field=...)"}.get(
+        kind.spelled, f"replace({name}, field=...)"
+    )
+    return f"build another value: `{name} = {'(...)' if kind.name == 'tuple' else made}`"

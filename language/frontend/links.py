@@ -99,11 +99,13 @@ def require_own(body: Body, node: ast.Name, depth: int) -> Local:
     make = getattr(value.type, "spelled", "") or {"SetType": "set"}.get(type(value.type).__name__)
     make = {"frozenset": "set", "tuple": "list", None: "list"}.get(make, make)
     advice = f"change the state by its own name, or work on a copy: `{name} = {make}({name})`"
+    of_record = fields.advice_on_change(name, value.type)
+    advice = of_record or advice
     if aliases.STORED in facts:
         message = f"{name!r} was stored in the state, which keeps a copy"
         body.fail(Code.ALIAS, message, node, "store it after its last change")
     if aliases.FROZEN in facts or not aliases.may_be_live(value.type):
-        advice = f"build another value, or work on a copy: `{name} = {make}({name})`"
+        advice = of_record or f"build another value, or work on a copy: `{name} = {make}({name})`"
         body.fail(Code.EFFECT, f"{name!r} is a value that cannot be changed in place", node, advice)
     shared = any(fact[0] == aliases.SAME for fact in facts)
     if shared or not isinstance(found, Local) or found.name not in unit.types:

@@ -41,6 +41,7 @@ from . import (
     dict_reads,
     eager,
     enumerations,
+    fields,
     members,
     ordering,
     ranges,
@@ -188,7 +189,8 @@ def _equality(
     if _needs_hint(left):
         left, right = right, left
     a = expression(body, left)
-    b = expression_hinted(body, right, a.type) if _needs_hint(right) else expression(body, right)
+    hinted = _needs_hint(right) or (isinstance(right, ast.Dict) and fields.typed_dict(a.type))
+    b = expression_hinted(body, right, a.type) if hinted else expression(body, right)
     if "dict" in body.shape.resolver.features:
         a, b = dict_reads.comparable(body, a, b, node)
     tuples.require_same_class(body, (a, left), (b, right), node)

@@ -51,11 +51,16 @@ def _all_parts(whole: Expr) -> Sequence[Expr]:
 
 
 def display(body: Body, node: ast.Tuple, expected: Type | None) -> Expr:
-    """`(a, b)`. With a starred item, or where `tuple[T, ...]` is expected, it is a sequence."""
+    """`(a, b)`. Empty, starred, or where `tuple[T, ...]` is expected, it is a sequence."""
     from .operators import list_display
 
     expected = expected.inner if isinstance(expected, OptionType) else expected
-    if isinstance(expected, SeqType) or any(isinstance(one, ast.Starred) for one in node.elts):
+    grows = not node.elts and not is_tuple(expected)
+    if (
+        grows
+        or isinstance(expected, SeqType)
+        or any(isinstance(one, ast.Starred) for one in node.elts)
+    ):
         listed = ast.copy_location(ast.List(node.elts, ast.Load()), node)
         made = list_display(body, listed, expected)
         assert isinstance(made.type, SeqType)
@@ -172,6 +177,23 @@ def _class(value: Expr) -> str:
 
 def _unnamed(whole: Expr) -> Expr:
     return whole if is_tuple(whole.type) else make(_all_parts(whole), whole.span)
+
+
+def unstarred(body: Body, call: ast.Call) -> ast.Call:
+    """A call with `*pair` written out as `pair[0], pair[1]`."""
+    args: list[ast.expr] = []
+    for one in call.args:
+        if isinstance(one, ast.Starred) and is_positional(
+            (whole := expressions.expression(body, one.value)).type
+        ):
+            for at in range(len(parts(whole))):
+                item = ast.copy_location(
+                    ast.Subscript(one.value, ast.Constant(at), ast.Load()), one
+                )
+                args.append(ast.fix_missing_locations(item))
+        else:
+            args.append(one)
+    return ast.copy_location(ast.Call(call.func, args, call.keywords), call)
 
 
 def joined(left: Expr, right: Expr, span: Span) -> Expr:

@@ -8,13 +8,23 @@ from typing import Any
 HEADER = """
 from dataclasses import dataclass, field, replace
 from enum import Enum
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, TypedDict
 class Hue(Enum):
     RED = "b"
     BLUE = "a"
 class Spot(NamedTuple):
     at: Small
     word: Literal["a", "c"] = "a"
+@dataclass
+class Cell:
+    at: Small = 0
+    seen: set[Node] = field(default_factory=set)
+    def swap(self, to):
+        old, self.at = self.at, to
+        return old
+class Slip(TypedDict):
+    on: bool
+    at: Small
 @dataclass(frozen=True, order=True)
 class Mark:
     at: Small
@@ -43,6 +53,13 @@ KINDS = {
     'str = "c"': ("V = WORD", "V = choose(('a', 'b'))", "?V < WORD", "?V in ('a', WORD)", "?not V"),
     'frozenset[Literal["", "a", "c"]] = frozenset()': ("V |= {WORD}", "V -= {WORD}", "?WORD in V"),
     'int | str = "c"': ("V = WORD", "V = SMALL", "?V == WORD", "?isinstance(V, int) and V > INT"),
+    "Map[Node, Cell] = each(Cell())": (
+        "V[NODE].at = INT", "c = V[NODE]; c.seen.add(NODE); c.at = SMALL", "V[NODE] = Cell(SMALL)",
+        "p = V[NODE].swap(SMALL); V[NODE].swap(p)", "?V[NODE] == V[NODE]", "?NODE in V[NODE].seen",
+    ),
+    'Slip = {"on": False, "at": 0}': (
+        "V['at'] = INT", "V = {'on': BOOL, 'at': SMALL}", "?V['on'] or V['at'] > INT",
+    ),
     "Hue = Hue.RED": ("V = choose(Hue)", "?V.value == WORD", "?any(h is V and BOOL for h in Hue)"),
 }  # fmt: skip
 """Declarations, each with statements and, after `?`, conditions on such a variable `V`."""

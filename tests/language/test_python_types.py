@@ -120,6 +120,7 @@ class Generated(Spec):
 """
 
 TUPLES = [
+    "t = ()\nfor a in self.path:\n t += (a,)\nlen(t)",
     "self.pair = self.path\nself.pair[0] == 3 and self.path[1:] not in self.edges",
     "a, b = self.pair\n10 * a + b",
     "self.x, self.y = self.y, self.x\n10 * self.x + self.y",
@@ -154,6 +155,7 @@ TUPLES = [
     "match self.path:\n case [a]: t = a\n case [3, *r]: t = 5 + r[0]\n case _: t = 9\nt",
 ]
 RECORDS = [
+    "Point(*self.pair).y",
     "self.stamp = self.stamp.after(by=2)\nself.stamp.double",
     "Stamp.first() < self.stamp < Stamp(1, True) and not self.stamp > Stamp(1)",
     "self.vote = self.vote._replace(value=None)\nself.vote == Vote(1)",
@@ -167,6 +169,7 @@ RECORDS = [
     "Append(2, (1, 1)) in self.wire and Append(1) not in self.wire",
 ]
 STRINGS = [
+    "list(Color)[1] is Color.GREEN",
     "Color(self.color.other().value) is Color.GREEN and self.role not in self.words",
     "self.tape.append(self.phase)\nsum(m for m in self.tape if isinstance(m, int))",
     "self.tape[1] == 'x' and self.tape[0] != 'x' and 4 in self.tape and not self.tape[0]",
@@ -185,6 +188,7 @@ STRINGS = [
     "len(Color) + sum(c is self.color for c in Color)",
 ]
 CHANGES = [
+    "self.txn == {'began': 1, 'writes': {}}",
     "self.site.clock += 1\nself.site == Site(2)",
     "self.sites[True].log.append(3)\nself.ring[-1].seen |= {2}\nsum(self.sites[True].log)",
     "self.site.clock, self.ring[0].clock = 3, self.site.clock\nself.ring[0].clock",
@@ -197,7 +201,7 @@ CHANGES = [
     "self.site.clock + 10 * self.site.tick() + 100 * self.site.clock",
     "self.ring[1].add(2)\nlen(self.ring[1].seen)",
     "for s in self.sites.values():\n s.tick()\nsum(s.clock for s in self.sites.values())",
-    "for s in self.ring:\n s.clock += 1\nself.ring[1].clock",
+    "for i in range(2):\n self.ring[i].clock += 1\nself.ring[1].clock",
     "s = Site()\ns.clock = 2\ns.add(1)\nself.site = s\nself.site.clock + len(self.site.log)",
     "s = self.ring.pop()\ns.clock += 1\nself.ring.append(s)\nself.ring[1].clock",
     "self.txn['writes'][2] = True\nself.txn['began'] += 1\nlen(self.txn['writes'])",
