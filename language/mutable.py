@@ -126,7 +126,7 @@ def thawed(value: Value, place: Destination) -> Any:
     """A live copy of a checked value."""
     if isinstance(value, FrozenEntries):
         return Entries(place, value)
-    variants = getattr(place.type, "variants", (place.type,))
+    variants: Any = getattr(place.type, "variants", (place.type,))
     place = place.of(next(one for one in variants if one.name == type(value).__name__))
     fields = (adopt(getattr(value, name), field_place(place, name)) for name in field_names(value))
     return assembled(original(type(value)), fields)

@@ -308,8 +308,13 @@ def _counts_from_end(path: Expr) -> bool:
     return negative or any(map(_counts_from_end, path.args))
 
 
-def note_change(unit: Unit, at: tuple[str, ...], span: Span | None) -> None:
-    """Record that the object at a position is replaced, or with GROWS or RESIZES, changed."""
+def note_change(
+    unit: Unit, at: tuple[str, ...], span: Span | None, *, shallow: bool = False
+) -> None:
+    """Record that the object at a position is replaced, or with GROWS or RESIZES, changed.
+
+    A `shallow` change adds, moves or removes elements, but leaves each of them as it is.
+    """
     root, whole = at[0], at[:-1] if at[-1] in (GROWS, RESIZES) else at
     for local, facts in unit.aliases.items():
         linked = [unit.links[int(f[1:])] for f in facts if f[0] == LINK and f != LINK]
@@ -318,7 +323,7 @@ def note_change(unit: Unit, at: tuple[str, ...], span: Span | None) -> None:
         ways = [way for path in linked for way in positions(path)]
         below = [way for way in ways if way[: len(whole)] == whole and len(way) >= len(at)]
         moved = below and (at[-1] != GROWS or any(map(_counts_from_end, linked)))
-        untouched = whole == at and LINK not in facts and below == ways != []
+        untouched = (whole == at or shallow) and LINK not in facts and below == ways != []
         if root in facts and len(at) > 1 and not untouched:
             unit.stale[local] = span
         if moved or any(root in key_roots(path) for path in linked):

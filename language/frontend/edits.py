@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from ..diagnostics import Code
-from ..ir.nodes import Apply, Expr, If, Local, Op, Stmt
+from ..ir.nodes import Apply, Assign, Expr, If, Local, Op, Stmt
 from ..ir.types import MapType, RecordType, SeqType, SetType, Type, is_mutable
 from . import (
     aliases,
@@ -62,7 +62,11 @@ def statement(body: Body, node: ast.stmt, plain: Plain) -> list[Stmt]:
         case ast.Assign([ast.Subscript() | ast.Attribute() as target], value) if not own_effects(
             body, value
         ):
-            return _through(body, target, lambda at: _assign(body, node, at, plain))
+            made = _through(body, target, lambda at: _assign(body, node, at, plain))
+            match target, made:
+                case ast.Attribute(ast.Name()), [Assign(where, stored)] if where.steps:
+                    statements.note_stored(body, target, where.type, stored)  # by a second name
+            return made
         case ast.AugAssign(ast.Name() as name) if not aliases.may_be_live(_read(body, name).type):
             pass
         case ast.AugAssign(ast.Name() as name) if _is_rebound(body, name):

@@ -9,7 +9,8 @@ from ..ir.nodes import Apply, Const, Expr, Key, Op, Path
 from ..ir.types import DictType, OptionType, RecordType, SetType, Type, UnionType, is_mutable
 from . import expressions, texts, tuples
 from .context import Body, SpecObject
-from .effects import position_of
+from .effects import CHANGING, own_effects, record_methods
+from .scopes import assigned_in
 from .typing_rules import describe
 
 
@@ -87,15 +88,54 @@ def replaced(body: Body, whole: Expr, target: ast.Attribute | ast.Subscript, par
 
 
 def kept_narrowing(body: Body, where: Path) -> dict[str, Type]:
-    """The facts that survive a store to a field: those of the record, and of paths as short."""
-    depths = [at for at, step in enumerate(where.steps) if isinstance(step, Key) and step.record]
-    kept = {}
-    for key, kind in body.narrowed.items() if depths else ():
-        root, depth = position_of(ast.parse(key, mode="eval").body)
-        of_spec = isinstance(body.names.get("self"), SpecObject) and root == f".{where.var}"
-        if of_spec and depth <= depths[-1] and key.count(".") == 1:
-            kept[key] = kind
-    return kept
+    """The narrowings that survive a store in or below a field: those that read other fields."""
+    keys = [step.key for step in where.steps if isinstance(step, Key) and step.record]
+    if not keys or not isinstance(keys[-1], Const):
+        return {}
+    changed = keys[-1].value
+    found = ((key, kind, _fields_read(body, key)) for key, kind in body.narrowed.items())
+    return {key: kind for key, kind, read in found if read is not None and changed not in read}
+
+
+def survives(body: Body, key: str, loop: ast.For) -> bool:
+    """True for the narrowing of `local.field`, if a loop assigns to no field of that name."""
+    name, _, field = key.partition(".")
+    if not isinstance(body.names.get(name), Expr) or _fields_read(body, key) != {field}:
+        return False
+    for node in ast.walk(loop):
+        match node:
+            case ast.Attribute(attr=stored, ctx=ast.Store()) if stored == field:
+                return False
+            case ast.Call() if own_effects(body, node):
+                method = getattr(node.func, "attr", "")
+                if (
+                    method not in CHANGING
+                    or hasattr(body.shape.spec, method)
+                    or record_methods(body, method)
+                ):
+                    return False
+    return name not in assigned_in([loop])
+
+
+def _fields_read(body: Body, key: str) -> set[object] | None:
+    """The fields that a narrowed path reads; None if its text does not show them all."""
+    tree = ast.parse(key, mode="eval").body
+    classes = body.shape.spec, *body.shape.resolver.records.values()
+    found: set[object] = set()
+    for node in ast.walk(tree):
+        match node:
+            case ast.Attribute(attr=name):
+                if any(isinstance(getattr(cls, name, None), property) for cls in classes):
+                    return None
+                found.add(name)
+            case ast.Subscript(ast.Attribute(ast.Name(root), name)) if isinstance(
+                body.names.get(root), SpecObject
+            ):
+                if name not in body.shape.variables or typed_dict(body.shape.variables[name].type):
+                    return None
+            case ast.Subscript() | ast.Call():
+                return None
+    return found
 
 
 def require_hashable(body: Body, kind: Type, node: ast.expr) -> None:

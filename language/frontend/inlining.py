@@ -17,7 +17,7 @@ from ..ir.drawing import parameter_of
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import ANY_INT, BOOL, OptionType, Type
 from ..ir.walk import state_written
-from . import aliases
+from . import aliases, tuples
 from .aliases import note_alias
 from .closures import capture
 from .context import Body, Constant, Meaning, SpecObject, open_body
@@ -116,6 +116,12 @@ def _arguments(target: Target, node: ast.Call) -> Mapping[str, Any]:
         leading = [node.func.value]
     bound = inspect.signature(target.function).bind(*leading, *node.args, **keywords)
     bound.apply_defaults()
+    for name, one in bound.signature.parameters.items():
+        if one.kind is one.VAR_KEYWORD:
+            raise TypeError(f"**{name} is outside the language; name each parameter")
+        if one.kind is one.VAR_POSITIONAL:
+            items = ast.Tuple(list(bound.arguments[name]), ast.Load())
+            bound.arguments[name] = ast.copy_location(items, node)
     return bound.arguments
 
 
@@ -123,6 +129,7 @@ def bind_arguments(
     body: Body, child: Body, target: Target, node: ast.Call, *, by_value: bool
 ) -> list[Stmt]:
     """Bind the parameters of an inlined function; returns the `Bind`s that come first."""
+    node = tuples.unstarred(body, node)
     if any(isinstance(a, ast.Starred) for a in node.args) or any(not k.arg for k in node.keywords):
         body.fail(Code.SUBSET, "a starred argument is outside the language", node)
     try:

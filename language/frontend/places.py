@@ -133,7 +133,8 @@ def changed(body: Body, where: Path, node: ast.AST, *, in_place: bool) -> None:
     if at[:1] != (where.var,):
         at = (where.var, aliases.RESIZES) if in_place else (where.var,)
     body.unit.changes.append((at, (*body.site, body.span(node))))
-    aliases.note_change(body.unit, at, body.span(node))
+    shallow = at is body.unit.writing and len(at) == len(where.steps) + 2
+    aliases.note_change(body.unit, at, body.span(node), shallow=shallow)
 
 
 def change_statement(body: Body, node: ast.Call) -> list[Stmt]:

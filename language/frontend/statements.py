@@ -35,6 +35,7 @@ from . import (
     dict_changes,
     eager,
     edits,
+    fields,
     iteration,
     loops,
     optionals,
@@ -216,11 +217,11 @@ def _assign_place(body: Body, target: ast.expr, where: Path, value: Expr, node: 
     made = assign(body, where, value, node)
     # A key that reads the variable too may name another entry now.
     if attributes_in(target).count(where.var) == 1:
-        _note_stored(body, target, where.type, value)
+        note_stored(body, target, where.type, value)
     return made
 
 
-def _note_stored(body: Body, target: ast.expr, kind: Type, value: Expr) -> None:
+def note_stored(body: Body, target: ast.expr, kind: Type, value: Expr) -> None:
     """Narrow a name or path after a store: to not None, or to one record of a union."""
     key = key_of(target)
     while isinstance(value, Apply) and value.op is Op.COERCE:
@@ -265,7 +266,7 @@ def _assign_local(body: Body, target: ast.Name, value: Expr, annotated: Type | N
             body.unit.hint(found.name, annotated)
     forget(body, target.id)
     bind = _bind(body, found.name, value, target)
-    _note_stored(body, target, body.unit.type_of(found.name, value.type), value)
+    note_stored(body, target, body.unit.type_of(found.name, value.type), value)
     return bind
 
 
@@ -492,6 +493,8 @@ def _stable(body: Body, loop: ast.For) -> dict[str, Type]:
         written = None
     kept = {}
     for key, kind in body.narrowed.items():
+        if fields.survives(body, key, loop):
+            kept[key] = kind
         if (deep or written is None) and aliases.is_inside_local(body, key):
             continue
         names, attributes = _words(key)

@@ -181,6 +181,8 @@ def _unnamed(whole: Expr) -> Expr:
 
 def unstarred(body: Body, call: ast.Call) -> ast.Call:
     """A call with `*pair` written out as `pair[0], pair[1]`."""
+    if not any(isinstance(one, ast.Starred) for one in call.args):
+        return call
     args: list[ast.expr] = []
     for one in call.args:
         if isinstance(one, ast.Starred) and is_positional(

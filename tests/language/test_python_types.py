@@ -72,6 +72,7 @@ class Site:
     clock: Small = 0
     log: list[Small] = field(default_factory=list)
     seen: set[Small] = field(default_factory=set)
+    vote: Small | None = None
     def tick(self):
         self.clock += 1
         return self.clock
@@ -112,6 +113,8 @@ class Generated(Spec):
     sites: dict[bool, Site] = {False: Site(), True: Site(2, [1])}
     ring: Annotated[list[Site], at_most(2)] = [Site(), Site(1)]
     txn: Txn = {"began": 1, "writes": {}}
+    def total(self, first, *others: int):
+        return 10 * first + sum(others)
     def both(self) -> tuple[int, int]:
         return self.y, self.x + 7
     @invariant
@@ -120,6 +123,7 @@ class Generated(Spec):
 """
 
 TUPLES = [
+    "self.total(*self.pair, 3) + self.total(1)",
     "t = ()\nfor a in self.path:\n t += (a,)\nlen(t)",
     "self.pair = self.path\nself.pair[0] == 3 and self.path[1:] not in self.edges",
     "a, b = self.pair\n10 * a + b",
@@ -188,6 +192,8 @@ STRINGS = [
     "len(Color) + sum(c is self.color for c in Color)",
 ]
 CHANGES = [
+    "s = self.ring[1]\nself.ring.pop(0)\ns.clock",
+    "s = self.site\ns.vote = 1\nfor x in self.path:\n s.log.append(s.vote)\nsum(s.log)",
     "self.txn == {'began': 1, 'writes': {}}",
     "self.site.clock += 1\nself.site == Site(2)",
     "self.sites[True].log.append(3)\nself.ring[-1].seen |= {2}\nsum(self.sites[True].log)",
