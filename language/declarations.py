@@ -17,6 +17,7 @@ from .collections import Set
 from .failures import Disabled, LeftOut, UsageError
 from .frozen import FrozenSeq
 from .ir.nodes import Durability, Kind, PropertyKind
+from .values import order_key
 
 F = TypeVar("F", bound=Callable[..., Any])
 T = TypeVar("T")
@@ -291,12 +292,23 @@ def within(condition: object, beyond: str = "") -> None:
         raise LeftOut
 
 
+def _can_change(value: object) -> bool:
+    return not getattr(getattr(value, "__dataclass_params__", None), "frozen", True)
+
+
 def choose(options: Iterable[T]) -> T:
     """Any element: one successor for each. With no element the action is not enabled.
 
     Outside a check, when a spec is stepped by hand, the first element is taken.
     """
-    choices: list[T] = list(options if isinstance(options, Live | list | tuple) else Set(options))
+    choices: list[T] = list(options)
+    # A set would freeze parts of the state, which the action may want to change.
+    parts = (part for one in choices for part in (one if isinstance(one, tuple) else [one]))
+    if not isinstance(options, Live | list | tuple):
+        live = any(isinstance(part, Live) or _can_change(part) for part in parts)
+        choices = (
+            sorted(choices, key=lambda x: order_key(freeze(x))) if live else list(Set(choices))
+        )
     if not choices:
         raise Disabled
     chosen: T = _runs[-1].choose(choices) if _runs else choices[0]

@@ -20,6 +20,7 @@ from .typing_rules import join
 
 if TYPE_CHECKING:
     from .loops import Loop
+    from .references import Picked
 
 
 class Restart(Exception):
@@ -212,6 +213,8 @@ class Body:
     stale_at_return: dict[str, Span | None] = dataclasses.field(default_factory=dict)
     site: tuple[Span, ...] = ()  # the calls that lead here
     loop: Loop | None = None  # the innermost loop with jumps
+    picked: dict[ast.stmt, tuple[Picked, int]] = dataclasses.field(default_factory=dict)  # by loop
+    released: list[tuple[str, Meaning]] = dataclasses.field(default_factory=list)  # `retyping.py`
     errors: int = 0  # statements that were given up
     failed: set[str] = dataclasses.field(default_factory=set)  # what those store to, or narrow
 

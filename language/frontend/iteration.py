@@ -39,7 +39,8 @@ def _live_path(body: Body, value: Expr) -> Expr | None:
     return path if local or path.type.spelled else None
 
 
-def _peek(body: Body, node: ast.expr) -> Expr:
+def peek(body: Body, node: ast.expr) -> Expr:
+    """Translate an expression without using up names."""
     names = dict(body.unit.names)
     found = expressions.expression(body, node)
     body.unit.names = names
@@ -62,7 +63,7 @@ def by_index(body: Body, node: ast.For) -> ast.For:
         return node
     if not _changes_parts(body, node):
         return node
-    items = _peek(body, source)
+    items = peek(body, source)
     path = _live_path(body, items)
     if path is None or not isinstance(items.type, SeqType) or ordering.is_loose(body.unit, items):
         return node
@@ -99,7 +100,8 @@ class Watch:
 
     def __init__(self, body: Body, node: ast.For, source: Expr) -> None:
         self.body, self.node = body, node
-        self.first, self.outer = len(body.unit.changes), set(body.unit.names)
+        self.first = getattr(node, "since", len(body.unit.changes))
+        self.outer = set(body.unit.names)
         self.loose = ordering.is_loose(body.unit, source)
         self.indexed: ast.expr | None = getattr(node, "indexed", None)
         self.lazy: set[str] = set()  # the roots that the source reads while the loop runs
@@ -108,13 +110,14 @@ class Watch:
             values = list(self._operands(self.indexed or node.iter, source))
         self.paths = [path for value in values if (path := _live_path(body, value))]
         if self.indexed:
+            self.paths = [aliases.path_of(body.unit, values[0]) or values[0]]
             self.lazy = {root for path in self.paths for root in aliases.key_roots(path)}
 
     def _operands(self, node: ast.expr, source: Expr) -> Iterator[Expr]:
         body = self.body
         name = ast.unparse(node.func).rpartition(".")[2] if isinstance(node, ast.Call) else ""
         if not streams.is_lazy(body, node):
-            yield _peek(body, node.value if isinstance(node, ast.Starred) else node)
+            yield peek(body, node.value if isinstance(node, ast.Starred) else node)
         elif name in ("zip", "enumerate", "reversed", "iter", "pairwise", "chain"):
             for argument in getattr(node, "args", ()):
                 yield from self._operands(argument, source)
@@ -146,7 +149,10 @@ class Watch:
         if any(span.line not in last and self._disturbs(at) for at, span in changes):
             text = ast.unparse(self.indexed or node.iter)
             message = "the loop changes what it runs over, and goes on"
-            body.fail(Code.ALIAS, message, node.iter, f"run over a copy: `list({text})`")
+            advice = f"run over a copy: `list({text})`"
+            if hasattr(node, "since"):
+                advice = f"change the elements in one loop, and {text} itself after it"
+            body.fail(Code.ALIAS, message, node.iter, advice)
 
     def _disturbs(self, at: tuple[str, ...]) -> bool:
         resized = at[-1] in (aliases.GROWS, aliases.RESIZES)
@@ -156,7 +162,8 @@ class Watch:
                 # Another entry of a map of sets is most likely meant: the same would be an error.
                 if isinstance(path.type, SetType) and aliases.ITEM in way:
                     continue
-                if way[: len(whole)] == whole if self.indexed else at[:-1] == way:
+                moved = self.indexed and way[: len(whole)] == whole
+                if moved or (at[:-1] == way and (not self.indexed or hasattr(self.node, "since"))):
                     return True
         return at[0] in self.lazy
 

@@ -8,6 +8,7 @@ from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, Local, Op, Var
 from . import aliases, expressions, fields, lowering, sequencing
 from .context import Body, SpecObject
+from .scopes import parents_in
 
 _SPEC = "_spec_"
 
@@ -84,7 +85,17 @@ def followed(body: Body, node: ast.expr) -> ast.expr:
 
 def current(body: Body, local: str, node: ast.expr) -> Expr | None:
     """The present value of a second name whose collection has changed; None if it is lost."""
-    path = aliases.link_of(body.unit, local)
+    unit = body.unit
+    path = aliases.link_of(unit, local)
+    if local in unit.types and not any(f[0] == aliases.SAME for f in unit.aliases.get(local, "^")):
+        match parents_in(body.node).get(node):  # Only elements have changed, not their number.
+            case (
+                ast.If(test)
+                | ast.IfExp(test)
+                | ast.UnaryOp(ast.Not(), test)
+                | ast.Call(ast.Name("len"), [test])
+            ) if test is node:
+                return Local(unit.type_of(local, unit.types[local]), local, body.span(node))
     return None if path is None else expressions.expression(body, written(body, path, node))
 
 

@@ -101,3 +101,9 @@ def _changed_by(statement: ast.stmt) -> frozenset[str] | None:
 def attributes_in(node: ast.AST) -> tuple[str, ...]:
     """The attribute names in a piece of syntax, with repetitions."""
     return tuple(inner.attr for inner in ast.walk(node) if isinstance(inner, ast.Attribute))
+
+
+@lru_cache(maxsize=256)
+def parents_in(function: ast.FunctionDef) -> dict[ast.AST, ast.AST]:
+    """The parent of each node of a function."""
+    return {child: node for node in ast.walk(function) for child in ast.iter_child_nodes(node)}

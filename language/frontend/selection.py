@@ -30,6 +30,7 @@ from . import (
     tuples,
 )
 from .context import Body
+from .scopes import parents_in
 
 
 def _key(body: Body, node: ast.expr | None) -> Callable[[Expr], Expr]:
@@ -216,7 +217,7 @@ def _only(block: lowering.Block, candidates: Expr, function: str) -> Local:
 
 def _fields_read(function: ast.FunctionDef, call: ast.expr) -> set[str]:
     """The fields that a function reads of the result of a call; "" stands for any other use."""
-    parents = {child: node for node in ast.walk(function) for child in ast.iter_child_nodes(node)}
+    parents = parents_in(function)
     uses: list[ast.AST] = [call]
     match parents.get(call):
         case ast.Assign(targets=[ast.Name(id=name) as target]):

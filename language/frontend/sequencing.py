@@ -16,7 +16,17 @@ from typing import Any, TypeVar, cast
 from .. import declarations
 from ..diagnostics import Code
 from ..ir.nodes import Bind, Expr, Stmt
-from . import construct, dict_changes, dict_loops, edits, expansion, iteration, returns, statements
+from . import (
+    construct,
+    dict_changes,
+    dict_loops,
+    edits,
+    expansion,
+    iteration,
+    references,
+    returns,
+    statements,
+)
 from .aliases import may_be_live, roots_in
 from .context import Body, Lost, Skip
 from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
@@ -44,6 +54,7 @@ def _method(body: Body, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
 def sequenced(body: Body, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
     """Translate the effects inside a statement into `out`, and return the remaining statement."""
     order = _Order(body, out)
+    node = references.by_key(body, node, order.emit)
     match node:
         case ast.If() if effects_of(body, node.test):
             return order.branch(node)

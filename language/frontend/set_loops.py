@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import ast
 import re
+from collections import defaultdict
+from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from ..diagnostics import Code
 from ..ir.claims import Claim, claim_of
@@ -17,6 +19,7 @@ from ..ir.definedness import Known
 from ..ir.nodes import (
     Action,
     Apply,
+    Assign,
     Bind,
     Change,
     Do,
@@ -32,13 +35,13 @@ from ..ir.nodes import (
     Stmt,
 )
 from ..ir.orders import loops_in
-from ..ir.rounds import Rounds
+from ..ir.rounds import Rounds, Touched
 from ..ir.traps import TIE
 from ..ir.types import SeqType, SetType
-from ..ir.walk import find, mapped, rewritten
+from ..ir.walk import find, mapped, rewritten, statements_of
 from . import construct, lowering, tuples
 from .context import Body
-from .dict_loops import bare
+from .dict_loops import bare, store_of
 
 N = TypeVar("N")
 
@@ -46,29 +49,37 @@ N = TypeVar("N")
 def judged(body: Body, root: N) -> N:
     """A translated unit with its checks for ties. Notes an error for each loop that is refused."""
     loose = body.unit.loose_loops
-    checks: dict[int, list[Stmt]] = {}
+    checks: dict[int, list[Stmt]] = defaultdict(list)  # by the statement that they precede
     trees: tuple[Any, ...] = root.mapping if isinstance(root, Refinement) else (root,)
     for tree in trees:
         for loop, carried, known in loops_in(tree.body if isinstance(tree, Action) else tree):
             if source := loose.get((loop.span, loop.binder.name)):
-                checks[id(loop)] = _judge(body, loop, carried, known, *source)
+                for stmt, before in _judge(body, loop, carried, known, *source):
+                    checks[id(stmt)] += before
 
     def visit(node: Any) -> Any:
         made = mapped(node, visit)
-        return (*checks[id(node)], made) if checks.get(id(node)) else made
+        return (*checks[id(node)], made) if id(node) in checks else made
 
-    return visit(root) if any(checks.values()) else root
+    return cast(N, visit(root)) if checks else root
 
 
 def _judge(
     body: Body, loop: For, carried: frozenset[str], known: Known, source: ast.expr, span: Span
-) -> list[Stmt]:
-    trouble = Rounds(_simplified(loop), carried, known).trouble()
+) -> Iterator[tuple[Stmt, list[Stmt]]]:
+    rounds = Rounds(_simplified(loop), carried, known)
+    trouble = rounds.trouble()
     if trouble is None or not trouble.name:
-        return []
+        return
     claim = claim_of(loop, carried, known)
     if claim is not None and (claim.tests or claim.same) and not _appends(loop):
-        return _watched(body, loop, claim, source)
+        yield loop, _watched(body, loop, claim, source)
+        return
+    while _is_only_stored(rounds.touched.pop(trouble.name)):
+        yield from _agreeing(body, loop, trouble.name, source)
+        trouble = rounds.trouble()
+        if trouble is None or not trouble.name:
+            return
     name, text = re.sub(r"_\d+$", "", trouble.name), ast.unparse(source)
     name = "the way out of this loop" if name in ("kept", "broken", "returned") else name
     message = f"{name} may depend on the order of Python's own sets and dicts, which is not fixed"
@@ -77,7 +88,32 @@ def _judge(
         f"or loop in one fixed order: over `sorted({text})`, or for nodes `Set({text})`"
     )
     body.sink.error(Code.ORDER, message, span, advice)
-    return []
+
+
+def _is_only_stored(touched: Touched) -> bool:
+    """True if rounds overwrite a whole variable or local under a test, and never read it."""
+    plain = (one.form == "store" and one.guards and not one.steps for one in touched.writes)
+    return all(plain) and not touched.reads
+
+
+def _agreeing(
+    body: Body, loop: For, name: str, source: ast.expr
+) -> Iterator[tuple[Stmt, list[Stmt]]]:
+    """Checks that all rounds which store to a name store the same value."""
+    first, stored = lowering.Block(body, source), None
+    for stmt in statements_of(loop.body):
+        if isinstance(stmt, Assign | Bind) and store_of(stmt)[0] == name:
+            kind = stmt.type if isinstance(stmt, Bind) else stmt.place.type
+            stored = stored or first.empty(kind, 1)
+            block = lowering.Block(body, source)
+            block.span = loop.span or block.span
+            value = block.let(block.listed(stmt.value))
+            unset = lowering.calculated(Op.EQ, construct.size(stored), 0)
+            block.require(
+                construct.junction(Op.OR, [unset, block.equal(stored, value)]), f"{TIE}for"
+            )
+            yield stmt, [*block.out, block.set(stored, value)]
+    yield loop, first.out
 
 
 def _appends(loop: For) -> bool:

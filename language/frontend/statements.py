@@ -42,6 +42,7 @@ from . import (
     ordering,
     refusals,
     returns,
+    retyping,
     sequencing,
     streams,
     targets,
@@ -82,12 +83,13 @@ def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[S
     structured.
     """
     out: list[Stmt] = []
-    dead = body.unit.dead
+    dead, released = body.unit.dead, len(body.released)
     try:
         for position, written in enumerate(nodes):
             try:
                 node = sequencing.sequenced(body, written, out)
-                if loops.jumps(node):
+                if (split := retyping.branched(body, node)) or loops.jumps(node):
+                    node = split or node
                     statements, ended = _branch(body, node, nodes[position + 1 :], result)
                     out.extend(statements)
                     return out, ended
@@ -104,6 +106,8 @@ def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[S
                 body.unit.dead += 1
     finally:
         body.unit.dead = dead
+        while len(body.released) > released:
+            body.names.update([body.released.pop()])
     return out, False
 
 
@@ -256,6 +260,7 @@ def store_in_state(body: Body, target: ast.expr, value: Expr, node: ast.expr) ->
 
 
 def _assign_local(body: Body, target: ast.Name, value: Expr, annotated: Type | None) -> Stmt:
+    retyping.release(body, target, value)
     found = body.names.get(target.id)
     if isinstance(found, SpecObject):
         body.fail(Code.SUBSET, f"{target.id!r} stands for the spec", target)

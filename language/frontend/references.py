@@ -1,0 +1,131 @@
+"""Elements that are picked from a list or dict, and then changed.
+
+`site = choose(list(self.sites.values()))` is translated as a choice of a key, followed by
+`site = self.sites[key]`, which makes `site` a second name. Loops over a selection work alike.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable
+from typing import NamedTuple
+
+from .. import declarations
+from ..ir.types import DictType, MapType, SeqType
+from . import aliases, dict_reads, iteration, links, sequencing, statements, targets
+from .context import Body
+from .effects import ANYWHERE, effects_of, own_effects
+from .scopes import assigned_names, parents_in
+
+
+class Picked(NamedTuple):
+    """Elements of `whole`, as `value` for each `key` in `keys`."""
+
+    whole: ast.expr
+    keys: ast.expr
+    key: ast.Name
+    value: ast.expr
+    of_dict: bool
+
+
+def by_key(body: Body, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.stmt:
+    """A statement that picks keys instead of elements, if the elements are changed later."""
+    written = dict_reads.written
+    match node:
+        case ast.Assign([target], ast.Call(args=[options], keywords=[]) as call) if (
+            statements.is_call_of(body, call, declarations.choose)
+            or statements.is_call_of(body, call, next)
+        ):
+            if _is_changed(body, target, body.node) and (picked := _picked(body, options)):
+                keys = written("iter(S)", call, S=picked.keys)
+                if isinstance(picked.keys, ast.ListComp) and isinstance(options, ast.GeneratorExp):
+                    lazy = ast.GeneratorExp(picked.keys.elt, picked.keys.generators)
+                    keys = sequencing.located(lazy, options)
+                emit(written("K = F(S)", call, K=picked.key, F=call.func, S=keys))
+                return sequencing.edited(node, value=picked.value)
+        case ast.Assign([ast.Name(name)], ast.ListComp() as value):
+            loops = _loops_over(body, name, node)
+            picked = _picked(body, value) if loops else None
+            if picked and links.position(body, picked.whole) == (getattr(picked.whole, "attr", 0),):
+                keys = sequencing.new_name(body, value, "keys")
+                form = "K = set(S)" if picked.of_dict else "K = S"
+                emit(written(form, value, K=keys, S=picked.keys))
+                entry = picked._replace(keys=keys), len(body.unit.changes)
+                body.picked.update(dict.fromkeys(loops, entry))
+        case ast.For() if node in body.picked:
+            return _loop(node, *body.picked[node])
+        case ast.For(target, ast.ListComp() | ast.Call(ast.Name("list"), [ast.Attribute()])):
+            if _is_changed(body, target, node) and (picked := _picked(body, node.iter)):
+                return _loop(node, picked, len(body.unit.changes))
+    return node
+
+
+def _loop(node: ast.For, picked: Picked, since: int) -> ast.For:
+    first = dict_reads.written("T = V", node.target, T=node.target, V=picked.value)
+    key = sequencing.edited(picked.key, ctx=ast.Store())
+    made = sequencing.edited(node, target=key, iter=picked.keys, body=[first, *node.body])
+    return sequencing.edited(made, indexed=picked.whole, since=since)
+
+
+def _is_changed(body: Body, target: ast.expr, within: ast.AST) -> bool:
+    """True if some code may make a change through a name of a target."""
+    names = set(targets.names_in(target))
+    if any(effect.root in names and effect.depth for effect in effects_of(body, within)):
+        return True
+    return any(
+        isinstance(call, ast.Call)
+        and any(effect.root == ANYWHERE for effect in own_effects(body, call))
+        and any(getattr(part, "id", "") in names for part in ast.walk(call))
+        for call in ast.walk(within)
+    )
+
+
+def _loops_over(body: Body, name: str, node: ast.Assign) -> list[ast.For]:
+    """The loops beside an assignment that change the elements of its list, which stays as it is."""
+    if assigned_names(body.node).get(name) != 1 or _is_changed(body, node.targets[0], body.node):
+        return []
+    parent = parents_in(body.node).get(node)
+    return [
+        one
+        for one in (ast.iter_child_nodes(parent) if parent else ())
+        if isinstance(one, ast.For)
+        and getattr(one.iter, "id", "") == name
+        and _is_changed(body, one.target, one)
+    ]
+
+
+def _picked(body: Body, node: ast.expr) -> Picked | None:
+    written, whole, view = dict_reads.written, node, ""
+    if effects_of(body, node):
+        return None
+    match node:
+        case ast.Call(ast.Name("list"), [inner], []):
+            return _picked(body, inner)
+        case ast.ListComp(item, [part]) | ast.GeneratorExp(item, [part]):
+            found = ast.unparse(item) == ast.unparse(part.target) and _picked(body, part.iter)
+            if not found or not part.ifs:
+                return found or None
+            test = sequencing.located(ast.BoolOp(ast.And(), [*part.ifs, ast.Constant(True)]), node)
+            holes = {"K": found.key, "S": found.keys, "T": part.target, "V": found.value, "C": test}
+            return found._replace(keys=written("[K for K in S for T in [V] if C]", node, **holes))
+        case ast.Call(ast.Attribute(inner, "values" | "items" as name), [], []):
+            whole, view = inner, name
+        case ast.Call(ast.Name("enumerate"), [inner], []):
+            whole, view = inner, "items"
+    if not isinstance(whole, ast.Name | ast.Attribute | ast.Subscript):
+        return None
+    path = aliases.path_of(body.unit, iteration.peek(body, whole))
+    keyed = isinstance(getattr(node, "func", None), ast.Attribute)
+    match path and path.type:
+        case SeqType(element, spelled="list" | "deque") if not keyed:
+            keys = written("range(len(D))", node, D=whole)
+        case DictType(value=element) | MapType(value=element) if keyed:
+            keys = whole
+        case _:
+            return None
+    if not aliases.may_be_live(element):
+        return None
+    key = sequencing.new_name(body, node, "key")
+    entry = sequencing.edited(written("D[K]", node, D=whole, K=key), present=True)
+    value = written("K, V", node, K=key, V=entry) if view == "items" else entry
+    return Picked(whole, keys, key, value, keyed)

@@ -1,0 +1,46 @@
+"""A name that holds collections of different types: `items = sorted(items)`.
+
+A local of the IR has one type. At the top level of a function no earlier value can come back, so
+the name gets a new local there. `queue = self.a if c else self.b` becomes a branch with the rest of
+the function in each arm.
+"""
+
+from __future__ import annotations
+
+import ast
+
+from ..ir.nodes import Expr, Local
+from . import aliases, iteration, links, sequencing
+from .context import Body
+from .typing_rules import join
+
+
+def _is_top_level(body: Body, target: ast.expr) -> bool:
+    return any(target in getattr(node, "targets", ()) for node in body.node.body)
+
+
+def release(body: Body, target: ast.Name, value: Expr) -> None:
+    """Take a name from its local if that cannot hold a value. `block` gives it back at its end."""
+    found = body.names.get(target.id)
+    if not isinstance(found, Local) or not aliases.may_be_live(value.type):
+        return
+    old = body.unit.type_of(found.name, found.type)
+    if aliases.may_be_live(old) and join(old, value.type) is None and _is_top_level(body, target):
+        body.released.append((target.id, body.names.pop(target.id)))
+
+
+def branched(body: Body, node: ast.stmt) -> ast.If | None:
+    """An assignment of one of two collections without a common type, as a branch."""
+    match node:
+        case ast.Assign([ast.Name() as target], ast.IfExp(test, then, orelse)):
+            named = all(_is_variable(body, arm) for arm in (then, orelse))
+            if named and _is_top_level(body, target):
+                one, other = (iteration.peek(body, arm).type for arm in (then, orelse))
+                if aliases.may_be_live(one) and join(one, other) is None:
+                    first, second = (sequencing.edited(node, value=arm) for arm in (then, orelse))
+                    return sequencing.located(ast.If(test, [first], [second]), node)
+    return None
+
+
+def _is_variable(body: Body, node: ast.expr) -> bool:
+    return isinstance(node, ast.Attribute) and len(links.position(body, node)) == 1
