@@ -270,6 +270,10 @@ class Map(Live, Generic[K, V]):
     def __or__(self, other: Mapping[K, V]) -> dict[K, V]:
         return {**self._items, **other}
 
+    def __ior__(self, other: Mapping[K, V]) -> Any:
+        self.update(other)
+        return self
+
     def __ror__(self, other: Mapping[K, V]) -> dict[K, V]:
         return {**other, **self._items}
 

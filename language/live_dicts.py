@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, MutableMapping
-from typing import Any
+from typing import Any, Self
 
 from .adopt import Destination, Each, Empty, Live, adopt, check, check_size, freeze, trap
 from .collections import Set
@@ -152,6 +152,10 @@ class Dict(Live, MutableMapping[Any, Any]):
 
     def __or__(self, other: Any) -> dict[Any, Any]:
         return self.copy() | dict(other)
+
+    def __ior__(self, other: Any) -> Self:  # type: ignore[misc]
+        self.update(other)
+        return self
 
     def __ror__(self, other: Any) -> dict[Any, Any]:
         return {**other, **self}

@@ -11,7 +11,17 @@ from typing import cast
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Binder, Comprehension, Expr, Fold, Local, Op
-from ..ir.types import BOOL, MapType, OptionType, RecordType, SeqType, SetType, Type, is_tuple
+from ..ir.types import (
+    BOOL,
+    DictType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    is_tuple,
+)
 from . import aliases, construct, lowering, statements, tuples
 from .context import Body, Restart
 from .typing_rules import has_blank, is_blank, join
@@ -60,6 +70,8 @@ def _converted(block: lowering.Block, value: Expr, target: Type) -> Expr:
             if construct.may_trap(value):
                 block.local(value)
             return Apply(target, Op.SEQ if isinstance(target, SeqType) else Op.SET, span=span)
+        case _, DictType():
+            return Apply(target, Op.COERCE, (value,), span=span)
         case SeqType(_, capacity), SeqType(element):
             binder, item = block.each(value)
             return block.collected([binder], block.fitted(item, element), capacity)

@@ -8,7 +8,7 @@ from ..diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Expr, Stmt
 from ..ir.types import DictType, MapType
-from . import dict_making, eager, places, statements
+from . import aliases, dict_making, eager, edits, lowering, statements
 from .context import Body
 from .dict_reads import VIEWS, as_dict, is_blank, key_for, of_family, written
 from .effects import effects_of, position_of
@@ -31,9 +31,6 @@ def peek(body: Body, node: ast.expr) -> Expr | None:
 def statement(body: Body, node: ast.stmt) -> list[Stmt] | None:
     """Translate a statement that changes a dict. Returns None for any other statement."""
     match node:
-        case ast.Delete([_, _, *_] as several):
-            each = [ast.copy_location(ast.Delete([one]), one) for one in several]
-            return statements.block(body, each, None)[0]
         case ast.Delete([ast.Subscript(receiver, key)]) if whole := peek(body, receiver):
             kind = _partial(body, whole, receiver)
             template = "D.pop(K, 0)" if kind.family == "Counter" else "D.pop(K)"
@@ -78,7 +75,7 @@ def _method(body: Body, whole: Expr, receiver: ast.expr, name: str, node: ast.Ca
         case "pop", _, _:
             return _pop(body, whole, receiver, node)[0]
         case "clear", [], []:
-            return _put(body, receiver, dicts.empty(_partial(body, whole, receiver)), node)
+            return edits.store(body, receiver, dicts.empty(_partial(body, whole, receiver)), node)
         case "setdefault", [key] | [key, _], []:
             value = node.args[1] if node.args[1:] else written("None", node)
             assert isinstance(whole.type, DictType | MapType)
@@ -90,7 +87,7 @@ def _method(body: Body, whole: Expr, receiver: ast.expr, name: str, node: ast.Ca
 
 def _partial(body: Body, whole: Expr, node: ast.expr) -> DictType:
     """The type of a dict that is about to lose keys."""
-    if isinstance(whole.type, MapType) and not position_of(node).root.isidentifier():
+    if isinstance(whole.type, MapType) and edits.in_state(body, node):
         advice = "declare it as `dict[..., ...]`, or store None"
         body.fail(Code.TYPE, "a Map has every key: none can be removed", node, advice)
     return dicts.type_of(as_dict(body, whole, node))
@@ -101,6 +98,7 @@ def _pop(body: Body, whole: Expr, receiver: ast.expr, node: ast.Call) -> tuple[l
     if len(node.args) not in (1, 2) or node.keywords:
         body.fail(Code.CALL, "pop() of a dict takes a key, and perhaps a default", node)
     entry = written("D[K]", node, D=receiver, K=node.args[0])
+    defaults = [dict_making.value_for(body, one, kind.value) for one in node.args[1:]]
     if node.args[1:]:
         read = written("D.get(K, V)", node, D=receiver, K=node.args[0], V=node.args[1])
         value = expression(body, read)
@@ -111,10 +109,10 @@ def _pop(body: Body, whole: Expr, receiver: ast.expr, node: ast.Call) -> tuple[l
         value = dicts.item(plain, key, label_of(whole), body.span(node))
     out: list[Stmt] = []
     taken = bind_local(body, "taken", value, out, node)
-    out += _put(body, entry, dicts.absent(kind.value), node)
-    if not any(isinstance(part, ast.Name | ast.Attribute) for part in node.args[1:]):
-        body.unit.aliases.pop(taken.name, None)
-    body.unit.stale.pop(taken.name, None)
+    out += edits.store(body, entry, dicts.absent(kind.value), node)
+    if all(aliases.is_new(body.unit, one) for one in defaults):
+        aliases.note_taken(body.unit, taken, whole)
+        body.unit.stale.pop(taken.name, None)
     return out, taken
 
 
@@ -126,14 +124,13 @@ def _update(body: Body, whole: Expr, receiver: ast.expr, name: str, node: ast.Ca
     out = eager.evaluated(body, [expression(body, receiver)])
     if is_blank(other.type):
         return out
-    local = body.names[written("_other", node).id] = bind_local(body, "other", other, out, node)
-    if not position_of(receiver).root.isidentifier():  # The state takes copies.
-        body.unit.aliases.pop(local.name, None)
-    template = f"for _key, _value in _other.items(): D[_key] {sign}= _value"
-    return [*out, *statements.block(body, [written(template, node, D=receiver)], None)[0]]
-
-
-def _put(body: Body, target: ast.expr, value: Expr, node: ast.expr) -> list[Stmt]:
-    where = places.place(body, target)
-    places.changed(body, where, node, in_place=True)
-    return [places.assign(body, where, value, node)]
+    local = bind_local(body, "other", other, out, node)
+    if edits.in_state(body, receiver):  # The state takes copies.
+        body.unit.aliases[local.name] = frozenset()
+    template = f"for _key, _value in O.items(): D[_key] {sign}= _value"
+    return [
+        *out,
+        *statements.block(
+            body, [written(template, node, D=receiver, O=lowering.named(body, local, node))], None
+        )[0],
+    ]

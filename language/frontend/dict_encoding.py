@@ -52,7 +52,7 @@ from ..ir.walk import mapped
 from . import construct, dict_defaults, dict_loops, tuples
 from .context import Body
 from .initial import plain_value
-from .typing_rules import join
+from .typing_rules import is_blank, join
 
 N = TypeVar("N")
 
@@ -284,6 +284,8 @@ class _Encoder:
             bounded = self.convert(size, IntType(0, dicts.most_keys(kind)), label)
             return self.let((bounded,), lambda _: made)
 
+        if dicts.is_absent(value) and kind.capacity == 0:
+            return whole
         if dicts.is_absent(value) and not is_subtype(key.type, kind.key):
             return self.let((whole, key), removed)
         key = self.convert(key, kind.key, f"a key of {label}")
@@ -335,8 +337,10 @@ class _Encoder:
                 args = tuple(self.convert(part, kind, label) for part, (_, kind) in pairs)
                 return Apply(target, Op.RECORD, args, span=self.span)
             case _, SetType(wanted) | SeqType(wanted):
-                binder, element = self.each("element", value)
                 start = Apply(target, Op.SET if isinstance(target, SetType) else Op.SEQ)
+                if is_blank(value.type):
+                    return start
+                binder, element = self.each("element", value)
                 new = self.convert(element, wanted, label)
                 return self.folded(start, binder, lambda old: self.added(old, new, label))
         return Apply(target, Op.NARROW, (value,), span=self.span)

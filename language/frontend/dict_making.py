@@ -16,13 +16,23 @@ from ..dict_annotations import as_initial, family_of, growing
 from ..ir import dicts
 from ..ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
 from ..ir.room import exceeds, is_open
-from ..ir.types import INT, DictType, MapType, OptionType, Type, cardinality
-from . import comprehensions, construct, eager, expressions, fields, initial, tables
-from .aliases import may_be_live, variables_shared
+from ..ir.types import INT, DictType, IntType, MapType, OptionType, Type, cardinality, is_subtype
+from . import (
+    aliases,
+    comprehensions,
+    construct,
+    eager,
+    expressions,
+    fields,
+    initial,
+    streams,
+    tables,
+)
+from .aliases import may_be_live
 from .context import Body
 from .dict_reads import after, as_dict, held, is_blank, key_for, of_family, written
 from .scopes import assigned_names
-from .typing_rules import describe, join
+from .typing_rules import BLANK_LIST, BLANK_SET, describe, join
 
 
 def _hint(expected: Type | None) -> DictType | None:
@@ -52,12 +62,21 @@ def widened(body: Body, kind: DictType, key: Type, value: Type, node: ast.expr) 
 
 def with_item(body: Body, whole: Expr, key: Expr, value: Expr, node: ast.expr) -> Expr:
     """A dict outside the state with one key set, in a type that holds it."""
-    if dicts.is_absent(value):
-        return dicts.stored(whole, key, value, body.span(node))
     kind = widened(body, dicts.type_of(whole), key.type, value.type, node)
     whole = expressions.coerce(body, whole, kind, node)
     value = expressions.coerce(body, value, kind.value, node)
     return dicts.stored(whole, key, value, body.span(node))
+
+
+def with_entry(body: Body, whole: Expr, index: ast.expr, value: Expr) -> Expr:
+    """A local dict after `d[index] = value`. Its ints are wide, as they often count."""
+    whole = as_dict(body, whole, index)
+    key = key_for(body, dicts.type_of(whole), index)
+    if dicts.is_absent(value):
+        return dicts.stored(whole, key, value, body.span(index))
+    if isinstance(value.type, IntType) and not is_subtype(value.type, dicts.type_of(whole).value):
+        value = expressions.coerce(body, value, INT, index)
+    return with_item(body, whole, key, value, index)
 
 
 def display(body: Body, node: ast.Dict, expected: Type | None) -> Expr:
@@ -103,8 +122,8 @@ def gathered(
     if value is None:
         count = dicts.item(result, key, "", span)
         value = construct.arithmetic(Op.ADD, [count, construct.integer(1)], span)
-    if shared := variables_shared(body.unit, start) | variables_shared(body.unit, value):
-        body.unit.aliases[result.name] = shared
+    gains = aliases.as_element(aliases.facts_of(body.unit, value))
+    body.unit.aliases[result.name] = aliases.elements_of(body.unit, start) | gains
     value = expressions.coerce(body, value, kind.value, node)
     step: Stmt = Bind(result.name, kind, dicts.stored(result, key, value, span), span)
     for binder in reversed(binders):
@@ -196,7 +215,7 @@ def called(body: Body, function: Any, node: ast.Call, expected: Type | None) -> 
 def _mapping(body: Body, node: ast.expr, expected: Type | None) -> Expr | None:
     """An argument that is a dict or a map; None for any other collection."""
     lazy = isinstance(node, ast.Call) and getattr(node.func, "attr", "") in ("values", "items")
-    if lazy or isinstance(node, ast.GeneratorExp):
+    if lazy or streams.is_lazy(body, node):
         return None
     found = expressions.narrowed(body, node, expressions.translate(body, node, expected))
     return as_dict(body, found, node) if isinstance(found.type, DictType | MapType) else None
@@ -266,6 +285,8 @@ def _with_default(
         value: Type = INT
     elif not is_blank(kind):
         value = kind.value
+    elif default in ([], set()):
+        value = BLANK_LIST if default == [] else BLANK_SET
     elif default is None or (isinstance(default, tables.COLLECTIONS) and not default):
         advice = f"say its type: `d: dict[Node, {type(default).__name__}[int]] = ...`"
         body.fail(Code.TYPE, "a defaultdict of what?", node, advice)

@@ -12,11 +12,13 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from ..diagnostics import Code
+from ..ir import dicts
 from ..ir.nodes import Apply, Assign, Expr, If, Local, Op, Stmt
-from ..ir.types import MapType, RecordType, SeqType, SetType, Type, is_mutable
+from ..ir.types import DictType, MapType, RecordType, SeqType, SetType, Type, is_mutable
 from . import (
     aliases,
     collection_methods,
+    dict_making,
     expressions,
     fields,
     links,
@@ -26,6 +28,7 @@ from . import (
     sequencing,
     slices,
     statements,
+    tables,
 )
 from .aliases import GROWS, RESIZES
 from .context import Body, SpecObject
@@ -88,6 +91,7 @@ def valued(
     """Translate a method that changes a collection and has a value, such as `pop`."""
     if not isinstance(node.func, ast.Attribute) or node.func.attr not in CHANGING:
         return plain(body, node)
+    tables.refuse_change(body, node.func.value)
     at = links.followed(body, node.func.value)
     call = sequencing.edited(node, func=sequencing.edited(node.func, value=at))
     if isinstance(root := links.root_of(at), ast.IfExp):
@@ -111,7 +115,7 @@ def valued(
 def _is_value(body: Body, node: ast.expr) -> bool:
     match node:
         case ast.Name():
-            return isinstance(body.names.get(node.id), Expr)
+            return isinstance(body.names.get(node.id), Expr) or tables.named(body, node) is not None
         case ast.Call(func=ast.Name(id="super")):
             return False
     return True
@@ -132,6 +136,7 @@ def in_state(body: Body, node: ast.expr) -> bool:
 
 def _through(body: Body, path: ast.expr, make: Callable[[ast.expr], list[Stmt]]) -> list[Stmt]:
     """Make a change at the place that a path stands for, or at either of two."""
+    tables.refuse_change(body, path)
     path = links.followed(body, path)
     root = links.root_of(path)
     if not isinstance(root, ast.IfExp):
@@ -165,7 +170,7 @@ def _assign(body: Body, node: ast.Assign, target: ast.expr, plain: Plain) -> lis
         return assigned(body, target, value, node.value)
     if isinstance(target, ast.Subscript) and not in_state(body, target):
         outer = _read(body, target.value).type
-        if isinstance(outer, SeqType | MapType):
+        if isinstance(outer, SeqType | MapType | DictType):
             hint = outer.element if isinstance(outer, SeqType) else outer.value
             value = collection_methods.item(body, node.value, hint)
             return assigned(body, target, value, node.value)
@@ -339,6 +344,8 @@ def _with_part(block: lowering.Block, target: ast.Subscript | ast.Attribute, par
             ordering.require_fixed(body, whole, target.value)
             at = expressions.int_expression(body, index)
             return slices.with_item(block, block.let(whole), at, part)
+        case ast.Subscript(slice=index), _ if isinstance(kind, DictType) or dicts.is_absent(part):
+            return dict_making.with_entry(body, whole, index, part)
         case ast.Subscript(slice=index), MapType(key, value):
             kind = replace(kind, value=join(value, part.type) or value)
             at = expressions.expression(body, index, key)

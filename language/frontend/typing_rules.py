@@ -46,6 +46,8 @@ def has_blank(kind: Type) -> bool:
     """True if a type is blank, or has a blank part."""
     if isinstance(kind, IntType | UnionType) or (type(kind) is RecordType and kind.name != "tuple"):
         return False
+    if isinstance(kind, DictType):
+        return kind.capacity == 0 or has_blank(kind.value)
     return is_blank(kind) or any(map(has_blank, inner_types(kind)))
 
 
