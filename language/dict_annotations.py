@@ -7,7 +7,7 @@ from collections import Counter, abc, defaultdict
 from dataclasses import replace
 from typing import Any
 
-from . import annotations
+from . import annotations as resolving
 from .adopt import Each, Empty
 from .ir.dicts import dict_of, has_slots
 from .ir.room import parts
@@ -17,7 +17,7 @@ ORIGINS = (dict, defaultdict, Counter, abc.Mapping, abc.MutableMapping)
 
 
 def resolved(
-    resolver: annotations.Resolver, annotation: Any, capacity: int | None, *, hint: bool
+    resolver: resolving.Resolver, annotation: Any, capacity: int | None, *, hint: bool
 ) -> DictType:
     """The type of a dict annotation. A mere hint leaves the family to the value."""
     origin, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
@@ -25,12 +25,12 @@ def resolved(
     if len(arguments) != 2:
         advice = f"write {origin.__name__}[Node{'' if origin is Counter else ', int'}], say"
         message = f"{origin.__name__} needs the types of its contents"
-        raise annotations.AnnotationError(message, advice)
+        raise resolving.AnnotationError(message, advice)
     key, value = map(resolver.resolve, arguments)
     if any(isinstance(part, DictType | BagType) for part in parts(key)):
-        raise annotations.AnnotationError("a dict or Bag as a key", "write a tuple or a frozenset")
+        raise resolving.AnnotationError("a dict or Bag as a key", "write a tuple or a frozenset")
     if any(isinstance(part, BagType) for part in parts(value)):
-        raise annotations.AnnotationError("a Bag inside a dict", "write Map[..., Bag[...]]")
+        raise resolving.AnnotationError("a Bag inside a dict", "write Map[..., Bag[...]]")
     kind = growing(resolver, key, value)
     if capacity is not None and capacity < cardinality(key):
         kind = dict_of(key, value, capacity)
@@ -39,7 +39,7 @@ def resolved(
     return replace(kind, spelled=origin.__name__)
 
 
-def growing(resolver: annotations.Resolver, key: Type, value: Type) -> DictType:
+def growing(resolver: resolving.Resolver, key: Type, value: Type) -> DictType:
     """The type of a dict that has no declared bound."""
     resolver.features.add("dict")
     room = None if has_slots(key) else resolver.room("dict", tuple_of((key, value)))
@@ -60,10 +60,10 @@ def family_of(value: object) -> tuple[str, Any]:
     try:
         default, again = value.default_factory(), value.default_factory()
     except Exception as error:  # noqa: BLE001 - whatever the factory raises
-        raise annotations.AnnotationError(f"the default cannot be made: {error}") from None
+        raise resolving.AnnotationError(f"the default cannot be made: {error}") from None
     if default != again:
         message = "the default of this defaultdict differs from call to call"
-        raise annotations.AnnotationError(message, "write `d.setdefault(key, value)` on a dict")
+        raise resolving.AnnotationError(message, "write `d.setdefault(key, value)` on a dict")
     return "defaultdict", default
 
 

@@ -85,7 +85,7 @@ class SparseDict(FrozenDict):
     __slots__ = ()
 
     def _decoded(self, held: Value) -> Iterable[tuple[Any, Any]]:
-        return iter(held)
+        return list(held)
 
     def _encoded(self) -> Value:
         return frozenset(Row(key, value) for key, value in self._items.items())

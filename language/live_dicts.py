@@ -114,7 +114,7 @@ class Dict(Live, MutableMapping[Any, Any]):
         """The value of a key, or the default. Nothing is stored."""
         return self._items.get(freeze(key), default)
 
-    def pop(self, key: Any, *default: Any) -> Any:  # type: ignore[override]
+    def pop(self, key: Any, *default: Any) -> Any:
         """Remove a key and return its value. Without a default, an absent key is a trap."""
         return self._items.pop(freeze(key) if default else self._present(key), *default)
 
@@ -153,7 +153,7 @@ class Dict(Live, MutableMapping[Any, Any]):
     def __or__(self, other: Any) -> dict[Any, Any]:
         return self.copy() | dict(other)
 
-    def __ior__(self, other: Any) -> Self:  # type: ignore[misc]
+    def __ior__(self, other: Any) -> Self:
         self.update(other)
         return self
 

@@ -412,7 +412,7 @@ def is_range(body: Body, node: ast.expr) -> bool:
 
 def require_hashable(body: Body, node: ast.expr) -> None:
     """Refuse an element of a display that is a set or list of Python's, which no set can hold."""
-    if _builtin(body, node, (ast.Set, ast.SetComp, ast.List), frozenset()):
+    if _builtin(body, node, (ast.Set, ast.SetComp, ast.List, ast.Dict, ast.DictComp), frozenset()):
         advice = "write `Set(...)`, or `Seq(...)` of a list"
         message = "CPython cannot hold this in a set"
         body.fail(Code.TYPE, message, node, advice)

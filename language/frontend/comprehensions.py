@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import contextlib
 from collections.abc import Iterator
+from dataclasses import replace
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op
@@ -21,6 +22,7 @@ from ..ir.types import (
     SeqType,
     SetType,
     Type,
+    cardinality,
 )
 from . import (
     aliases,
@@ -234,6 +236,16 @@ def set_comprehension(
     return Comprehension(SetType(value.type), Fold.SET, binders, value, span=body.span(node))
 
 
+def _covers(source: Expr, kind: Type) -> bool:
+    """True for a constant range or sequence that has every value of a type."""
+    if not (isinstance(source, Apply) and all(isinstance(arg, Const) for arg in source.args)):
+        return False
+    if source.op is Op.RANGE and isinstance(kind, IntType):
+        return source.args == (construct.integer(kind.low), construct.integer(kind.high + 1))
+    listed = source.op is Op.SEQ and element_type(source) == kind
+    return listed and len(set(source.args)) == cardinality(kind)
+
+
 def dict_comprehension(body: Body, node: ast.DictComp, expected: Type | None) -> Expr:
     """{k: f(k) for k in nodes}: a map if it runs over all keys, else a dict."""
     from . import dict_making
@@ -244,6 +256,9 @@ def dict_comprehension(body: Body, node: ast.DictComp, expected: Type | None) ->
         whole = len(binders) == 1 and binders[0].condition is None
         binder = binders[0]
         key = expression(body, node.key)
+        if isinstance(expected, MapType) and _covers(binder.source, expected.key):
+            binder = replace(binder, source=construct.domain(binder.type))
+            binders = (binder, *binders[1:])
         domain = isinstance(binder.source, Apply) and binder.source.op is Op.DOMAIN
         total = whole and domain and key == Local(binder.type, binder.name)
         if not (total or isinstance(expected, MapType)):

@@ -37,7 +37,7 @@ from ..ir.nodes import (
     Var,
 )
 from ..ir.room import parts
-from ..ir.types import BOOL, DictType, SeqType, Type
+from ..ir.types import BOOL, DictType, SeqType, Type, is_subtype
 from ..ir.walk import children, locals_bound, parts_of, rewritten, statements_of
 from . import construct
 from .context import Body
@@ -213,7 +213,7 @@ class _Insertions:
         inner: Expr = expr
         while isinstance(inner, Apply) and inner.op is Op.GET:
             value, inner = dicts.stored(inner.args[0], inner.args[1], value), inner.args[0]
-        if inner is not root:
+        if inner is not root or not is_subtype(steps[-1].type, dicts.type_of(expr.args[0]).key):
             self.refuse("this one is inside another value", expr.span)
         return [Bind(name, root.type, value, expr.span)]
 

@@ -15,10 +15,10 @@ from functools import lru_cache
 from ..diagnostics import Code
 from ..ir import dicts
 from ..ir.definedness import reads
-from ..ir.nodes import Apply, Assign, Bind, Const, Expr, For, Key, Local, Mutate, Op, Stmt
+from ..ir.nodes import Apply, Assign, Bind, Const, Expr, For, Key, Local, Mutate, Op, Stmt, Var
 from ..ir.types import DictType, RecordType, strings
 from ..ir.walk import find, locals_bound, statements_of
-from . import dict_changes, tables
+from . import aliases, dict_changes, tables
 from .context import Body, Walked
 from .dict_reads import VIEWS, written
 
@@ -40,9 +40,19 @@ def by_key(body: Body, node: ast.For) -> ast.For:
     values, live = view in ("values", "items"), live and isinstance(whole.type, DictType)
     if values or live:
         body.shape.resolver.features.add("dict")
-        walked = Walked(whole, ast.unparse(source), values, live)
-        body.unit.walked.setdefault(body.span(node), []).append(walked)
+        walked = (Walked(one, ast.unparse(source), values, live) for one in _owners(body, whole))
+        body.unit.walked.setdefault(body.span(node), []).extend(walked)
     return _rewritten(node, source, view)
+
+
+def _owners(body: Body, whole: Expr) -> list[Expr]:
+    """The paths through which a dict can be changed."""
+    path = aliases.path_of(body.unit, whole) or whole
+    root = path_of(path)[0]
+    if isinstance(root, Var) or aliases.SAME not in aliases.facts_of(body.unit, root):
+        return [whole, path]
+    shared = aliases.variables_shared(body.unit, whole) & set(body.shape.variables)
+    return [whole, *(Var(body.shape.variables[name].type, name) for name in sorted(shared))]
 
 
 @lru_cache(maxsize=1024)

@@ -55,7 +55,10 @@ def widened(body: Body, kind: DictType, key: Type, value: Type, node: ast.expr) 
     found = join(kind, replace(more, family=kind.family, default=kind.default))
     if not isinstance(found, DictType):
         message = f"{describe(kind)} cannot hold {describe(key)}: {describe(value)}"
-        body.fail(Code.TYPE, message, node, "say its type: `d: dict[Node, int | None] = {}`")
+        advice = "values of several types belong in a dataclass or a TypedDict"
+        if isinstance(kind.value, OptionType) or isinstance(value, OptionType):
+            advice = "say its type where it is first set: `d: dict[Node, int | None] = {}`"
+        body.fail(Code.TYPE, message, node, advice)
     more = growing(body.shape.resolver, found.key, found.value)
     return replace(more, family=kind.family, default=kind.default)
 

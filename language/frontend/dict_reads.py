@@ -13,6 +13,7 @@ from ..ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.room import parts
 from ..ir.types import BOOL, DictType, MapType, OptionType, Type, is_subtype
 from . import construct, eager, expressions, inlining
+from .aliases import FROZEN, facts_of
 from .context import Body
 from .typing_rules import describe, join
 
@@ -67,7 +68,8 @@ def key_for(body: Body, kind: DictType | MapType, node: ast.expr) -> Expr:
         )
     hint = None if is_blank(kind) else kind.key
     key = expressions.narrowed(body, node, expressions.translate(body, node, hint))
-    if isinstance(key.type, DictType) or getattr(key.type, "spelled", "") in ("list", "set"):
+    mutable = getattr(key.type, "spelled", "") in ("list", "set")
+    if isinstance(key.type, DictType) or (mutable and FROZEN not in facts_of(body.unit, key)):
         advice = "write `tuple(...)` of a list, or `frozenset(...)` of a set"
         body.fail(Code.TYPE, "a list, set or dict cannot be a key", node, advice)
     if hint is not None and join(key.type, hint) is None:
@@ -85,6 +87,10 @@ def item(body: Body, whole: Expr, node: ast.Subscript) -> Expr:
     key = key_for(body, kind, node.slice)
     if getattr(node, "present", False):
         return dicts.known(whole, key)
+    if kind.family == "defaultdict" and isinstance(whole, Local) and whole.name in body.unit.types:
+        from .dict_making import widened
+
+        body.unit.store(whole.name, widened(body, kind, key.type, kind.value, node))  # It inserts.
     return dicts.item(whole, key, expressions.label_of(whole), body.span(node))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterable
 
-from ..ir.dicts import is_item
+from ..ir.dicts import is_needed
 from ..ir.nodes import Apply, Bind, Do, Expr, Op, Stmt
 from ..ir.walk import locals_bound, parts_of
 from .context import Body
@@ -19,7 +19,7 @@ def evaluated(body: Body, operands: Iterable[Expr]) -> list[Stmt]:
         Bind(body.unit.fresh("operand"), one.type, one, one.span)
         for one in operands
         if any(
-            isinstance(part, Apply) and (part.op in _FAILING or is_item(part))
+            isinstance(part, Apply) and (part.op in _FAILING or is_needed(part))
             for part in parts_of(one)
         )
     ]

@@ -301,6 +301,8 @@ def store(
     local = links.require_own(body, root, max(0, len(at) - 2))
     if gains is None:
         gains = aliases.facts_of(unit, value) - aliases.itself(local.name)
+    elif aliases.LOCAL + local.name in gains:  # One of its own parts may now be there twice.
+        gains |= {aliases.UNKNOWN}
     block = lowering.Block(body, node)
     while isinstance(target, ast.Subscript | ast.Attribute):
         ordering.require_fixed(body, value, node)

@@ -12,7 +12,7 @@ from functools import lru_cache
 from typing import Any
 
 from ..diagnostics import Code
-from ..ir.dicts import is_item
+from ..ir.dicts import is_needed
 from ..ir.drawing import parameter_of
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import ANY_INT, BOOL, OptionType, Type
@@ -205,7 +205,7 @@ def _is_domain(expr: Expr) -> bool:
 def _is_path(expr: Expr) -> bool:
     """True if an expression is cheap enough to evaluate at each use."""
     while isinstance(expr, Apply) and expr.op in (Op.GET, Op.FIELD, Op.NARROW, Op.COERCE):
-        if is_item(expr) or any(not isinstance(arg, Const | Local) for arg in expr.args[1:]):
+        if is_needed(expr) or any(not isinstance(arg, Const | Local) for arg in expr.args[1:]):
             return False
         expr = expr.args[0]
     return isinstance(expr, Var | Local | Const)

@@ -46,6 +46,7 @@ from . import (
     ordering,
     ranges,
     refusals,
+    tables,
     texts,
     tuples,
 )
@@ -158,7 +159,7 @@ def _comparison(
 ) -> Expr:
     identity = isinstance(operator, ast.Is | ast.IsNot)
     for operand in () if isinstance(operator, ast.In | ast.NotIn) else (left, right):
-        if is_range(body, operand):
+        if is_range(body, operand) or isinstance(tables.named(body, operand), range):
             body.fail(Code.TYPE, "a range does not compare as a set", operand, "write `Set(...)`")
     match operator:
         case ast.Is() | ast.Eq():

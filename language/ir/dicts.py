@@ -137,6 +137,11 @@ def is_item(expr: object, family: str = "dict") -> bool:
     return isinstance(kind, DictType) and kind.family == family
 
 
+def is_needed(expr: object) -> bool:
+    """True for a read that must happen even if its value is unused: it may trap, or insert."""
+    return is_item(expr) or is_item(expr, "defaultdict")
+
+
 def owner_of(source: Expr) -> Expr | None:
     """The dict of which an expression is the `keys`."""
     match source:

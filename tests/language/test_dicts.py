@@ -129,6 +129,12 @@ t = {n: 0 for n in $nodes}\nfor n in $nodes: del t[n]\n=> len(t)
 => $total.get(9, 5) + $total.get(1) + (4 in $total) + (0 in $total); $e = dict($total)
 for k, v in $total.items(): $total[k] = k * v
 $total.update($d)
+$total = {k: k for k in range(4)}
+t = {}; t[1] = {}; t[1][2] = 3; $deep = t
+t = {frozenset({1}): 2}; => t[frozenset($sets[1] - {3} | {1})]
+t: dict[int, int] = Counter(); t[3] += 1; => t[2] + len(t)
+t = defaultdict(int); u = t[500]; => len(t)
+t = $votes[1]; t.add(1)\nif $votes[2]: pass
 => IDS[$out] + IDS.get(7, 10) + (500 in IDS) + len(IDS) + SQUARES[$out + 30]
 => IDS[$out + 1]
 for k, v in IDS.items(): => $out * 10 + k + v
@@ -169,7 +175,7 @@ def frozen(value: Any) -> Any:
 
 @pytest.mark.parametrize("body", BODIES.strip().splitlines())
 def test_both_encodings_compute_what_python_does(body: str) -> None:
-    for key in ("Small", "int"):
+    for key in ("Small", "int") if any(f"${name}" in body for name in VARIABLES) else ("int",):
         made = instance(body, key)
         assert not verify(made.ir)
         for semantics in (made.reference(), made.evaluator()):
