@@ -82,6 +82,8 @@ class _Encoder:
         self.literals: dict[int, tuple[Expr, list[tuple[Expr, Expr]]]] = {}  # by identity
 
     def visit(self, node: Any) -> Any:
+        if isinstance(node, Comprehension) and node.fold is not Fold.MAP:
+            node = mapped(node, _over_slots)
         old, node = node, mapped(node, self.visit)
         self.span = getattr(node, "span", None) or self.span
         if isinstance(node, Assign | Mutate):
@@ -357,6 +359,17 @@ class _Encoder:
             slots = Comprehension(held, Fold.MAP, (binder,), self.filled(kind, item))
             return Apply(kind, Op.RECORD, (slots,), span=self.span)
         return self.folded(self.empty(kind), binder, lambda old: self.stored(old, key, item, label))
+
+
+def _over_slots(node: Any) -> Any:
+    """A binder over the keys of a dict as one over its slots, which builds no set."""
+    whole = dicts.owner_of(node.source) if isinstance(node, Binder) else None
+    if not isinstance(whole, Var | Local) or dicts.type_of(whole).capacity is not None:
+        return node
+    tests = [dicts.has(whole, Local(node.type, node.name)), node.condition or construct.truth(True)]
+    return Binder(
+        node.name, node.type, construct.domain(node.type), construct.junction(Op.AND, tests)
+    )
 
 
 def _is_sparse(kind: Type) -> bool:
