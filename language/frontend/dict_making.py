@@ -16,7 +16,10 @@ from ..dict_annotations import as_initial, family_of, growing
 from ..ir import dicts
 from ..ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
 from ..ir.room import exceeds, is_open
+from ..ir.rounds import is_key_of
+from ..ir.traps import TIE
 from ..ir.types import INT, DictType, IntType, MapType, OptionType, Type, cardinality, is_subtype
+from ..ir.walk import locals_read
 from . import (
     aliases,
     comprehensions,
@@ -25,8 +28,11 @@ from . import (
     expressions,
     fields,
     initial,
+    lowering,
+    ordering,
     streams,
     tables,
+    tuples,
 )
 from .aliases import may_be_live
 from .context import Body
@@ -142,7 +148,16 @@ def comprehended(
     """A dict comprehension that may leave keys out. Its names are bound."""
     hint = _hint(expected)
     value = value_for(body, node.value, None if hint is None else hint.value)
-    return gathered(body, _empty(body, expected), binders, key, value, node)
+    block = lowering.Block(body, node)
+    loose = (one for one in binders if ordering.is_loose(body.unit, one.source))
+    varies = locals_read(value) & {one.name for one in binders}
+    if varies and not all(is_key_of(key, Local(one.type, one.name)) for one in loose):
+        # The last value of a key wins, and a set has no last element.
+        sizes = (
+            construct.size(block.gathered(binders, one)) for one in (tuples.make([key, value]), key)
+        )
+        block.require(lowering.calculated(Op.LE, *sizes), f"{TIE}dict")
+    return block.done(gathered(body, _empty(body, expected), binders, key, value, node))
 
 
 def merged(body: Body, left: Expr, right: Expr, node: ast.expr) -> Expr:

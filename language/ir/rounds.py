@@ -37,7 +37,7 @@ from .nodes import (
     Stmt,
     Var,
 )
-from .types import ANY_INT, BagType, IntType, SeqType, SetType, Type
+from .types import ANY_INT, INT, BagType, IntType, SeqType, SetType, Type
 from .walk import conjuncts, locals_bound, parts_of, state_written
 
 Keys = tuple[Expr, ...]
@@ -144,7 +144,7 @@ class Rounds:
         keys = [*(keys for keys, _ in touched.reads), *(write.keys for write in touched.writes)]
         depth = min(map(len, keys))
         return any(
-            _is_key_of(keys[0][i], self.element) and all(one[i] == keys[0][i] for one in keys)
+            is_key_of(keys[0][i], self.element) and all(one[i] == keys[0][i] for one in keys)
             for i in range(depth)
         )
 
@@ -322,7 +322,7 @@ class Rounds:
         """A value is stored: a new one, or the old one with something more."""
         bare, bounded = value, False
         while isinstance(bare, Apply) and bare.op is Op.COERCE:
-            bounded = bounded or bare.type != ANY_INT
+            bounded = bounded or bare.type not in (ANY_INT, INT)
             bare = bare.args[0]
         if not self._is_sure(value, known):
             self._fails.append(span)
@@ -532,11 +532,14 @@ def _keys(place: Path) -> list[Expr]:
     return [step.key for step in place.steps if isinstance(step, Key)]
 
 
-def _is_key_of(key: Expr, element: Expr) -> bool:
-    """True if a key differs between elements: it is the element, or a tuple that has it."""
+def is_key_of(key: Expr, element: Expr) -> bool:
+    """True if a key differs between elements: it is the element, or a tuple with all of it."""
     match key:
         case Apply(op=Op.COERCE | Op.RECORD, args=args):
-            return any(_is_key_of(arg, element) for arg in args)
+            fields = getattr(element.type, "fields", ())
+            if fields and all(Apply(k, Op.FIELD, (element,), name) in args for name, k in fields):
+                return True
+            return any(is_key_of(arg, element) for arg in args)
     return key == element
 
 

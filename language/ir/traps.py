@@ -36,6 +36,7 @@ TIE = "a tie in "
 _TIES = {
     "next": "take any of them with `choose(x for x in ... if ...)`, or the least with `min(...)`",
     "for": "take any of them with `choose(x for x in ... if ...)`, or loop over `sorted(...)`",
+    "dict": "give each key one value, or run over `sorted(...)`",
     "sorted": "break the tie in the key: `key=lambda x: (x.first, x.second)`",
 }
 _ANY_BEST = (

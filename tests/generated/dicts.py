@@ -49,7 +49,7 @@ KINDS = {
 """Declarations, each with statements and, after `?`, conditions. The first statement adds a key."""
 
 
-def dict_source(below: Below) -> str:
+def dict_source(below: Below, fuel: int = 25) -> str:
     """A module as from `wild_source`, with one more variable."""
     kind, key = list(KINDS)[max(0, below(len(KINDS) + 2) - 2)], list(KEYS)[below(len(KEYS))]
 
@@ -74,4 +74,4 @@ def dict_source(below: Below) -> str:
 
     nodes = "    nodes: Nodes\n"
     declared = f"{nodes}    table: {kind.replace('KEY', key)}\n"
-    return HEADER + wild_source(below, maker=WithDict).replace(nodes, declared)
+    return HEADER + wild_source(below, fuel, maker=WithDict).replace(nodes, declared)

@@ -11,6 +11,8 @@ from typing import Any
 
 import pytest
 
+from quorate.checkers.explorer import explore
+from quorate.checkers.result import Verdict
 from quorate.language import Instance
 from quorate.language.ir.verifier import verify
 from quorate.language.labels import Trap
@@ -182,3 +184,9 @@ def test_both_encodings_compute_what_python_does(body: str) -> None:
             (step,) = semantics.successors(*semantics.initial_states())
             found = None if isinstance(step.target, Trap) else list(step.target)
             assert found == by_python(made)
+
+
+def test_a_comprehension_whose_result_depends_on_the_order_is_an_error() -> None:
+    result = explore(instance("$e = {0: k for k in $d}", "Small"))
+    assert result.verdict is Verdict.ERROR
+    assert "give each key one value" in result.violations[0].message
