@@ -1,7 +1,7 @@
 """Known mistakes that stand beside a spec, in the subclass that its manifest names as `flawed`.
 
 The subclass's declarations always belong to the spec, so states have the same variables with and
-without flaws. Its methods take part only in an instance that switches a flaw on.
+without flaws. Its methods take part only in an instance that uses them: see `needs_flaws`.
 """
 
 from __future__ import annotations
@@ -12,11 +12,12 @@ import importlib.util
 import os
 import sys
 import traceback
+from collections.abc import Mapping
 from pathlib import Path
-from types import ModuleType
+from types import CodeType, FunctionType, ModuleType
 from typing import Any, TypeVar, cast
 
-from .declarations import mark_of
+from .declarations import FlawDeclaration, ParameterDeclaration, mark_of
 from .failures import FileError
 from .files import LARGEST_WRITTEN, read_text
 from .toml import toml_table
@@ -57,6 +58,43 @@ def _with_flaws(spec: type) -> type:
         return type(spec.__name__, bases, {**names, _COMBINED: True})
     except TypeError as error:
         raise FileError(f"{spec.__name__} cannot be combined with its flaws: {error}") from None
+
+
+def needs_flaws(spec: type, parameters: Mapping[str, Any]) -> bool:
+    """Return True if the methods of the classes of flaws take part in an instance.
+
+    They do if a switch or one of their parameters is set or redeclared, or if a subclass of the
+    correct spec calls a method that only they have.
+    """
+    combined = _with_flaws(spec)
+    for owner in combined.__mro__:
+        beside = owner not in spec.__mro__
+        for name, value in vars(owner).items():
+            if isinstance(value, FlawDeclaration):
+                off: object = False
+            elif beside and isinstance(value, ParameterDeclaration):
+                off = value.default
+            else:
+                continue
+            if type(getattr(combined, name)) is not type(value) or parameters.get(name, off) != off:
+                return True
+    return _calls_flaws(spec)
+
+
+@functools.lru_cache(maxsize=512)
+def _calls_flaws(spec: type) -> bool:
+    for base in spec.__mro__:
+        if flawed := _flawed_class(base):
+            added = {name for name in dir(flawed) if callable(getattr(flawed, name))} - {*dir(base)}
+            members = [m for one in {*spec.__mro__} - {*base.__mro__} for m in vars(one).values()]
+            if any(added & _names(m.__code__) for m in members if isinstance(m, FunctionType)):
+                return True
+    return False
+
+
+def _names(code: CodeType) -> set[str]:
+    inner = (_names(one) for one in code.co_consts if isinstance(one, CodeType))
+    return set(code.co_names).union(*inner)
 
 
 def _origin(owner: type) -> tuple[str | None, str]:

@@ -17,7 +17,7 @@ from .assumptions import Assumption, AssumptionError, require_assumptions, sente
 from .collections import Nodes, OrderedNodes
 from .declarations import FlawDeclaration, InitialValue, Mark, ParameterDeclaration, mark_of
 from .failures import UsageError
-from .flaws import with_flaws
+from .flaws import needs_flaws, with_flaws
 from .ir.nodes import Durability
 from .ir.types import Sort, Type
 from .values import Node, Universe
@@ -204,7 +204,7 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any]) -> Shape:
     attributes = attributes_of(spec)
     declared = [a for a in attributes if _is_parameter(a)]
     values = _bind(spec, declared, given)
-    if any(isinstance(a.value, FlawDeclaration) and values[a.name] for a in declared):
+    if needs_flaws(spec, values):
         spec = with_flaws(spec)
     errors = list(_overridden(spec))
     sorts, parameters = _node_sets(declared, values)

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from quorate.cli import registry
+from quorate.language.flaws import needs_flaws
 from quorate.tests.cli.specs import write
 
 SPEC = """
@@ -90,6 +91,36 @@ def test_flaws_work_alone_combined_and_below_a_layer(quorate):
 def test_a_check_without_flaws_runs_none_of_their_code(quorate):
     project(".", "super().limit()", "7")
     assert "3 distinct" in quorate("check", "counter").out
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "missing_vote = True",
+        "missing_vote: bool = True",
+        "missing_vote: ClassVar[bool] = True",
+        "missing_vote: bool = parameter(True)",
+        "def all_prepared(self) -> bool: return any(self.one_is_missing() for _ in self.rms)",
+    ],
+)
+def test_a_subclass_may_redeclare_a_switch_or_call_a_helper_of_the_flaws(quorate, body):
+    head = """
+from typing import ClassVar
+from quorate.language import *
+from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
+class Mine(TwoPhaseCommit):
+    """
+    write(Path(), "mine.py", head + body)
+    assert "violated: AC3" in quorate("check", "mine.py", "--set", "rms=2").out
+
+
+def test_a_parameter_of_the_flaws_is_not_ignored(quorate):
+    project(".", 'flaw("stops late")', "parameter(False)")
+    assert "4 distinct" in quorate("check", "counter", "--set", "late=true").out
+
+
+def test_no_built_in_spec_depends_on_its_flaws():
+    assert not [name for name in registry.manifests() if needs_flaws(registry.find(name).spec, {})]
 
 
 def test_two_folders_may_use_the_same_file_names(quorate):
