@@ -13,7 +13,8 @@ from typing import Any
 
 # All below `quorate`. A line has one of three forms:
 #   old.module = new.module          the module has moved as a whole
-#   old.module > one.module other    names that it no longer has are in these modules
+#   old.module > one.module other    names that it no longer has are in these modules;
+#                                    `other:A,B` limits `import *` to A and B
 #   old.module:Name = module:Name    a single name has moved or changed
 TABLE = """
 checkers.explorer.carried > checkers.explorer.control
@@ -72,10 +73,10 @@ implementations.adapters.two_phase_commit_backup = implementations.two_phase_com
 implementations.adapters.two_phase_commit_forgetting = implementations.two_phase_commit.adapters.forgetting
 implementations.adapters.two_phase_commit_forwarding = implementations.two_phase_commit.adapters.forwarding
 implementations.libraries.pysyncobj = implementations.pysyncobj.server
-implementations.multi_paxos.persistence > implementations.multi_paxos.records implementations.contract
-implementations.paxos.effects > implementations.contract
+implementations.multi_paxos.persistence > implementations.multi_paxos.records:load,persist implementations.contract:RecordLog
+implementations.paxos.effects > implementations.contract:Persist,Send
 implementations.paxos.errors = implementations.contract.errors
-implementations.paxos.persistence > implementations.paxos.records implementations.contract
+implementations.paxos.persistence > implementations.paxos.records:load,persist implementations.contract:RecordLog
 implementations.raft.checks:check = implementations.raft.rules:Rules.check_message
 implementations.raft.commitment:advance = implementations.raft.rules:Rules.advance_commit_index
 implementations.raft.commitment:apply_all = implementations.raft.rules:Rules.apply_all
@@ -89,7 +90,7 @@ implementations.raft.election:on_request_vote = implementations.raft.rules:Rules
 implementations.raft.election:on_request_vote_reply = implementations.raft.rules:Rules.on_request_vote_reply
 implementations.raft.election:on_timeout_now = implementations.raft.rules:Rules.on_timeout_now
 implementations.raft.election:time_out = implementations.raft.rules:Rules.on_election_timeout
-implementations.raft.errors > implementations.contract
+implementations.raft.errors > implementations.contract:DamagedRecordError,LocalError,ProtocolError,RemoteError
 implementations.raft.following:confirmed_round = implementations.raft.rules:Rules.confirmed_round
 implementations.raft.following:follow = implementations.raft.rules:Rules.follow
 implementations.raft.following:on_append_entries = implementations.raft.rules:Rules.on_append_entries
@@ -120,16 +121,16 @@ implementations.raft.snapshots:compact = implementations.raft.rules:Rules.compac
 implementations.raft.snapshots:on_install_snapshot = implementations.raft.rules:Rules.on_install_snapshot
 implementations.raft.transfer:begin = implementations.raft.rules:Rules.transfer_leadership
 implementations.raft.transfer:refuse_while_transferring = implementations.raft.rules:Rules.refuse_while_transferring
-implementations.three_phase_commit.messages > implementations.three_phase_commit
+implementations.three_phase_commit.messages > implementations.three_phase_commit:CommitError,RemoteError
 implementations.three_phase_commit.quorum:plain_rule = implementations.three_phase_commit.flaws:plain_rule
 implementations.three_phase_commit.quorum_messages:QuorumPersist = implementations.three_phase_commit:Persist
 implementations.three_phase_commit.quorum_messages:QuorumReceived = implementations.contract:Received
 implementations.three_phase_commit.quorum_messages:QuorumSend = implementations.contract:Send
-implementations.three_phase_commit.records > implementations.contract
+implementations.three_phase_commit.records > implementations.contract:RecordLog
 implementations.three_phase_commit.termination:rule = implementations.three_phase_commit.flaws:rule
-implementations.two_phase_commit.effects > implementations.contract
+implementations.two_phase_commit.effects > implementations.contract:Persist,Send
 implementations.two_phase_commit.errors = implementations.contract.errors
-implementations.two_phase_commit.persistence > implementations.two_phase_commit.records implementations.contract
+implementations.two_phase_commit.persistence > implementations.two_phase_commit.records:load,persist implementations.contract:RecordLog
 language.adopt:Place = language.adopt:Destination
 language.frontend.build:MAX_BINDINGS = language.frontend.build:MOST_TRIED
 language.frontend.scopes:written_variables = language.ir.walk:state_written
@@ -176,19 +177,34 @@ reports.judged:Place = reports.judged:SourceLine
 _ROWS = [line.split() for line in TABLE.strip().splitlines()]
 _MOVED = {f"quorate.{old}": f"quorate.{new[0]}" for old, sign, *new in _ROWS if sign == "="}
 _SPLIT = [
-    (f"quorate.{old}", f"quorate.{one}") for old, sign, *new in _ROWS if sign == ">" for one in new
+    (f"quorate.{old}", *f"quorate.{one}".partition(":")[::2])
+    for old, sign, *new in _ROWS
+    if sign == ">"
+    for one in new
 ]
 _CHANGED = {f"quorate.{old.partition(':')[0]}" for old, *_ in _ROWS}
 _PARENTS = {name.rpartition(".")[0] for name in _CHANGED}
+
+
+def _exported(module: ModuleType) -> list[str]:
+    """List the names for `import *`, which does not see those that `__getattr__` supplies."""
+    prefix = f"{module.__name__}:"
+    names = {*vars(module), *(old.removeprefix(prefix) for old in _MOVED if old.startswith(prefix))}
+    for old, new, listed in _SPLIT:
+        if old == module.__name__:
+            names.update(listed.split(",") if listed else vars(importlib.import_module(new)))
+    return sorted(name for name in names if not name.startswith("_"))
 
 
 def _add_old_names(module: ModuleType) -> None:
     own = vars(module).get("__getattr__")
 
     def find(name: str) -> Any:
+        if name == "__all__":
+            return _exported(module)
         if (key := f"{module.__name__}:{name}") in _MOVED:
             return pkgutil.resolve_name(_MOVED[key])
-        for old, new in _SPLIT:
+        for old, new, _ in _SPLIT:
             wanted = old == module.__name__ and not name.startswith("__")
             if wanted and name in (names := vars(importlib.import_module(new))):
                 return names[name]
@@ -214,6 +230,7 @@ class _Gone(Loader):
         if module.__name__ in _MOVED:
             sys.modules[module.__name__] = importlib.import_module(_MOVED[module.__name__])
         else:
+            module.__file__ = None
             _add_old_names(module)
 
 

@@ -43,3 +43,24 @@ def test_an_old_path_leads_to_the_same_object():
     assert pickle.loads(b"cquorate.models.raft_prevote.spec\nRaftPreVote\n.") is model.spec
     raft = registry.find("raft")
     assert raft.adapter("quorate.implementations.adapters.raft:adapter") is raft.adapter("raft")
+
+
+def test_a_star_import_of_a_model_or_core_has_its_old_names():
+    for place, *entries in listed("names.txt"):
+        if place.startswith(("models.", "implementations.")):
+            found = {}
+            exec(f"from quorate.{place} import *", found)
+            public = "__all__" in vars(importlib.import_module(f"quorate.{place}"))
+            names = {one.lstrip("*") for one in entries if one.startswith("*") or not public}
+            assert set(filter(str.isidentifier, names)) <= found.keys(), place
+
+
+def test_a_star_import_hides_no_event_of_the_protocol():
+    found = {}
+    for module in ("events", "effects", "persistence"):
+        exec(f"from quorate.implementations.paxos.{module} import *", found)
+    assert found["TimedOut"](instance="one").instance == "one"
+
+
+def test_a_spec_is_found_in_a_module_that_has_no_file_now():
+    assert registry.find("quorate.models.three_phase_commit_quorum.sites:QuorumCommit").parameters
