@@ -50,7 +50,7 @@ def select(
     family = [model, *_layers(model)] if missing else [model]
     # An unknown name is left to `settle`, which suggests the options of the best layer.
     layer = _smallest(family, [n for n in missing if any(_has(one, n) for one in family)])
-    named = None
+    named, narrowed = None, bool(properties)
     if layer is not model and any(one.name == instance for one in model.instances):
         named, instance = model.instance(str(instance)), None
         flaws = [*named.flaws, *flaws]
@@ -73,6 +73,8 @@ def select(
     note += f"; bounds of {settings.bounds}" if settings.bounds else ""
     note += f"; also set: {' '.join(assignments(added))}" if added else ""
     say(f"note: {note}")
+    if not narrowed and (lacking := _lacking(model, layer, named)):
+        say(f"note: not checked, as {layer.name} lacks them: {', '.join(lacking)}")
     return layer, settings
 
 
@@ -133,6 +135,13 @@ def _lasting(layer: Model, entry: InstanceEntry) -> list[str]:
     """The properties of a base model's instance that still apply with other options."""
     known = [name for name in entry.properties or () if name in (*layer.properties, DEADLOCK)]
     return [name for name in known if name == entry.violates or not layer.is_witness(name)]
+
+
+def _lacking(base: Model, layer: Model, entry: InstanceEntry | None) -> list[str]:
+    """The properties that would be checked on the base model and do not exist in the layer."""
+    usual = [name for name in base.usual or base.properties if not base.is_witness(name)]
+    claimed = _lasting(base, entry) if entry and entry.properties else usual
+    return [name for name in claimed if name not in (*layer.properties, DEADLOCK)]
 
 
 def _bounded(

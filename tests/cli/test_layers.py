@@ -128,6 +128,13 @@ def test_flaws_of_two_layers_get_room_for_both() -> None:
     ]
 
 
+def test_properties_that_the_layer_lacks_are_named(capsys: pytest.CaptureFixture[str]) -> None:
+    select(find("raft"), None, ["max_executions=1"])
+    lacking = capsys.readouterr().err.partition("not checked, as raft-sessions lacks them:")[2]
+    assert "OneVotePerTerm" in lacking
+    assert "ElectionSafety" not in lacking
+
+
 def test_other_commands_select_it_too(quorate: Quorate) -> None:
     timed = ("lock", "--set", "timed=true")
     assert "Timed.tla" in quorate("export", *timed, "--to", "tla").out
