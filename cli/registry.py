@@ -10,6 +10,7 @@ import contextlib
 import dataclasses
 import difflib
 import functools
+import inspect
 import os
 import sys
 import typing
@@ -433,6 +434,13 @@ def _spec_class(module: Any, name: str) -> type[Spec]:
 
 
 def _known_flaws(manifest: Manifest, spec: type[Spec]) -> None:
+    if manifest.flawed:
+        file = Path(inspect.getfile(spec))
+        if manifest_beside(file).resolve() != manifest.path.resolve():
+            raise ManifestError(
+                f"{manifest.path}: [model] flawed takes effect only in the manifest beside the "
+                f"spec: move it to {file.with_suffix('.manifest.toml')}"
+            )
     declared = flaws_of(spec)
     for name in manifest.flaws:
         if name not in declared:

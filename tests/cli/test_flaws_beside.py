@@ -123,6 +123,14 @@ def test_no_built_in_spec_depends_on_its_flaws():
     assert not [name for name in registry.manifests() if needs_flaws(registry.find(name).spec, {})]
 
 
+def test_a_manifest_that_the_spec_does_not_lead_to_cannot_name_flaws(quorate):
+    project()
+    Path("manifest.toml").rename("counter.manifest.toml")
+    ran = quorate("check", "counter")
+    assert ran.status == 2
+    assert "spec.manifest.toml" in ran.err
+
+
 def test_two_folders_may_use_the_same_file_names(quorate):
     project("a")
     project("b", "3 if", "4 if")
