@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
-from types import MappingProxyType
 from typing import assert_never
 
-from ..contract import LocalError, Persist, Received, RemoteError, Send, hand_over
+from ..contract import LocalError, Persist, Received, RemoteError, Send
 from .effects import Effect
-from .events import AcceptorEvent, instance_of
+from .events import AcceptorEvent
 from .messages import (
     Accept,
     Accepted,
@@ -25,6 +24,7 @@ from .messages import (
 )
 from .options import Options
 from .records import AcceptorRecord, BallotRecord, Record
+from .role import PaxosRole
 
 
 @dataclass(frozen=True)
@@ -41,21 +41,17 @@ class AcceptorInstance:
 
 
 _Step = tuple[AcceptorInstance, tuple[Effect, ...]]
-_NEW = AcceptorInstance()
 
 
-class Acceptor:
+class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
     """An acceptor's core. `handle` either does the whole step or raises and does nothing.
 
     Votes are sent to `learners`: all of them, or the distinguished ones (section 2.3).
     """
 
     def __init__(self, name: str, learners: Iterable[str], options: Options | None = None) -> None:
-        self._name = name
+        super().__init__(name, options, AcceptorInstance())
         self._learners = tuple(learners)
-        self._options = options or Options()
-        hand_over(self, self._options.flaws)
-        self._instances: dict[str, AcceptorInstance] = {}
 
     @classmethod
     def recover(
@@ -84,30 +80,13 @@ class Acceptor:
         """Section 2.5: the promise and the vote both survive a crash."""
         self._instances[record.instance] = AcceptorInstance(record.max_bal, record.vote)
 
-    @property
-    def name(self) -> str:
-        """The name that its messages come from."""
-        return self._name
-
-    @property
-    def instances(self) -> Mapping[str, AcceptorInstance]:
-        """The instances in which it has promised or voted."""
-        return MappingProxyType(self._instances)
-
-    def instance(self, name: str) -> AcceptorInstance:
-        """The state of an instance; the initial state if it is unknown."""
-        return self._instances.get(name, _NEW)
-
-    def handle(self, event: AcceptorEvent) -> tuple[Effect, ...]:
-        """Take a step. Raises RemoteError, with nothing changed."""
-        name = instance_of(event)
-        before = self.instance(name)
-        after, effects = self._receive(before, event)
-        if after == before:
-            return effects
-        self._instances[name] = after
+    def _step(self, name: str, state: AcceptorInstance, event: AcceptorEvent) -> _Step:
+        after, effects = self._receive(state, event)
+        if after == state:
+            return state, effects
         # Stable storage first: the receiver relies on the answer (section 2.5).
-        return (Persist(AcceptorRecord(name, after.max_bal, after.vote), forced=True), *effects)
+        record = AcceptorRecord(name, after.max_bal, after.vote)
+        return after, (Persist(record, forced=True), *effects)
 
     def _receive(self, state: AcceptorInstance, event: Received[Message]) -> _Step:
         match event.message:

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from types import MappingProxyType
 from typing import assert_never
 
-from ..contract import LocalError, Received, RemoteError, Send, TimedOut, hand_over
+from ..contract import LocalError, Received, RemoteError, Send, TimedOut
 from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
-from .events import Ask, LearnerEvent, instance_of
+from .events import Ask, LearnerEvent
 from .messages import (
     Accept,
     Accepted,
@@ -23,6 +22,7 @@ from .messages import (
     is_above,
 )
 from .options import Options
+from .role import PaxosRole
 
 
 @dataclass(frozen=True)
@@ -40,10 +40,9 @@ class LearnerInstance:
 
 
 _Step = tuple[LearnerInstance, tuple[Effect, ...]]
-_NEW = LearnerInstance()
 
 
-class Learner:
+class Learner(PaxosRole[LearnerInstance, LearnerEvent]):
     """A learner's core. `handle` either does the whole step or raises and does nothing.
 
     The chosen value is sent to `inform`: other learners, if this is a distinguished one (section
@@ -60,36 +59,10 @@ class Learner:
         inform: Iterable[str] = (),
         ask: Iterable[str] = (),
     ) -> None:
-        self._name = name
+        super().__init__(name, options, LearnerInstance())
         self._acceptors = tuple(acceptors)
-        self._options = options or Options()
-        hand_over(self, self._options.flaws)
         self._inform = tuple(inform)
         self._asked = (*self._acceptors, *ask)
-        self._instances: dict[str, LearnerInstance] = {}
-
-    @property
-    def name(self) -> str:
-        """The name that acceptors send to."""
-        return self._name
-
-    @property
-    def instances(self) -> Mapping[str, LearnerInstance]:
-        """The instances that it has heard of."""
-        return MappingProxyType(self._instances)
-
-    def instance(self, name: str) -> LearnerInstance:
-        """The state of an instance; the initial state if it is unknown."""
-        return self._instances.get(name, _NEW)
-
-    def handle(self, event: LearnerEvent) -> tuple[Effect, ...]:
-        """Take a step. Raises LocalError or RemoteError, with nothing changed."""
-        name = instance_of(event)
-        before = self.instance(name)
-        after, effects = self._step(name, before, event)
-        if after != before:
-            self._instances[name] = after
-        return effects
 
     def _step(self, name: str, state: LearnerInstance, event: LearnerEvent) -> _Step:
         match event:

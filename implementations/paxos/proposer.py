@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from enum import Enum
-from types import MappingProxyType
 from typing import assert_never
 
-from ..contract import LocalError, Persist, Received, RemoteError, Send, TimedOut, hand_over
+from ..contract import LocalError, Persist, Received, RemoteError, Send, TimedOut
 from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
-from .events import Abandon, Propose, ProposerEvent, instance_of
+from .events import Abandon, Propose, ProposerEvent
 from .messages import (
     Accept,
     Accepted,
@@ -26,6 +25,7 @@ from .messages import (
 )
 from .options import Options
 from .records import AcceptorRecord, BallotRecord, Record
+from .role import PaxosRole
 
 
 class Phase(Enum):
@@ -70,18 +70,14 @@ class ProposerInstance:
 
 
 _Step = tuple[ProposerInstance, tuple[Effect, ...]]
-_NEW = ProposerInstance()
 
 
-class Proposer:
+class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
     """A proposer's core. `handle` either does the whole step or raises and does nothing."""
 
     def __init__(self, name: str, acceptors: Iterable[str], options: Options | None = None) -> None:
-        self._name = name
+        super().__init__(name, options, ProposerInstance())
         self._acceptors = tuple(acceptors)
-        self._options = options or Options()
-        hand_over(self, self._options.flaws)
-        self._instances: dict[str, ProposerInstance] = {}
         if not self._acceptors or len(set(self._acceptors)) < len(self._acceptors):
             raise LocalError(f"acceptors must be distinct and at least one: {self._acceptors!r}")
 
@@ -112,29 +108,6 @@ class Proposer:
     def _restore(self, record: BallotRecord) -> None:
         """Section 2.5: the highest ballot tried survives a crash."""
         self._instances[record.instance] = ProposerInstance(tried=record.ballot)
-
-    @property
-    def name(self) -> str:
-        """The name in its ballots."""
-        return self._name
-
-    @property
-    def instances(self) -> Mapping[str, ProposerInstance]:
-        """The instances in which it has proposed or heard of a choice."""
-        return MappingProxyType(self._instances)
-
-    def instance(self, name: str) -> ProposerInstance:
-        """The state of an instance; the initial state if it is unknown."""
-        return self._instances.get(name, _NEW)
-
-    def handle(self, event: ProposerEvent) -> tuple[Effect, ...]:
-        """Take a step. Raises LocalError or RemoteError, with nothing changed."""
-        name = instance_of(event)
-        before = self.instance(name)
-        after, effects = self._step(name, before, event)
-        if after != before:
-            self._instances[name] = after
-        return effects
 
     def _step(self, name: str, state: ProposerInstance, event: ProposerEvent) -> _Step:
         match event:
