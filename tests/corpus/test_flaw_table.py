@@ -81,10 +81,8 @@ def test_every_flaw_has_a_row() -> None:
 
 
 @pytest.mark.parametrize(("letter", "last"), [("P", 21), ("R", 48)])
-def test_every_entry_of_the_catalogue_is_found_or_named_with_a_reason(
-    letter: str, last: int
-) -> None:
-    """Paxos and Raft: the catalogue numbers its flaws P01 to P21 and R01 to R48."""
+def test_every_numbered_flaw_is_found_or_named_with_a_reason(letter: str, last: int) -> None:
+    """The flaws of Paxos and Raft are numbered P01 to P21 and R01 to R48."""
     known = {one for _, entry, found in every_flaw() if entry.expected != "holds" for one in found}
     missing = {o.name.split()[0] for m in MANIFESTS for o in m.out_of_reach}
     assert not known & missing
@@ -95,7 +93,7 @@ def test_every_entry_of_the_catalogue_is_found_or_named_with_a_reason(
 
 
 def every_flaw() -> Iterator[tuple[Model, InstanceEntry, list[str]]]:
-    """The instances with flaws, and how the texts of these begin: their names in the catalogue."""
+    """Each instance, with the numbers that begin its flaws' descriptions."""
     for model in MODELS:
         for entry in model.instances:
             yield model, entry, [model.flaws[flaw].split(":")[0] for flaw in entry.flaws]
