@@ -133,3 +133,11 @@ class Adapter:
     def start(self, parameters, flaws):
         return Session(parameters, flaws)
 '''
+
+
+def edited(text: str, *changes: tuple[str, str]) -> str:
+    """The text after some changes, each of which finds something to change."""
+    for old, new in changes:
+        assert old in text
+        text = text.replace(old, new)
+    return text

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import signal
-import time
 from pathlib import Path
 
 import pytest
@@ -12,7 +11,7 @@ import pytest
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 from quorate.tests.cli.test_check import COUNTER
-from quorate.tests.cli.test_interrupts import interrupted
+from quorate.tests.cli.test_interrupts import interrupted, long_search
 
 
 def test_a_counterexample_is_a_trace_like_any_other(quorate: Quorate, lock: str) -> None:
@@ -147,16 +146,7 @@ def test_a_manifest_says_what_is_inductive(quorate: Quorate, tmp_path: Path) -> 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_an_interrupt_while_the_solver_works(tmp_path: Path, number: int) -> None:
-    ready = f"open({str(tmp_path / 'ready')!r}, 'w').close()\n"
-    write(tmp_path, "counter.py", COUNTER + ready)
-    started = time.monotonic()
-
-    def searching() -> bool:
-        if not (tmp_path / "ready").exists():
-            nonlocal started
-            started = time.monotonic()
-        return time.monotonic() - started > 2
-
+    searching = long_search(tmp_path)
     words = ["check", "counter.py:Many", "--set", "nodes=12", "--engine", "bmc", "--json", "-"]
     status, out, err = interrupted(tmp_path, *words, when=searching, number=number)
     found = json.loads(out)

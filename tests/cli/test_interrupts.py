@@ -118,7 +118,8 @@ def test_while_the_spec_loads(tmp_path: Path) -> None:
     inconclusive((tmp_path / "out.json").read_text())
 
 
-def test_while_it_searches(tmp_path: Path) -> None:
+def long_search(tmp_path: Path) -> Callable[[], bool]:
+    """Write `counter.py`; the result becomes true two seconds after it is imported."""
     ready = f"open({str(tmp_path / 'ready')!r}, 'w').close()\n"
     write(tmp_path, "counter.py", COUNTER + ready)
     started = time.monotonic()
@@ -129,6 +130,11 @@ def test_while_it_searches(tmp_path: Path) -> None:
             started = time.monotonic()
         return time.monotonic() - started > 2
 
+    return searching
+
+
+def test_while_it_searches(tmp_path: Path) -> None:
+    searching = long_search(tmp_path)
     words = ["check", "counter.py:Many", "--set", "nodes=12", "--json", "-"]
     status, out, _ = interrupted(tmp_path, *words, when=searching)
     assert status == 3

@@ -15,7 +15,7 @@ from quorate.cli.judging import Case, cases_of, judge, recalled
 from quorate.cli.manifest import load
 from quorate.reports.judged import Judged, Standing
 from quorate.tests.cli.conftest import Quorate
-from quorate.tests.cli.specs import LOCK, MANIFEST, write
+from quorate.tests.cli.specs import LOCK, MANIFEST, edited, write
 
 
 @pytest.fixture(autouse=True)
@@ -48,14 +48,6 @@ def at_once(folder: Path, spec: str = LOCK, manifest: str = MANIFEST) -> set[str
     given = cases(folder, spec, manifest)
     found = recalled([*given.values()], Limits(), folder / "traces")
     return {name for name, one in zip(given, found, strict=True) if one}
-
-
-def edited(text: str, *changes: tuple[str, str]) -> str:
-    """The text after some changes, each of which finds something to change."""
-    for old, new in changes:
-        assert old in text
-        text = text.replace(old, new)
-    return text
 
 
 GREEDY = "require(self.steal or not any("

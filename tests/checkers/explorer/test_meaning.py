@@ -13,7 +13,7 @@ from quorate.checkers.mutation.specs import mistakes
 from quorate.cli import registry
 from quorate.cli.instances import build
 from quorate.language.ir.nodes import SpecIR
-from quorate.tests.cli.specs import LOCK, write
+from quorate.tests.cli.specs import LOCK, edited, write
 from quorate.tests.generated.specs import random_spec
 
 
@@ -29,14 +29,6 @@ def ir_of(folder: Path, text: str, flaws: tuple[str, ...] = ()) -> SpecIR:
     model = registry.find(f"{write(folder, 'meant.py', text)}:Lock")
     linecache.checkcache()
     return build(model, {"clients": 3}, flaws).ir
-
-
-def edited(text: str, *changes: tuple[str, str]) -> str:
-    """The text after some changes, each of which finds something to change."""
-    for old, new in changes:
-        assert old in text
-        text = text.replace(old, new)
-    return text
 
 
 RELEASE = LOCK[LOCK.index("    @action\n    def release") : LOCK.index("    @invariant")]

@@ -27,19 +27,7 @@ from quorate.language import (
 )
 from quorate.language.instance import Instance
 from quorate.language.ir.parser import parse_ir
-from quorate.language.ir.printer import print_ir
-from quorate.tests.two_phase_commit_ir import two_phase_commit
-
-PADDING = """
-  (variable padding (map (int 0 40) (int 0 3)) (each :(map (int 0 40) (int 0 3)) 0))
-  (action"""
-
-
-def instance(rms: int, *, wide: bool = False) -> Instance:
-    text = print_ir(two_phase_commit(rms))
-    if wide:
-        text = text.replace("\n  (action", PADDING, 1)
-    return Instance.from_ir(parse_ir(text))
+from quorate.tests.checkers.explorer.test_search import instance
 
 
 @pytest.mark.parametrize("wide", [False, True])

@@ -56,9 +56,11 @@ class Talk(Spec):
 
     def post(self, message: Ask | Done) -> None:
         """Send a message to its receiver."""
+        self.send(message)
 
     def fetch(self, message: Ask | Done) -> None:
         """Take a message that has arrived."""
+        self.receive(message)
 
     @request
     def ask(self, node: Node, peer: Node) -> None:
@@ -100,37 +102,13 @@ class Talk(Spec):
 class Unordered(Talk, UnorderedNetwork[Ask | Done]):
     """Over a set of messages."""
 
-    def post(self, message: Ask | Done) -> None:
-        """Send a message to its receiver."""
-        self.send(message)
-
-    def fetch(self, message: Ask | Done) -> None:
-        """Take a message that has arrived."""
-        self.receive(message)
-
 
 class Bounded(Talk, BoundedNetwork[Ask | Done]):
     """Over a set with little room."""
 
-    def post(self, message: Ask | Done) -> None:
-        """Send a message to its receiver."""
-        self.send(message)
-
-    def fetch(self, message: Ask | Done) -> None:
-        """Take a message that has arrived."""
-        self.receive(message)
-
 
 class Counting(Talk, CountingNetwork[Ask | Done]):
     """Over a bag."""
-
-    def post(self, message: Ask | Done) -> None:
-        """Send a message to its receiver."""
-        self.send(message)
-
-    def fetch(self, message: Ask | Done) -> None:
-        """Take a message that has arrived."""
-        self.receive(message)
 
 
 class Fifo(Talk, FifoNetwork[Ask | Done]):

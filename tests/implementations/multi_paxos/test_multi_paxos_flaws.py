@@ -147,7 +147,7 @@ def test_a_flaw_shows_in_no_other_flaw_s_story(flaw: Flaw) -> None:
         assert STORIES[other](options) == expected, other
 
 
-# What they break, as in the catalogue's traces
+# The properties that they break
 
 
 class Duel:

@@ -1,11 +1,7 @@
-"""Records on disk: round trip, damage, a crash at each durable write, a replica killed."""
+"""Records on disk: stored form, damage, a crash at each durable write, a replica killed."""
 
 from __future__ import annotations
 
-import os
-import signal
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -14,9 +10,7 @@ from quorate.implementations.multi_paxos import (
     Accept,
     Ballot,
     Checkpoint,
-    CheckpointRecord,
     Chosen,
-    ChosenRecord,
     Command,
     DamagedRecordError,
     Discard,
@@ -28,9 +22,7 @@ from quorate.implementations.multi_paxos import (
     Persist,
     Prepare,
     Promise,
-    PromiseRecord,
     Received,
-    Record,
     Replica,
     Restore,
     Send,
@@ -41,32 +33,17 @@ from quorate.implementations.multi_paxos import (
     Timer,
     Vote,
     VoteRecord,
-    VotingRecord,
     decode,
     encode,
     load,
     persist,
 )
 from quorate.implementations.storage import Log, MemoryLog, SqliteLog
+from quorate.tests.implementations.storage.crashes import crashed, killed_after
 
 ABC = ("a", "b", "c")
 A0, C1 = Ballot(0, "a"), Ballot(1, "c")
 ONE, TWO = Command("ü", 1, "add"), Command("ü", 2, "add")
-RECORDS: list[Record] = [
-    PromiseRecord(A0),
-    VoteRecord(3, A0, ONE),
-    VoteRecord(3, A0, Noop()),
-    ChosenRecord(3, ONE),
-    ChosenRecord(3, Noop()),
-    CheckpointRecord(3, "state", (("ü", 1),), A0),
-    CheckpointRecord(3, "state", (), None),
-    VotingRecord(voting=False),
-]
-
-
-@pytest.mark.parametrize("record", RECORDS)
-def test_records_survive_the_round_trip(record: Record) -> None:
-    assert decode(encode(record)) == record
 
 
 def test_the_durable_form_stays_readable() -> None:
@@ -82,11 +59,6 @@ def test_the_durable_form_stays_readable() -> None:
 @pytest.mark.parametrize(
     "entry",
     [
-        b"",
-        b"\xff",
-        b"[]",
-        b"{}",
-        b'{"record":"maybe"}',
         b'{"record":"promise"}',
         b'{"record":"promise","ballot":null}',
         b'{"record":"promise","ballot":{"round":"1","proposer":"a"}}',
@@ -129,17 +101,6 @@ def after(steps: list[Event], log: Log) -> tuple[Replica, tuple[Effect, ...]]:
     return core, effects
 
 
-def as_found(log: MemoryLog | SqliteLog, folder: Path) -> Log:
-    """The log as the next process finds it."""
-    if isinstance(log, MemoryLog):
-        log.crash()
-        return log
-    for path in folder.glob("b.sqlite*"):
-        if path.suffix != ".sqlite-shm":
-            (folder / f"copy-{path.name}").write_bytes(path.read_bytes())
-    return SqliteLog(folder / "copy-b.sqlite")
-
-
 def promised(ledger: Ledger) -> object:
     """All of a ledger that others rely on."""
     return ledger.max_bal, ledger.votes, ledger.checkpoint, ledger.voting
@@ -150,7 +111,7 @@ def promised(ledger: Ledger) -> object:
 @pytest.mark.parametrize("kind", ["memory", "sqlite"])
 def test_a_crash_at_each_write(kind: str, stored: bool, step: int, tmp_path: Path) -> None:
     """Before the write of a step returns, nothing has happened; after it, all but the sends."""
-    log = MemoryLog() if kind == "memory" else SqliteLog(tmp_path / "b.sqlite")
+    log = MemoryLog() if kind == "memory" else SqliteLog(tmp_path / "log.sqlite")
     before, _ = after(STEPS[:step], MemoryLog())
     core, effects = after(STEPS[: step + 1], log)
     if stored:
@@ -159,7 +120,7 @@ def test_a_crash_at_each_write(kind: str, stored: bool, step: int, tmp_path: Pat
         for effect in effects:  # with the log, and never forced
             if isinstance(effect, Persist):
                 log.append(effect.record.key, encode(effect.record), forced=False)
-    recovered, todo = Replica.recover("b", ABC, load(as_found(log, tmp_path)))
+    recovered, todo = Replica.recover("b", ABC, load(crashed(log, tmp_path)))
     assert promised(recovered.ledger) == promised((core if stored else before).ledger)
     assert recovered.leadership is None
     assert todo[-1] == SetTimer(Timer.ELECTION)
@@ -239,34 +200,18 @@ def test_a_checkpoint_drops_what_it_stands_for_from_the_log() -> None:
 
 
 VOTES = """
-import sys, time
-from quorate.implementations.storage import SqliteLog
 from quorate.implementations.multi_paxos import *
-log = SqliteLog(sys.argv[1])
 core, _ = Replica.recover("b", ("a", "b", "c"))
 ballot = Ballot(0, "a")
 persist(core.handle(Received("a", Prepare(ballot, 1))), log)
 for slot in (1, 2):
     accept = Accept(ballot, slot, Command("c", slot, "add"))
     persist(core.handle(Received("a", accept)), log)
-print("voted", flush=True)
-time.sleep(600)
 """
 
 
 def test_a_replica_killed_with_sigkill_keeps_its_votes(tmp_path: Path) -> None:
-    path = tmp_path / "replica.sqlite"
-    process = subprocess.Popen(
-        [sys.executable, "-c", VOTES, str(path)], stdout=subprocess.PIPE, text=True
-    )
-    assert process.stdout is not None
-    try:
-        assert process.stdout.readline() == "voted\n"
-    finally:
-        os.kill(process.pid, signal.SIGKILL)
-        process.stdout.close()
-    assert process.wait() == -signal.SIGKILL
-    with SqliteLog(path) as log:
+    with killed_after(VOTES, tmp_path) as log:
         core, _ = Replica.recover("b", ABC, load(log))
     assert core.ledger.max_bal == A0
     assert core.ledger.votes == {n: Vote(A0, Command("c", n, "add")) for n in (1, 2)}

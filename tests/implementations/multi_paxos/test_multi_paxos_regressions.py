@@ -7,7 +7,7 @@ import pytest
 from quorate.implementations import multi_paxos
 from quorate.implementations.multi_paxos.gate import Gate
 from quorate.implementations.simulation import RAISES
-from quorate.tests.implementations.regressions import divergences, violation
+from quorate.tests.implementations.conforming import divergences, violation
 
 
 def refusals_from_acceptors_only(patch: pytest.MonkeyPatch) -> None:

@@ -61,6 +61,7 @@ def acceptor(options: Options, *messages: Prepare | Accept) -> tuple[Acceptor, l
     return core, sent(last)
 
 
+@shows(Flaw.FORGET_PROMISE, Flaw.FORGET_ACCEPTED, Flaw.DISK_LOSS)
 def restarted(options: Options) -> AcceptorInstance:
     """An acceptor restarted after promising ballot 1, voting in it, and promising ballot 2."""
     core, records = Acceptor("a1", ("l",), options), list[Record]()
@@ -79,21 +80,6 @@ def proposed(options: Options, *reports: Vote | None, acceptors: int = 5) -> obj
     for name, report in zip(names, reports, strict=False):
         core.handle(Received(name, Promise(X, B3, report)))
     return core.instances[X].value
-
-
-@shows(Flaw.FORGET_PROMISE)
-def p01(options: Options) -> object:
-    return restarted(options)
-
-
-@shows(Flaw.FORGET_ACCEPTED)
-def p02(options: Options) -> object:
-    return restarted(options)
-
-
-@shows(Flaw.DISK_LOSS)
-def p03(options: Options) -> object:
-    return restarted(options)
 
 
 @shows(Flaw.IGNORE_REPORTED)

@@ -1,11 +1,7 @@
-"""Records on disk: round trip, damage, a crash at each durable write, an acceptor killed."""
+"""Records on disk: stored form, damage, a crash at each durable write, an acceptor killed."""
 
 from __future__ import annotations
 
-import os
-import signal
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -21,11 +17,9 @@ from quorate.implementations.paxos import (
     LocalError,
     Persist,
     Prepare,
-    Promise,
     Propose,
     Proposer,
     Received,
-    Record,
     Send,
     Vote,
     decode,
@@ -33,20 +27,10 @@ from quorate.implementations.paxos import (
     load,
     persist,
 )
-from quorate.implementations.storage import Log, MemoryLog, SqliteLog
+from quorate.implementations.storage import MemoryLog, SqliteLog
+from quorate.tests.implementations.storage.crashes import crashed, killed_after
 
 B1, B2 = Ballot(1, "p"), Ballot(2, "q")
-RECORDS: list[Record] = [
-    BallotRecord("x", B1),
-    AcceptorRecord("x", B1, None),
-    AcceptorRecord("ü", B2, Vote(B1, "v")),
-    AcceptorRecord("x", None, Vote(B1, "v")),
-]
-
-
-@pytest.mark.parametrize("record", RECORDS)
-def test_records_survive_the_round_trip(record: Record) -> None:
-    assert decode(encode(record)) == record
 
 
 def test_the_durable_form_stays_readable() -> None:
@@ -62,11 +46,6 @@ def test_the_durable_form_stays_readable() -> None:
 @pytest.mark.parametrize(
     "entry",
     [
-        b"",
-        b"\xff",
-        b"[]",
-        b"{}",
-        b'{"record":"maybe","instance":"x"}',
         b'{"record":"ballot","instance":"x"}',
         b'{"record":"ballot","instance":7,"ballot":{"round":1,"proposer":"p"}}',
         b'{"record":"ballot","instance":"x","ballot":null}',
@@ -85,13 +64,6 @@ def test_the_durable_form_stays_readable() -> None:
 def test_a_damaged_entry_is_refused(entry: bytes) -> None:
     with pytest.raises(DamagedRecordError, match="not a record"):
         decode(entry)
-
-
-def test_effects_without_a_record_force_nothing() -> None:
-    log = MemoryLog()
-    log.append("x", encode(RECORDS[0]), forced=False)
-    assert persist((Send("a", Prepare("x", B1)),), log) == (Send("a", Prepare("x", B1)),)
-    assert log.unforced() == 1
 
 
 def test_a_core_refuses_the_log_of_another() -> None:
@@ -118,7 +90,7 @@ def test_an_acceptor_crashes_at_each_write(
 ) -> None:
     """Before the write returns, nothing of the step has happened; after it, all but the sends."""
     log: MemoryLog | SqliteLog
-    log = MemoryLog() if kind == "memory" else SqliteLog(tmp_path / "a.sqlite")
+    log = MemoryLog() if kind == "memory" else SqliteLog(tmp_path / "log.sqlite")
     core = Acceptor("a", ("l",))
     states = [dict(core.instances)]
     for number, step in enumerate(STEPS[: crash + 1]):
@@ -138,17 +110,6 @@ def test_an_acceptor_crashes_at_each_write(
     assert any(isinstance(effect, Send) for effect in after)
 
 
-def crashed(log: MemoryLog | SqliteLog, folder: Path) -> Log:
-    """The log as the next process finds it."""
-    if isinstance(log, MemoryLog):
-        log.crash()
-        return log
-    for path in folder.glob("a.sqlite*"):
-        if path.suffix != ".sqlite-shm":
-            (folder / f"copy-{path.name}").write_bytes(path.read_bytes())
-    return SqliteLog(folder / "copy-a.sqlite")
-
-
 @pytest.mark.parametrize("forced", [True, False])
 def test_a_proposer_crashes_at_its_write(forced: bool) -> None:
     log, core = MemoryLog(), Proposer("p", ("a1", "a2"))
@@ -165,48 +126,17 @@ def test_a_proposer_crashes_at_its_write(forced: bool) -> None:
     assert fresh == Persist(BallotRecord("x", Ballot(2 if forced else 1, "p")), forced=True)
 
 
-def test_group_commit_forces_once_for_many_instances() -> None:
-    class Counting(MemoryLog):
-        forces = 0
-
-        def force(self) -> None:
-            Counting.forces += 1
-            super().force()
-
-    log, core = Counting(), Acceptor("a", ("l",))
-    effects = [e for x in "xyz" for e in core.handle(Received("p", Prepare(x, B1)))]
-    rest = persist(effects, log)
-    assert Counting.forces == 1
-    assert [record.instance for record in load(log)] == ["x", "y", "z"]
-    assert rest == tuple(Send("p", Promise(x, B1, None)) for x in "xyz")
-
-
 VOTES = """
-import sys, time
-from quorate.implementations.storage import SqliteLog
 from quorate.implementations.paxos import *
-log, core = SqliteLog(sys.argv[1]), Acceptor("a", ("l",))
+core = Acceptor("a", ("l",))
 for instance in ("x", "y"):
     persist(core.handle(Received("p", Prepare(instance, Ballot(1, "p")))), log)
 persist(core.handle(Received("p", Accept("x", Ballot(1, "p"), "v"))), log)
-print("voted", flush=True)
-time.sleep(600)
 """
 
 
 def test_an_acceptor_killed_with_sigkill_keeps_what_it_promised(tmp_path: Path) -> None:
-    path = tmp_path / "acceptor.sqlite"
-    process = subprocess.Popen(
-        [sys.executable, "-c", VOTES, str(path)], stdout=subprocess.PIPE, text=True
-    )
-    assert process.stdout is not None
-    try:
-        assert process.stdout.readline() == "voted\n"
-    finally:
-        os.kill(process.pid, signal.SIGKILL)
-        process.stdout.close()
-    assert process.wait() == -signal.SIGKILL
-    with SqliteLog(path) as log:
+    with killed_after(VOTES, tmp_path) as log:
         core = Acceptor.recover("a", ("l",), load(log))
         assert dict(core.instances) == {
             "x": AcceptorInstance(B1, Vote(B1, "v")),

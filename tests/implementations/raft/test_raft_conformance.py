@@ -9,36 +9,19 @@ import pytest
 
 from quorate.checkers.conformance import conform
 from quorate.cli import registry
-from quorate.cli.instances import build
 from quorate.language import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.labels import Label
-from quorate.traces import check_adapter
+from quorate.tests.implementations.conforming import (
+    case,
+    check_edges,
+    check_walks,
+    listed,
+    pair,
+    with_each,
+)
 from quorate.traces.adapter import Named, StepRefused
 from quorate.traces.compare import state_differences
-from quorate.traces.trace import stored
-
-
-def layer(model: str, settings: str, flaws: str = "") -> tuple[Instance, Any]:
-    """An instance and its adapter. `settings` are as for `--set`; later ones override earlier."""
-    found = registry.find(model)
-    words = {"true": True, "false": False}
-    pairs = (one.split("=") for one in settings.split())
-    given = {name: int(text) if text.isdigit() else words.get(text, text) for name, text in pairs}
-    adapter = found.adapter(found.manifest.implementations[0].name)
-    return build(found, given, tuple(flaws.split())), adapter
-
-
-def listed(model: str, instance: str) -> str:
-    """The settings of an instance in a manifest."""
-    (entry,) = (one for one in registry.find(model).instances if one.name == instance)
-    return " ".join(f"{name}={value}".lower() for name, value in entry.parameters.items())
-
-
-def case(name: str, settings: str, *counts: int, flaws: str = "", slow: bool = False) -> Any:
-    model, marks = name.partition("/")[0], [pytest.mark.slow] * slow
-    return pytest.param(model, settings, flaws, *counts, id=name, marks=marks)
-
 
 # Small instances: every edge of the state graph
 
@@ -87,13 +70,11 @@ GRAPHS = [
 def test_the_core_takes_every_edge(
     model: str, settings: str, flaws: str, states: int, edges: int
 ) -> None:
-    found = conform(*layer(model, settings, flaws))
-    assert not found.divergences
-    assert (found.states, found.edges, found.driven) == (states, edges, edges)
+    check_edges(*pair(model, settings, flaws), states, edges)
 
 
 def test_with_pre_vote_only_timeouts_exceed_the_bounds() -> None:
-    found = conform(*layer("raft-prevote", POLLING), beyond=True)
+    found = conform(*pair("raft-prevote", POLLING), beyond=True)
     assert found.driven == found.edges
     assert found.attempts > 100
     assert {one.label.action for one in found.divergences if one.label} == {"time_out"}
@@ -123,7 +104,7 @@ def explore(instance: Instance, adapter: Any) -> Iterator[tuple[Named, Any, list
 def test_the_core_refuses_every_step_that_the_spec_forbids() -> None:
     """Stricter than `conform(beyond=True)`, which also accepts a step that is silently ignored."""
     settings = f"{TWO} {FAULTS} max_messages=2 heartbeats=true check_quorum=true"
-    graph = list(explore(*layer("raft", settings)))
+    graph = list(explore(*pair("raft", settings)))
     edges = [label for _, _, enabled in graph for label in enabled]
     assert (len(graph), len(edges)) == (726, 3008)
     kinds = (Kind.TIMEOUT, Kind.REQUEST, Kind.INTERNAL, Kind.DELIVER)
@@ -170,10 +151,6 @@ EVERYTHING = (
 )
 
 
-def with_each(model: str, settings: str, walks: int, steps: int, *flaws: str) -> list[Any]:
-    return [case(f"{model}/{one or 'correct'}", settings, walks, steps, flaws=one) for one in flaws]
-
-
 BASE_FLAWS = registry.find("raft").flaws
 LEASE_FLAWS = ("lease_ignores_skew", "lease_from_ack_time", "no_stickiness")
 READ_FLAWS = sorted({*registry.find("raft-reads").flaws} - {*BASE_FLAWS, *LEASE_FLAWS})
@@ -216,14 +193,4 @@ WALKS = [
 def test_the_core_follows_random_walks(
     model: str, settings: str, flaws: str, walks: int, steps: int
 ) -> None:
-    instance, adapter = layer(model, settings, flaws)
-    found = check_adapter(
-        adapter,
-        instance.evaluator(),
-        ir=instance.ir,
-        parameters=stored(instance.parameters),
-        flaws=instance.flaws,
-        walks=walks,
-        steps=steps,
-    )
-    assert found is None, found[1].lines()
+    check_walks(*pair(model, settings, flaws), walks, steps)

@@ -2,10 +2,6 @@
 
 from __future__ import annotations
 
-import os
-import signal
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -48,6 +44,7 @@ from quorate.implementations.storage import MemoryLog, SqliteLog
 from quorate.tests.implementations.raft.cluster import entry
 from quorate.tests.implementations.raft.service import FAULTS, Service
 from quorate.tests.implementations.raft.test_raft_simulation import VARIANTS
+from quorate.tests.implementations.storage.crashes import killed_after
 
 ABC = Configuration.of("abc")
 JOINT = ABC.entering("cde")
@@ -329,32 +326,17 @@ def test_recovery_from_sqlite_after_every_event(tmp_path: Path) -> None:
 
 
 VOTES = """
-import sys, time
 from quorate.implementations.raft import *
-from quorate.implementations.storage import SqliteLog
-log, core = SqliteLog(sys.argv[1]), Raft("a", "abc")
+core = Raft("a", "abc")
 journal = Journal(log)
 journal.write(core.handle(Received("b", AppendEntries(1, 0, 0, (Entry(1, NoOp()),), 0))))
 journal.write(core.handle(Received("c", RequestVote(2, 1, 1))))
-print("voted", flush=True)
 journal.write((Persist(TermRecord(9, None), forced=False),))
-time.sleep(600)
 """
 
 
 def test_a_server_killed_with_sigkill_keeps_its_vote_and_its_log(tmp_path: Path) -> None:
-    path = tmp_path / "a.sqlite"
-    process = subprocess.Popen(
-        [sys.executable, "-c", VOTES, str(path)], stdout=subprocess.PIPE, text=True
-    )
-    assert process.stdout is not None
-    try:
-        assert process.stdout.readline() == "voted\n"
-    finally:
-        os.kill(process.pid, signal.SIGKILL)
-        process.stdout.close()
-    assert process.wait() == -signal.SIGKILL
-    with SqliteLog(path) as log:
+    with killed_after(VOTES, tmp_path) as log:
         core = recovered(log)
         assert (core.current_term, core.voted_for) == (2, "c")
         assert core.log == (Entry(1, NoOp()),)

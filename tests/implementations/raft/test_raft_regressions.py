@@ -10,7 +10,7 @@ import pytest
 from quorate.implementations.raft.adapters.membership import MembershipSession
 from quorate.implementations.raft.rules import Rules
 from quorate.implementations.simulation import SETTLES
-from quorate.tests.implementations.regressions import divergences, violation
+from quorate.tests.implementations.conforming import divergences, violation
 
 pytestmark = pytest.mark.slow
 AT_APPLY: Any = {"membership": "joint", "max_applied": 3}

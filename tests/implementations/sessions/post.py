@@ -27,6 +27,8 @@ from quorate.language import (
     volatile,
 )
 from quorate.language import action as internal
+from quorate.language.ir.nodes import Kind
+from quorate.language.labels import Label
 from quorate.models.environment import CrashRestart, Partitions, Timers, UnorderedNetwork
 
 # The spec: a letter goes from the office to a node, which keeps it, and may be reminded to answer.
@@ -252,3 +254,7 @@ class PostSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             "answered": self.sites["office"].core.answered,
             "read": self.each(lambda site: site.up and site.core.read),
         }
+
+
+def take(session: Any, action: str, kind: Kind = Kind.INTERNAL, **given: Any) -> None:
+    session.apply(Label(action, kind, tuple(given.items())), {}, {})

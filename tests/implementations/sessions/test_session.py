@@ -12,7 +12,6 @@ from quorate.implementations.sessions import CoreSession, InProcess
 from quorate.language import Map, Node, Nodes, each, instantiate
 from quorate.language.failures import UsageError
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
 from quorate.language.values import FrozenMap
 from quorate.tests.implementations.sessions.post import (
     Answer,
@@ -33,6 +32,7 @@ from quorate.tests.implementations.sessions.post import (
     Stop,
     TimedOut,
     Write,
+    take,
 )
 from quorate.traces import Control, StepRefused, check_adapter
 
@@ -54,10 +54,6 @@ def started(**parameters: Any) -> tuple[PostSession, Node, Node]:
     session = PostSession({"houses": 2, **parameters}, ())
     first, second = session.translation.nodes.values()
     return session, first, second
-
-
-def take(session: PostSession, action: str, kind: Kind, **given: Any) -> None:
-    session.apply(Label(action, kind, tuple(given.items())), {}, {})
 
 
 def kept(session: PostSession, house: Node) -> None:

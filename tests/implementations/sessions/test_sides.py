@@ -11,7 +11,6 @@ from quorate.implementations.sessions import InProcess
 from quorate.implementations.storage import Log
 from quorate.language import Map, Node, Set, between, each, empty, partition
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
 from quorate.tests.implementations.sessions.post import (
     Answer,
     Answered,
@@ -24,6 +23,7 @@ from quorate.tests.implementations.sessions.post import (
     Received,
     Send,
     Write,
+    take,
 )
 
 
@@ -48,10 +48,6 @@ def started() -> tuple[HalvesSession, Any, Any]:
     session = HalvesSession({"houses": 2}, ())
     first, second = session.translation.nodes.values()
     return session, first, second
-
-
-def take(session: Any, action: str, kind: Kind, **given: Any) -> None:
-    session.apply(Label(action, kind, tuple(given.items())), {}, {})
 
 
 def sides(session: HalvesSession) -> tuple[Any, Any, Any]:

@@ -11,7 +11,6 @@ import pytest
 from quorate.implementations.sessions import Clocks, Meanings, at_first
 from quorate.language import Node
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
 from quorate.tests.implementations.sessions.post import (
     Colour,
     Dispatch,
@@ -19,6 +18,7 @@ from quorate.tests.implementations.sessions.post import (
     Letter,
     Paper,
     PostSession,
+    take,
 )
 from quorate.traces import StepRefused
 
@@ -42,10 +42,6 @@ def started(session: type[PostSession] = TimedSession) -> tuple[Any, Node, Node]
     made = session({"houses": 2}, ())
     first, second = made.translation.nodes.values()
     return made, first, second
-
-
-def take(session: Any, action: str, kind: Kind = Kind.INTERNAL, **given: Any) -> None:
-    session.apply(Label(action, kind, tuple(given.items())), {}, {})
 
 
 def test_a_slow_clock_misses_a_tick_and_never_gets_it_back() -> None:

@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-import os
-import signal
 import sqlite3
-import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from quorate.implementations.storage import Log, MemoryLog, SqliteLog, StorageError
+from quorate.tests.implementations.storage.crashes import killed_after
 
 
 @pytest.fixture(params=["memory", "sqlite"])
@@ -80,31 +77,15 @@ def test_crash_cannot_keep_what_is_not_there(kept: int) -> None:
 
 
 WRITER = """
-import sys, time
-from quorate.implementations.storage import SqliteLog
-log = SqliteLog(sys.argv[1])
 log.append("t", b"lazy, then forced", forced=False)
 log.append("t", b"forced", forced=True)
 log.append("u", b"lazy", forced=False)
 log.discard("t")
-print("written", flush=True)
-time.sleep(600)
 """
 
 
 def test_sqlite_log_survives_kill_9(tmp_path: Path) -> None:
-    path = tmp_path / "log.sqlite"
-    writer = subprocess.Popen(
-        [sys.executable, "-c", WRITER, str(path)], stdout=subprocess.PIPE, text=True
-    )
-    assert writer.stdout is not None
-    try:
-        assert writer.stdout.readline() == "written\n"
-    finally:
-        os.kill(writer.pid, signal.SIGKILL)
-        writer.stdout.close()
-    assert writer.wait() == -signal.SIGKILL
-    with SqliteLog(path) as log:
+    with killed_after(WRITER, tmp_path) as log:
         assert log.entries() == (("t", b"lazy, then forced"), ("t", b"forced"))
 
 

@@ -339,13 +339,6 @@ def test_a_contradicting_decision_is_refused() -> None:
         received(core, "S3", Decide("t", ABORT))
 
 
-def test_effects_without_a_record_force_nothing() -> None:
-    log = MemoryLog()
-    log.append("t", b"", forced=False)
-    persist((Send("S1", Inquire("t")),), log)
-    assert log.unforced() == 1
-
-
 @pytest.mark.parametrize("entry", [b'[["S1"], "z", 1, 0]', b'[[1], "w", 1, 0]'])
 def test_a_foreign_record_is_refused(entry: bytes) -> None:
     log = MemoryLog()

@@ -413,22 +413,6 @@ def test_a_site_recovers_from_a_log_on_disk_that_both_roles_share(tmp_path: Path
     assert Notify("own", ABORT) in effects
 
 
-def test_records_are_forced_once_for_many_events() -> None:
-    log = MemoryLog()
-    effects = Coordinator("C").handle(Begin("t", ("P1",)))
-    rest = persist((*effects, Persist(entered(State.UNCERTAIN))), log)
-    assert rest == effects[1:]
-    assert len(log.durable()) == 2
-    assert load(log) == (Entered("t", State.UNCERTAIN, "C", ("P1",)), entered(State.UNCERTAIN))
-
-
-def test_effects_without_a_record_force_nothing() -> None:
-    log = MemoryLog()
-    log.append("t", b"", forced=False)
-    persist((Send("P1", PreCommit("t")),), log)
-    assert log.unforced() == 1
-
-
 @pytest.mark.parametrize(
     "entry",
     [

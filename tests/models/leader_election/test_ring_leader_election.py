@@ -9,12 +9,10 @@ import pytest
 
 from quorate.checkers.explorer import explore
 from quorate.cli import registry
-from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.language import action, instantiate, require
 from quorate.language.failures import Disabled
 from quorate.models.leader_election.ring import Message, Process, RingLeaderElection
-from quorate.tests.reference_search import reference_search
 
 MODEL = registry.find("ring-leader-election")
 COUNTED = [entry for entry in MODEL.instances if entry.distinct is not None]
@@ -45,26 +43,6 @@ def test_the_formula_agrees(entry: InstanceEntry) -> None:
     assert size == entry.parameters["numbers"]
     assert isinstance(size, int)
     assert states_by_formula(size) == entry.distinct
-
-
-@pytest.mark.parametrize("entry", COUNTED[:2], ids=lambda entry: entry.name)
-def test_the_reference_search_agrees(entry: InstanceEntry) -> None:
-    instance = build(MODEL, entry.parameters, ())
-    found = reference_search(instance.evaluator(), instance.ir.properties)
-    counts = (found.distinct, found.generated, found.depth)
-    assert counts == (entry.distinct, entry.generated, entry.depth)
-    assert set(found.reached) >= set(entry.witnesses)
-    assert not found.violated
-
-
-@pytest.mark.parametrize("name", ["E01-duplicate-ids", "E02-no-comparison"])
-def test_the_reference_search_finds_the_flaw_as_soon(name: str) -> None:
-    entry = MODEL.instance(name)
-    clean = next(one for one in COUNTED if one.parameters == entry.parameters)
-    assert clean.properties is None
-    instance = build(MODEL, entry.parameters, entry.flaws)
-    found = reference_search(instance.evaluator(), instance.ir.properties)
-    assert found.violated["UniqueLeader"] == entry.length
 
 
 def ring(*numbers: int) -> tuple[RingLeaderElection, list[Process]]:

@@ -10,11 +10,9 @@ from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
 from quorate.language.failures import Disabled
 from quorate.models.locks.distributed import DistributedLock, Locked, Transfer
-from quorate.tests.reference_search import reference_search
 
 MODEL = registry.find("distributed-lock")
 COUNTED = [e for e in MODEL.instances if e.distinct is not None and not e.symmetry]
-FLAWED = [entry for entry in MODEL.instances if entry.flaws]
 
 
 def states_by_formula(nodes: int, epochs: int) -> int:
@@ -33,25 +31,6 @@ def test_the_formula_agrees(entry: InstanceEntry) -> None:
     assert isinstance(nodes, int)
     assert isinstance(epochs, int)
     assert states_by_formula(nodes, epochs) == entry.distinct == entry.generated
-
-
-def test_the_reference_search_agrees() -> None:
-    entry = MODEL.instance("nodes-3")
-    instance = build(MODEL, entry.parameters, ())
-    found = reference_search(instance.evaluator(), instance.ir.properties)
-    counts = (found.distinct, found.generated, found.depth)
-    assert counts == (entry.distinct, entry.generated, entry.depth)
-    assert set(found.reached) >= set(entry.witnesses)
-    assert not found.violated
-
-
-@pytest.mark.parametrize("entry", FLAWED, ids=lambda entry: entry.name)
-def test_the_reference_search_finds_the_flaw_as_soon(entry: InstanceEntry) -> None:
-    assert entry.parameters == MODEL.instance("nodes-3").parameters
-    instance = build(MODEL, entry.parameters, entry.flaws)
-    wanted = [p for p in instance.ir.properties if p.name == entry.violates]
-    found = reference_search(instance.evaluator(), wanted, max_states=150)
-    assert found.violated[entry.violates or ""] == entry.length
 
 
 def test_the_lock_goes_round_and_an_old_transfer_is_refused() -> None:

@@ -9,16 +9,11 @@ import pytest
 
 from quorate.checkers.explorer import explore
 from quorate.cli import registry
-from quorate.cli.instances import build
-from quorate.cli.manifest import InstanceEntry
 from quorate.language import deliver, instantiate, request, require
 from quorate.language.failures import Disabled
 from quorate.models.locks.service import Client, Lease, LockService, Release, Write
-from quorate.tests.reference_search import reference_search
 
 MODEL = registry.find("lock-service")
-CLEAN = [entry for entry in MODEL.instances if not entry.flaws]
-FLAWED = [entry for entry in MODEL.instances if entry.expected == "violated"]
 
 
 class State(NamedTuple):
@@ -73,19 +68,6 @@ def test_a_search_by_hand_agrees() -> None:
         level = set(following) - seen
         seen |= level
     assert (len(seen), generated, depth) == (entry.distinct, entry.generated, entry.depth)
-
-
-@pytest.mark.parametrize("entry", FLAWED, ids=lambda entry: entry.name)
-def test_a_flaw_is_found_where_the_service_is_clean_without_it(entry: InstanceEntry) -> None:
-    assert any(one.parameters == entry.parameters and not one.properties for one in CLEAN)
-
-
-def test_the_reference_search_finds_a_flaw_as_soon() -> None:
-    entry = MODEL.instance("K02-token-given-twice")
-    instance = build(MODEL, entry.parameters, entry.flaws)
-    wanted = [p for p in instance.ir.properties if p.name == entry.violates]
-    found = reference_search(instance.evaluator(), wanted, max_states=40)
-    assert found.violated == {entry.violates: entry.length}
 
 
 def test_the_storage_refuses_an_old_token_and_the_service_an_old_release() -> None:

@@ -28,9 +28,9 @@ def campaign(spec: Raft, server: Node, *voters: Node) -> None:
     spec.network.clear()
 
 
-def elect(spec: Raft, server: Node, voter: Node) -> None:
-    """Make a server leader with the vote of one other."""
-    campaign(spec, server, voter)
+def elect(spec: Raft, server: Node, *voters: Node) -> None:
+    """Make a server leader with these votes."""
+    campaign(spec, server, *voters)
     assert spec.leads(server)
 
 

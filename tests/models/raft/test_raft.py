@@ -7,8 +7,6 @@ from typing import Any
 
 import pytest
 
-from quorate.cli import registry
-from quorate.cli.instances import build
 from quorate.invariants.raft import committed_on_majority, leader_completeness
 from quorate.language import Node
 from quorate.language.failures import Disabled
@@ -22,9 +20,6 @@ from quorate.models.raft.spec import (
     Role,
 )
 from quorate.tests.models.raft.steps import elect, in_flight, replicate
-from quorate.tests.reference_search import reference_search
-
-MODEL = registry.find("raft")
 
 
 def cluster(servers: int = 3, **given: Any) -> tuple[Raft, list[Node]]:
@@ -142,15 +137,6 @@ def test_a_full_network_sends_nothing_new() -> None:
         spec.time_out(b)
 
 
-def test_the_reference_search_agrees() -> None:
-    entry = next(e for e in MODEL.instances if e.name == "two-servers")
-    instance = build(MODEL, entry.parameters, entry.flaws)
-    found = reference_search(instance.evaluator(), instance.ir.properties)
-    figures = (found.distinct, found.generated, found.depth)
-    assert figures == (entry.distinct, entry.generated, entry.depth)
-    assert not set(found.violated) & set(entry.properties or ())
-
-
 def overtaken(*, flawed: bool) -> tuple[Raft, list[Node]]:
     """R25 by hand: an acknowledgement of term 1 arrives in term 3, for entries that are gone.
 
@@ -161,27 +147,19 @@ def overtaken(*, flawed: bool) -> tuple[Raft, list[Node]]:
     a, b, c, d, e = servers
     first, second = spec.values
 
-    def win(server: Node, *voters: Node) -> None:
-        spec.time_out(server)
-        for voter in voters:
-            spec.receive_request_vote(in_flight(spec.network, RequestVote, voter))
-            spec.receive_request_vote_reply(in_flight(spec.network, RequestVoteReply, server))
-        assert spec.role[server] is Role.LEADER
-        spec.network.clear()
-
-    win(a, b, c)
+    elect(spec, a, b, c)
     spec.client_request(a, first)
     spec.client_request(a, first)
     spec.send_entries(a, b)
     spec.receive_append_entries(in_flight(spec.network, AppendEntries, b))
     late = in_flight(spec.network, AppendEntriesReply, a)
     spec.network.clear()
-    win(c, d, e)
+    elect(spec, c, d, e)
     spec.client_request(c, second)
     for follower in (a, d):
         replicate(spec, c, follower)
     spec.network.clear()
-    win(a, d, e)
+    elect(spec, a, d, e)
     spec.client_request(a, first)
     spec.network.add(late)
     spec.receive_append_entries_reply(late)
@@ -201,9 +179,5 @@ def test_r25_counts_it_and_a_later_leader_lacks_what_was_committed() -> None:
     assert not committed_on_majority(spec)
     spec.network.clear()
     spec.see_term(c, 3)
-    spec.time_out(c)
-    for voter in (b, e):
-        spec.receive_request_vote(in_flight(spec.network, RequestVote, voter))
-        spec.receive_request_vote_reply(in_flight(spec.network, RequestVoteReply, c))
-    assert spec.role[c] is Role.LEADER
+    elect(spec, c, b, e)
     assert not leader_completeness(spec)

@@ -10,15 +10,12 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.cli import registry
 from quorate.cli.instances import build
-from quorate.cli.manifest import InstanceEntry
 from quorate.language import Node, deliver, instantiate, require
 from quorate.language.failures import Disabled
 from quorate.models.raft.election import Leader, RaftElection, Term, Vote
-from quorate.tests.reference_search import reference_search
 
 MODEL = registry.find("raft-election")
 VOTES = registry.find("raft-votes")
-FLAWED = [entry for entry in MODEL.instances if entry.flaws]
 RAFT = {"servers": 3, "values": 1, "max_log": 0, "max_messages": 4, "heartbeats": False}
 
 
@@ -43,22 +40,6 @@ def test_the_formula_agrees(name: str) -> None:
     servers = entry.parameters["servers"]
     assert isinstance(servers, int)
     assert states_of_one_term(servers) == entry.distinct
-
-
-def test_the_reference_search_agrees() -> None:
-    entry = MODEL.instance("one-term")
-    instance = build(MODEL, entry.parameters, ())
-    found = reference_search(instance.evaluator(), instance.ir.properties)
-    counts = (found.distinct, found.generated, found.depth)
-    assert counts == (entry.distinct, entry.generated, entry.depth)
-    assert set(found.reached) >= set(entry.witnesses)
-    assert not found.violated
-
-
-@pytest.mark.parametrize("entry", FLAWED, ids=lambda entry: entry.name)
-def test_a_flaw_is_found_where_elections_are_safe_without_it(entry: InstanceEntry) -> None:
-    clean = [e for e in MODEL.instances if e.parameters == entry.parameters and not e.flaws]
-    assert any(e.properties is None or "ElectionSafety" in e.properties for e in clean)
 
 
 def test_a_majority_elects_and_nobody_votes_twice() -> None:

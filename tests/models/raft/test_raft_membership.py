@@ -1,4 +1,4 @@
-"""Raft with membership changes, stepped by hand along chapter 4; off, it is Raft."""
+"""Raft with membership changes, stepped by hand along chapter 4."""
 
 from __future__ import annotations
 
@@ -6,8 +6,6 @@ from typing import Any
 
 import pytest
 
-from quorate.cli import registry
-from quorate.cli.instances import build
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.membership import Membership, RaftMembership
@@ -15,9 +13,6 @@ from quorate.models.raft.spec import (
     Role,
 )
 from quorate.tests.models.raft.steps import campaign, replicate
-from quorate.tests.reference_search import reference_search
-
-MODEL = registry.find("raft-membership")
 
 
 def cluster(servers: int = 3, **given: Any) -> tuple[RaftMembership, list[Node], list[Any]]:
@@ -160,10 +155,3 @@ def test_a_value_stands_for_one_thing() -> None:
         spec.client_request(a, one)
     with pytest.raises(Disabled):
         spec.client_request(a, two)
-
-
-def test_the_reference_search_agrees() -> None:
-    entry = next(e for e in MODEL.instances if e.name == "two-servers")
-    instance = build(MODEL, entry.parameters, entry.flaws)
-    found = reference_search(instance.evaluator(), instance.ir.properties)
-    assert not set(found.violated) & set(entry.properties or ())

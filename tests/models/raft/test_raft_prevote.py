@@ -1,4 +1,4 @@
-"""Raft with PreVote: the option off is Raft; on, stepped by hand along section 9.6."""
+"""Raft with PreVote: stepped by hand along section 9.6."""
 
 from __future__ import annotations
 
@@ -6,15 +6,10 @@ from typing import Any
 
 import pytest
 
-from quorate.cli import registry
-from quorate.cli.instances import build
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.prevote import PreVote, PreVoteReply, RaftPreVote, receiver
 from quorate.models.raft.spec import AppendEntries, Role
-from quorate.tests.reference_search import reference_search
-
-MODEL = registry.find("raft-prevote")
 
 
 def cluster(**given: Any) -> tuple[RaftPreVote, list[Node]]:
@@ -110,10 +105,3 @@ def test_a_leader_asks_for_no_pre_votes() -> None:
     campaign(spec, a, b)
     with pytest.raises(Disabled):
         spec.time_out(a)
-
-
-def test_the_reference_search_agrees_that_it_is_raft() -> None:
-    entry = next(e for e in registry.find("raft").instances if e.name == "two-servers")
-    found = reference_search(build(MODEL, entry.parameters, entry.flaws).evaluator())
-    figures = (found.distinct, found.generated, found.depth)
-    assert figures == (entry.distinct, entry.generated, entry.depth)

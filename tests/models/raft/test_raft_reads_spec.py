@@ -1,4 +1,4 @@
-"""Raft with reads: the options off is Raft; on, stepped by hand along sections 6.4 and 6.4.1."""
+"""Raft with reads: stepped by hand along sections 6.4 and 6.4.1."""
 
 from __future__ import annotations
 
@@ -6,17 +6,12 @@ from typing import Any
 
 import pytest
 
-from quorate.cli import registry
-from quorate.cli.instances import build
 from quorate.invariants.linearizability import linearizable_reads
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.reads import Answer, Call, Confirmation, RaftReads, Reads
 from quorate.models.raft.spec import RequestVote, Role
 from quorate.tests.models.raft.steps import elect
-from quorate.tests.reference_search import reference_search
-
-MODEL = registry.find("raft-reads")
 
 
 def cluster(reads: Reads = Reads.READ_INDEX, **given: Any) -> tuple[RaftReads, list[Node]]:
@@ -72,8 +67,8 @@ def test_a_read_waits_for_an_entry_of_the_term() -> None:
     assert spec.answer == Answer(known=1, returned=2)
 
 
-def test_a_deposed_leader_is_told_so_and_an_answer_to_an_earlier_read_says_nothing() -> None:
-    spec, (a, b, c) = cluster()
+def read_after_being_deposed(spec: RaftReads, a: Node, b: Node, c: Node) -> Confirmation:
+    """Return the confirmation of an earlier read of `a`, which is still in flight."""
     elect(spec, a, b)
     write(spec, a, b)
     spec.read(a)
@@ -84,6 +79,12 @@ def test_a_deposed_leader_is_told_so_and_an_answer_to_an_earlier_read_says_nothi
     write(spec, b, c)
     spec.read(a)
     spec.exchanges.add(late)
+    return late
+
+
+def test_a_deposed_leader_is_told_so_and_an_answer_to_an_earlier_read_says_nothing() -> None:
+    spec, (a, b, c) = cluster()
+    late = read_after_being_deposed(spec, a, b, c)
     spec.receive_confirmation(late)
     assert (spec.known, spec.commit_index[a], spec.answer) == (2, 1, None)
     spec.call(a, b)
@@ -95,16 +96,7 @@ def test_a_deposed_leader_is_told_so_and_an_answer_to_an_earlier_read_says_nothi
 
 def test_an_old_answer_with_a_number_that_is_used_again_makes_a_stale_read() -> None:
     spec, (a, b, c) = cluster(readindex_ack_reused=True)
-    elect(spec, a, b)
-    write(spec, a, b)
-    spec.read(a)
-    spec.call(a, b)
-    late = hear(spec, b)
-    spec.exchanges.clear()
-    elect(spec, b, c)
-    write(spec, b, c)
-    spec.read(a)
-    spec.exchanges.add(late)
+    late = read_after_being_deposed(spec, a, b, c)
     assert linearizable_reads(spec)
     spec.receive_confirmation(late)
     assert spec.answer == Answer(known=2, returned=1)
@@ -163,10 +155,3 @@ def test_a_slow_clock_keeps_a_promise_longer() -> None:
         spec.time_out(b)
     spec.tick(None)
     spec.time_out(b)
-
-
-def test_the_reference_search_agrees_that_it_is_raft() -> None:
-    entry = next(e for e in registry.find("raft").instances if e.name == "two-servers")
-    found = reference_search(build(MODEL, entry.parameters, entry.flaws).evaluator())
-    figures = (found.distinct, found.generated, found.depth)
-    assert figures == (entry.distinct, entry.generated, entry.depth)

@@ -1,4 +1,4 @@
-"""Client sessions: the option off is Raft; on, a command that comes again is executed once."""
+"""Client sessions: a command that comes again is executed once."""
 
 from __future__ import annotations
 

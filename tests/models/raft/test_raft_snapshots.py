@@ -1,4 +1,4 @@
-"""Raft with snapshots: the option off is Raft; on, stepped by hand along section 7."""
+"""Raft with snapshots: stepped by hand along section 7."""
 
 from __future__ import annotations
 
@@ -7,8 +7,6 @@ from typing import Any
 
 import pytest
 
-from quorate.cli import registry
-from quorate.cli.instances import build
 from quorate.language import Node
 from quorate.language.failures import Disabled
 from quorate.models.raft.snapshots import InstallSnapshot, InstallSnapshotReply, RaftSnapshots
@@ -19,9 +17,6 @@ from quorate.models.raft.spec import (
     Role,
 )
 from quorate.tests.models.raft.steps import elect, in_flight, replicate
-from quorate.tests.reference_search import reference_search
-
-MODEL = registry.find("raft-snapshots")
 
 
 def cluster(**given: Any) -> tuple[RaftSnapshots, list[Node]]:
@@ -179,13 +174,3 @@ def test_entries_that_the_snapshot_covers_are_passed_over() -> None:
     spec.receive_append_entries(late)
     assert in_flight(spec.network, AppendEntriesReply, a).match_index == 1
     assert len(spec.log[b]) == 2
-
-
-def test_the_reference_search_agrees() -> None:
-    parameters = {
-        **next(e for e in MODEL.instances if e.name == "a-snapshot").parameters,
-        "servers": 2,
-    }
-    instance = build(MODEL, parameters, ())
-    found = reference_search(instance.evaluator(), instance.ir.properties)
-    assert (found.distinct, found.generated, found.depth) == (36, 53, 11)

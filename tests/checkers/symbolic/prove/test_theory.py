@@ -10,6 +10,7 @@ from quorate.checkers.symbolic import bits
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.labels import Trap
 from quorate.language.values import State
+from quorate.tests.checkers.symbolic.test_system import reached
 
 from .finite import Finite
 
@@ -40,14 +41,7 @@ def finite(request: pytest.FixtureRequest) -> Finite:
 
 
 def sampled(finite: Finite) -> list[State]:
-    semantics = finite.instance.evaluator()
-    found = [s for s in semantics.initial_states() if not isinstance(s, Trap)]
-    seen = set(found)
-    for state in found:
-        for step in semantics.successors(state):
-            if not isinstance(step.target, Trap) and step.target not in seen and len(found) < 300:
-                seen.add(step.target)
-                found.append(step.target)
+    found = reached(finite.instance.evaluator(), 300)[:300]
     return random.Random(2).sample(found, STATES.get(finite.model.name, 3))
 
 

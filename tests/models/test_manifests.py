@@ -1,0 +1,93 @@
+"""The manifests' figures against the reference search."""
+
+import pytest
+
+from quorate.cli import registry
+from quorate.cli.instances import build
+from quorate.tests.reference_search import reference_search
+
+PAXOS = [name for name, one in registry.manifests().items() if one.path.parent.name == "paxos"]
+COMMIT = ["two-phase-commit-system", "two-phase-commit-backup", "two-phase-commit-forwarding"]
+
+
+def instances(models, wanted):
+    found = [
+        pytest.param(model, entry, id=f"{model.name}/{entry.name}")
+        for model in map(registry.find, models)
+        for entry in model.instances
+        if wanted(entry)
+    ]
+    assert found, models
+    return found
+
+
+def smaller_than(states):
+    return lambda entry: entry.distinct and entry.distinct < states and not entry.symmetry
+
+
+def named(*names):
+    return lambda entry: entry.name in names
+
+
+COUNTED = [
+    *instances(PAXOS, smaller_than(520)),
+    *instances([*COMMIT, "raft-core"], smaller_than(600)),
+    # With its options off, a layer has the figures of plain Raft.
+    *(
+        pytest.param(registry.find(name), registry.find("raft").instance("two-servers"), id=name)
+        for name in ("raft", "raft-prevote", "raft-reads")
+    ),
+    *instances(["raft-election"], named("one-term")),
+    *instances(["distributed-lock"], named("nodes-3")),
+    *instances(["ring-leader-election"], lambda entry: entry.distinct)[:2],
+]
+SHORT = [
+    *instances(COMMIT[:1], lambda entry: entry.flaws and entry.length and entry.length <= 8),
+    *instances(["distributed-lock"], lambda entry: entry.flaws),
+    *instances(["lock-service"], named("K02-token-given-twice")),
+    *instances(["ring-leader-election"], named("E01-duplicate-ids", "E02-no-comparison")),
+]
+VIOLATED = instances(
+    [*PAXOS, "raft-election", "lock-service", "distributed-lock", "ring-leader-election"],
+    lambda entry: entry.expected != "holds",
+)
+
+
+@pytest.mark.parametrize(("model", "entry"), COUNTED)
+def test_the_reference_search_agrees(model, entry):
+    instance = build(model, entry.parameters, entry.flaws)
+    found = reference_search(instance.evaluator(), instance.ir.properties)
+    counts = (found.distinct, found.generated, found.depth)
+    assert counts == (entry.distinct, entry.generated, entry.depth)
+    assert set(found.reached) >= set(entry.witnesses)
+    assert not found.violated
+
+
+@pytest.mark.parametrize(
+    ("name", "entry", "counts"),
+    [
+        ("raft-membership", "two-servers", (192, 365, 14)),
+        ("raft-snapshots", "a-snapshot", (36, 53, 11)),
+    ],
+)
+def test_layers_of_raft_with_two_servers_and_no_symmetry(name, entry, counts):
+    model = registry.find(name)
+    instance = build(model, {**model.instance(entry).parameters, "servers": 2}, ())
+    found = reference_search(instance.evaluator(), instance.ir.properties)
+    assert (found.distinct, found.generated, found.depth) == counts
+    assert not set(found.violated) & set(model.instance(entry).properties)
+
+
+@pytest.mark.parametrize(("model", "entry"), SHORT)
+def test_the_reference_search_finds_the_flaw_as_soon(model, entry):
+    instance = build(model, entry.parameters, entry.flaws)
+    wanted = [one for one in instance.ir.properties if one.name == entry.violates]
+    found = reference_search(instance.evaluator(), wanted, max_states=600)
+    assert found.violated == {entry.violates: entry.length}
+
+
+@pytest.mark.parametrize(("model", "entry"), VIOLATED)
+def test_the_property_holds_in_the_same_bounds_without_the_flaw(model, entry):
+    clean = [one for one in model.instances if one.expected == "holds" and not one.flaws]
+    same = [one for one in clean if one.parameters == entry.parameters]
+    assert any(not one.properties or entry.violates in one.properties for one in same)
