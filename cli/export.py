@@ -24,6 +24,7 @@ from ..traces.interchange.shiviz import shiviz
 from ..traces.interchange.tlc import tlc_json
 from ..traces.mermaid import mermaid
 from ..traces.trace import Trace
+from .bounds import bounds_of
 from .instances import build
 from .layers import select
 from .options import (
@@ -72,7 +73,20 @@ def command(
     if to != TLA:
         return export_trace(parse_path(what), to, out, model)
     found, settings = select(find(what), instance, set_, flaw, property_)
-    return export_model(found, settings, out or Path())
+    status = export_model(found, settings, out or Path())
+    if flaw and not (instance or set_):
+        _note_bounds(found, settings)
+    return status
+
+
+def _note_bounds(model: Model, settings: Settings) -> None:
+    """Warn if `check` would use other bounds for these flaws than the exported ones."""
+    bounds = bounds_of(model, settings.flaws, settings.given.properties)
+    if bounds and not bounds.entry.parameters.items() <= settings.parameters.items():
+        say(
+            "note: the exported bounds may hide the flaw; `quorate check` takes those of "
+            f"{bounds.model or model.name} --instance {bounds.entry.name}"
+        )
 
 
 def require_form(to: str, *, chosen: bool, typed: bool) -> None:

@@ -140,3 +140,9 @@ def test_a_violation_before_the_end_of_a_trace_is_said(quorate: Quorate) -> None
     ran = quorate("import", "longer.itf.json", "--model", *LEASE)
     assert ran.status == 0
     assert "exclusive is violated at state 3, before the end" in ran.out
+
+
+def test_an_export_says_when_a_check_of_the_flaw_has_other_bounds(quorate: Quorate) -> None:
+    export = ("export", "raft", "--to", "tla", "--flaw", "vote_not_persisted")
+    assert "raft --instance R01-vote-not-persisted" in quorate(*export).err
+    assert "may hide" not in quorate(*export, "--instance", "R01-vote-not-persisted").err
