@@ -1,8 +1,9 @@
 """`pytest --changed REF` runs the tests that changes since REF can affect, nearest first.
 
-A test is affected through imports, through its folder, or by naming an affected model.
+A test is affected through imports, through its folder, or by naming an affected model or page.
 """
 
+import re
 import subprocess
 import time
 from pathlib import Path
@@ -16,10 +17,15 @@ from quorate.tests.meta.repository import imports_of, module_name, python_files
 ROOT = Path(__file__).parents[1]
 OUT_OF_TIME = "affected, but not started in time: run `make test`, or give more SECONDS"
 FAR = 9
+ANY_MODEL = object()  # stands for the tests that loop over all manifests
+PROTOCOLS = [ROOT / "models", ROOT / "implementations", ROOT / "traces/corpus"]
 
 
 def changed_since(reference):
-    commands = (["diff", "--name-only", reference, "--"], ["ls-files", "-o", "--exclude-standard"])
+    commands = (
+        ["diff", "--name-only", "--no-renames", reference, "--"],
+        ["ls-files", "-o", "--exclude-standard"],
+    )
     runs = [
         subprocess.run(["git", *one], cwd=ROOT, capture_output=True, text=True) for one in commands
     ]
@@ -28,15 +34,20 @@ def changed_since(reference):
     return [ROOT / line for run in runs for line in run.stdout.splitlines()]
 
 
-def influences():
+def influences(changed=()):
     """Build the graph in which a file or a model's name points to what depends on it."""
-    files = {f"quorate.{module_name(ROOT, path)}": path for path in python_files(ROOT)}
-    graph = networkx.DiGraph()
-    for path in files.values():
+    sources = {path: path.read_text(encoding="utf-8") for path in python_files(ROOT)}
+    deleted = [path for path in changed if path.suffix == ".py" and not path.exists()]
+    files = {f"quorate.{module_name(ROOT, path)}": path for path in (*deleted, *sources)}
+    pages = {path.name: path for path in ROOT.glob("docs/**/*.md")}
+    graph = networkx.DiGraph([(ANY_MODEL, ROOT / "tests/corpus/test_flaw_table.py")])
+    for path, text in sources.items():
         graph.add_edges_from(
             (files[one.target], path) for one in imports_of(ROOT, path) if one.target in files
         )
-    texts = {path: path.read_text(encoding="utf-8") for path in ROOT.glob("tests/**/test_*.py")}
+        named = re.findall(r'["/]([\w-]+\.md)"', text)
+        graph.add_edges_from((pages[one], path) for one in named if one in pages)
+    texts = {path: text for path, text in sources.items() if path.name.startswith("test_")}
     for name, manifest in registry.manifests().items():
         room = f"models.{manifest.path.parent.name}"
         targets = [
@@ -46,7 +57,9 @@ def influences():
         targets += [f"implementations.{one.adapter}" for one in manifest.implementations]
         spec, flawed, *rest = (files.get(f"quorate.{one.partition(':')[0]}") for one in targets)
         traces = (ROOT / "traces" / "corpus" / name).glob("*")
-        graph.add_edges_from((one, name) for one in (spec, *rest, *traces) if one)
+        survivors = manifest.path.with_name("survivors.toml")
+        graph.add_edges_from((one, name) for one in (spec, survivors, *rest, *traces) if one)
+        graph.add_edge(name, ANY_MODEL)
         graph.add_edges_from(((one, spec) for one in (manifest.path, flawed) if one), weight=0)
         graph.add_edges_from(
             ((name, path) for path in texts if f'"{name}"' in texts[path]), weight=FAR
@@ -54,24 +67,29 @@ def influences():
     return graph
 
 
+def neighbours(graph, path):
+    """List the test files that belong to a file by its kind or folder."""
+    if path.suffix == ".md":
+        pages = [*ROOT.glob("tests/docs/test_*.py")]
+        examples = graph[ROOT / "tests/cli/documents.py"]
+        return [*pages, *examples] if path == ROOT / "README.md" else pages
+    if path.name.startswith("test_"):
+        return [path]
+    mirror = ROOT / "tests" / path.parent.relative_to(ROOT)
+    if any(path.is_relative_to(one) for one in PROTOCOLS):  # never those of other protocols
+        return [] if path in graph else [*mirror.rglob("test_*.py")]
+    folders = path.parents if path.is_relative_to(ROOT / "tests") else (mirror, *mirror.parents)
+    return next(tests for one in folders if (tests := [*one.rglob("test_*.py")]))
+
+
 def distances(graph, changed):
     """Map each affected file and model to its distance from the nearest change."""
     sources = {path for path in changed if path in graph}
     found = networkx.multi_source_dijkstra_path_length(graph, sources) if sources else {}
     for path in changed:
-        folder = path.parent.relative_to(ROOT)
-        if path.suffix == ".md":
-            near = [*ROOT.glob("tests/docs/test_*.py"), *graph[ROOT / "tests/cli/documents.py"]]
-        elif path.name.startswith("test_"):
-            near = [path]
-        else:
-            mirror = ROOT / folder if folder.parts[:1] == ("tests",) else ROOT / "tests" / folder
-            near = next(
-                one for one in (mirror, *mirror.parents) if any(one.rglob("test_*.py"))
-            ).rglob("test_*.py")
-        # Among the tests of its folder, those that import a change come first.
-        if path.parts[len(ROOT.parts)] not in ("models", "implementations") or path not in graph:
-            found |= {one: min(found.get(one, 2), 2) for one in near}
+        # Among the neighbours, its namesake comes first, then those that import the change.
+        for one in (*neighbours(graph, path), ROOT / "tests/meta/test_repository.py"):
+            found[one] = 0 if one.name == f"test_{path.name}" else min(found.get(one, 2), 2)
     return found
 
 
@@ -79,13 +97,16 @@ class Affected:
     def __init__(self, reference, seconds):
         self.deadline = time.monotonic() + seconds
         self.reference = reference
+        self.changed = changed_since(reference)
 
     def pytest_collection_modifyitems(self, items):
-        found = distances(influences(), changed_since(self.reference))
+        found = distances(influences(self.changed), self.changed)
 
         def distance(item):
             model = item.name.partition("[")[2].rstrip("]").partition("/")[0]
-            return min((found[key] for key in (item.path, model) if key in found), default=None)
+            loops = not model and {"manifests", "MANIFESTS"} & {*item.function.__code__.co_names}
+            keys = (item.path, ANY_MODEL if loops else model)
+            return min((found[key] for key in keys if key in found), default=None)
 
         items[:] = sorted((item for item in items if distance(item) is not None), key=distance)
 
@@ -93,6 +114,12 @@ class Affected:
     def pytest_runtest_setup(self):
         if time.monotonic() > self.deadline:
             pytest.skip(OUT_OF_TIME)
+
+    def pytest_terminal_summary(self, terminalreporter):
+        terminalreporter.write_line(
+            f"files changed since {self.reference}: {len(self.changed)}; "
+            "not run: mypy, and tests with no link to them by import, folder or name"
+        )
 
     def pytest_sessionfinish(self, session):
         if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED:
