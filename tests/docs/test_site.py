@@ -18,4 +18,4 @@ def test_nothing_is_wrong_with_the_pages(tmp_path: Path) -> None:
         text=True,
         check=False,
     )
-    assert (built.returncode, built.stderr) == (0, "")
+    assert (built.returncode, built.stderr) == (0, ""), built.stderr
