@@ -39,7 +39,7 @@ class Flawed:
 
     def has(self, flaw: Hashable) -> bool:
         """True if a flaw is switched on."""
-        return flaw in self._flaws
+        return flaw in (self._flaws or getattr(self, "flaws", frozenset()))
 
 
 def hand_over(core: object, flaws: Iterable[Hashable]) -> None:
@@ -52,7 +52,9 @@ def hand_over(core: object, flaws: Iterable[Hashable]) -> None:
     kind: type = type(core)
     if chosen := frozenset(flaws):
         object.__setattr__(core, "__class__", _variant(kind))
-        object.__setattr__(core, "_flaws", chosen)
+        # Options are copied field by field, so they must have no other state.
+        if not (is_dataclass(core) and getattr(core, "flaws", None) == chosen):
+            object.__setattr__(core, "_flaws", chosen)
     elif "_correct" in vars(kind) and is_dataclass(core) and isinstance(core, Hashable):
         # `replace(options, flaws=frozenset())` must equal options that never had flaws.
         object.__setattr__(core, "__class__", vars(kind)["_correct"])

@@ -2,10 +2,12 @@
 
 import copy
 import pickle
+from dataclasses import dataclass
 
 import pytest
 
 from quorate.implementations.contract import Flawed, LocalError, hand_over
+from quorate.implementations.two_phase_commit import Flaw, Options
 
 
 class Tally:
@@ -71,3 +73,13 @@ def test_flaws_apply_to_subclasses_and_survive_copying(kind, arguments, quorum, 
 def test_flaws_are_never_ignored():
     with pytest.raises(LocalError, match="object has no flawed variant"):
         hand_over(object(), ["half"])
+
+
+def test_flawed_options_consist_of_their_fields():
+    @dataclass(frozen=True, slots=True)
+    class Slotted(Options):
+        pass
+
+    flaw = next(iter(Flaw))
+    options = Options(flaws=frozenset({flaw}))
+    assert Flawed.has(copy.copy(Slotted(**vars(options))), flaw)
