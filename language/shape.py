@@ -18,7 +18,7 @@ from .collections import Nodes, OrderedNodes
 from .declarations import FlawDeclaration, InitialValue, Mark, ParameterDeclaration, mark_of
 from .dict_annotations import as_initial
 from .failures import UsageError
-from .flaws import with_flaws
+from .flaws import needs_flaws, with_flaws
 from .ir.nodes import Durability
 from .ir.room import UNLIMITED, Rooms
 from .ir.types import Sort, Type
@@ -214,7 +214,7 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any], rooms: Rooms = UNLIMITE
     attributes = attributes_of(spec)
     declared = [a for a in attributes if _is_parameter(a)]
     values = _bind(spec, declared, given)
-    if any(isinstance(a.value, FlawDeclaration) and values[a.name] for a in declared):
+    if needs_flaws(spec, values):
         spec = with_flaws(spec)
     errors = list(_overridden(spec))
     sorts, parameters = _node_sets(declared, values)
