@@ -158,6 +158,14 @@ class Known:
                 return self.values[name][0] if name in self.values else expr
             case Apply(IntType(), Op.COERCE, (inner,)):
                 return self.plain(inner)
+            case Apply(RecordType("tuple", fields), Op.RECORD, (_, *_) as args):
+                parts = tuple(map(self.plain, args))
+                # A tuple may be rebuilt from its items.
+                whole = parts[0].args[:1] if isinstance(parts[0], Apply) else ()
+                same = parts == tuple(Apply(kind, Op.FIELD, whole, name) for name, kind in fields)
+                return (
+                    whole[0] if same and whole[0].type == expr.type else replace(expr, args=parts)
+                )
             case Apply(args=args):
                 return Apply(
                     expr.type, expr.op, tuple(map(self.plain, args)), expr.name, "", expr.span
