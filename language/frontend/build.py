@@ -8,6 +8,7 @@ from __future__ import annotations
 import ast
 import dataclasses
 from collections.abc import Callable, Mapping, Sequence
+from itertools import takewhile
 from types import FunctionType
 from typing import Any, TypeVar
 
@@ -42,9 +43,9 @@ from .inlining import value_of, without_docstring
 from .methods import check_methods
 from .parameters import drawing_keys, require_few_values
 from .refinement import refinement_mapping
-from .scopes import assigned_names
+from .scopes import assigned_in, assigned_names
 from .source import Sources
-from .statements import block
+from .statements import block, rebindable
 
 R = TypeVar("R")
 ROUNDS = 8
@@ -123,7 +124,7 @@ class Builder:
             body = self.body(unit, sink, method.function, method.owner)
             body.effects = body.guards = True
             parameters = self._parameters(body, unit)
-            statements, _ = block(body, without_docstring(body.node), None)
+            statements = _step(body)
             span = body.span(body.node)
             assert isinstance(method.mark.kind, Kind)
             made = Action(method.name, method.mark.kind, parameters, _live(statements), span)
@@ -140,7 +141,6 @@ class Builder:
         return made
 
     def _parameters(self, body: Body, unit: Unit) -> tuple[Parameter, ...]:
-        stored = assigned_names(body.node)
         found = []
         for argument in body.node.args.args[1:]:
             if argument.annotation is None:
@@ -149,10 +149,6 @@ class Builder:
                     Code.TYPE, f"the parameter {argument.arg!r} has no type", argument, advice
                 )
             kind = body.annotation(argument.annotation, unbounded=False)
-            if argument.arg in stored:
-                advice = "use another name"
-                message = f"the parameter {argument.arg!r} is stored to"
-                body.fail(Code.SUBSET, message, argument, advice)
             name = unit.fresh(argument.arg)
             body.names[argument.arg] = Local(kind, name)
             found.append(Parameter(name, kind))
@@ -167,7 +163,7 @@ class Builder:
                 body = self.body(unit, sink, method.function, method.owner)
                 body.effects = body.guards = True
                 out.extend(starting.choices(body, self._parameters(body, unit)))
-                out.extend(block(body, without_docstring(body.node), None)[0])
+                out.extend(_step(body))
                 if method is methods[-1]:
                     starting.require_set(body, out)
             return tuple(out)
@@ -242,6 +238,20 @@ class Builder:
                 advice = f"actions: {', '.join(sorted(known))}"
                 self.sink.error(Code.NAME, message, span, advice)
         return mark.by
+
+
+def _step(body: Body) -> list[Stmt]:
+    """The statements of a step. A parameter that is stored to moves into a local."""
+    nodes = without_docstring(body.node)
+    stored = [one.arg for one in body.node.args.args[1:] if one.arg in assigned_names(body.node)]
+    # The guards stay in front, where engines look for the values of the parameters.
+    guards = [
+        *takewhile(
+            lambda n: isinstance(n, ast.Expr) and not assigned_in([n]), nodes if stored else []
+        )
+    ]
+    out = block(body, guards, None)[0] + rebindable(body, stored, nodes)
+    return out + block(body, nodes[len(guards) :], None)[0]
 
 
 def _settled(unit: Unit, build: Callable[[Unit, Diagnostics], R]) -> tuple[R | None, Diagnostics]:

@@ -299,5 +299,9 @@ def open_body(
     body = Body(shape, sources, sink, unit, function, owner, file, node)
     if inspect.isgeneratorfunction(function):  # also by a yield that is never reached
         found = next(n for n in ast.walk(node) if isinstance(n, ast.Yield | ast.YieldFrom))
-        body.fail(Code.SUBSET, "yield is outside the language", found)
+        method = "append" if isinstance(found, ast.Yield) else "extend"
+        value = ast.unparse(found.value) if found.value else "None"
+        advice = f"begin with `found = []`, write `found.{method}({value})`, and `return found`"
+        message = "yield is outside the language: a helper runs to its end when it is called"
+        body.fail(Code.SUBSET, message, found, advice)
     return body

@@ -257,6 +257,8 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
         return value
     what = type(node).__name__
     advice = "docs/language.md lists what a spec may contain"
+    if isinstance(node, ast.Lambda):
+        advice = f"write `def helper({ast.unparse(node.args)}): return {ast.unparse(node.body)}`"
     body.fail(Code.SUBSET, f"{SUBSET_NAMES.get(what, what)} is outside the language", node, advice)
 
 

@@ -102,6 +102,7 @@ def refuse_statement(body: Body, node: ast.stmt) -> NoReturn:
         case ast.Try():
             reason = "an exception ends the check with a trace"
             advice = "test first: `if key in d:`, `if queue:`, or `require(...)`"
+            advice += "; let a helper `return False` where it would raise"
         case ast.Global(names=[name, *_]):
             reason = "a global is not part of the state"
             advice = f"declare `{name}: ... = ...` in the class, and write `self.{name}`"

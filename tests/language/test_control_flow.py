@@ -93,6 +93,9 @@ BODIES = [
     "x = 1\nself.out = x + (x := 5) + x",
     "require(self.q and self.q.pop())",
     "self.tick()",
+    "d = {self.tick(): self.tick() for x in self.q}\nself.out = d[3]",
+    "d = {1: 2}\nself.out = len(d) + d.pop(1) + (5 if d else 0) + (1 if '' else 0)",
+    "for x in {1, 2}:\n if x == 2: return\nself.out = 1",
     "p = c = None\nfor x in self.q:\n p = c\n c = x\nself.out = p or 0",
     "def f(x=None):\n if x is None: x = 3\n return x\nself.out = f() + f(1)",
     "match self.level:\n case Level.HIGH: x = 1\n case Level.LOW: x = 2\nself.out = x",
@@ -175,6 +178,7 @@ def test_a_step_does_what_it_does_to_a_plain_object(body: str) -> None:
         ("if choose([True, False]):\n self.out = 1", {-1, 1}),
         ("self.out = self.n and choose(self.e)", {0}),
         ("while self.n < 3:\n self.n += choose({1, 2})\n self.out += 1", {1, 2}),
+        ("d = {n: choose({1, 2}) for n in self.nodes}\nself.out = sum(d.values())", {1, 2}),
         ("self.out = 0 * choose(self.e)", set()),
     ],
 )
@@ -188,6 +192,13 @@ def test_a_choice_may_stand_in_an_expression(body: str, results: set[int]) -> No
 def test_an_assertion_survives_constant_folding(test: str) -> None:
     (trap,) = outcomes(f"def f(x):\n assert self.n\n return x\nrequire({test})")
     assert trap.subject == "assert self.n"
+
+
+def test_a_parameter_that_is_stored_to_keeps_its_value_in_the_label() -> None:
+    body = indent("require(k in self.q)\nif k > 1: k += 10\nself.out = k", " " * 8)
+    made = instance_of(SOURCE.format(body=body).replace("go(self)", "go(self, k: Small)"))
+    steps = made.evaluator().successors(made.evaluator().initial_states()[0])
+    assert {str(s.label): s.target[0] for s in steps} == {"go(1)": 1, "go(2)": 12, "go(3)": 13}
 
 
 @pytest.mark.parametrize(

@@ -42,7 +42,8 @@ def found_in_seeds() -> Counter[object]:
 
 @pytest.mark.parametrize("family", [Op, Fold, Change, PropertyKind])
 def test_every_member_occurs(family: type[Enum]) -> None:
-    assert [member for member in family if found_in_seeds()[member] == 0] == []
+    # CHECK and its traps are generated as source, by `jumps.py`.
+    assert {member for member in family if found_in_seeds()[member] == 0} <= {Op.CHECK}
 
 
 def test_every_kind_of_node_and_type_occurs() -> None:
@@ -69,4 +70,4 @@ def test_many_specs_run_and_traps_of_every_kind_are_met() -> None:
     results = [explored(random_spec(seed)) for seed in range(300)]
     assert sum(states > 1 for states, _ in results) > 200
     assert sum(states > 10 for states, _ in results) > 90
-    assert {trap for _, trap in results} >= set(TrapKind)
+    assert {trap for _, trap in results} >= set(TrapKind) - {TrapKind.ASSERT, TrapKind.LIMIT}
