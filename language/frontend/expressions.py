@@ -403,7 +403,7 @@ def _local(body: Body, name: str, found: Local, node: ast.Name) -> Expr:
         if node.id in body.interim:
             message = "this collection is changed by a later part of the statement"
             body.fail(Code.ALIAS, message, node, "make the change on a line of its own")
-        advice = f"take a copy: `{node.id} = Set(...)`, or read the variable again"
+        advice = f"take a copy: `{node.id} = copy.deepcopy(...)`, or read the variable again"
         message = f"{node.id!r} is a collection that was changed since (line {line})"
         body.fail(Code.ALIAS, message, node, advice)
     return Local(unit.type_of(name, found.type), name, body.span(node))

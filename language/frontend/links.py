@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, Local, Op, Var
@@ -61,6 +62,11 @@ def written(body: Body, path: Expr, at: ast.expr) -> ast.expr:
             made = written(body, outer, at)
             if text := expressions.key_of(made):
                 body.narrowed[text] = path.type
+        case Local():
+            names = (
+                n for n, f in body.names.items() if isinstance(f, Local) and f.name == path.name
+            )
+            made = ast.Name(next(names, "") or lowering.named(body, path, at).id, ast.Load())
         case _:
             made = lowering.named(body, path, at)
     return sequencing.located(made, at)
@@ -105,7 +111,7 @@ def require_own(body: Body, node: ast.Name, depth: int) -> Local:
     unit = body.unit
     value = expressions.expression(body, node)
     if name.startswith("_given") and isinstance(found, Local):
-        name = found.name
+        name = re.sub(r"_\d+$", "", found.name)
     facts = aliases.facts_of(unit, value) - aliases.itself(getattr(found, "name", ""))
     make = getattr(value.type, "spelled", "") or {"SetType": "set"}.get(type(value.type).__name__)
     make = {"frozenset": "set", "tuple": "list", None: "list"}.get(make, make)

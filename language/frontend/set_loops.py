@@ -22,6 +22,7 @@ from ..ir.nodes import (
     Assign,
     Bind,
     Change,
+    Const,
     Do,
     Expr,
     For,
@@ -37,9 +38,9 @@ from ..ir.nodes import (
 from ..ir.orders import loops_in
 from ..ir.rounds import Rounds, Touched
 from ..ir.traps import TIE
-from ..ir.types import SeqType, SetType
+from ..ir.types import DictType, SeqType, SetType, strings
 from ..ir.walk import find, mapped, rewritten, statements_of
-from . import construct, lowering, tuples
+from . import aliases, construct, lowering, tuples
 from .context import Body
 from .dict_loops import bare, store_of
 
@@ -68,6 +69,7 @@ def _judge(
     body: Body, loop: For, carried: frozenset[str], known: Known, source: ast.expr, span: Span
 ) -> Iterator[tuple[Stmt, list[Stmt]]]:
     rounds = Rounds(_simplified(loop), carried, known)
+    rounds.touched = dict(part for one in rounds.touched.items() for part in _by_field(*one))
     trouble = rounds.trouble()
     if trouble is None or not trouble.name:
         return
@@ -88,6 +90,24 @@ def _judge(
         f"or loop in one fixed order: over `sorted({text})`, or for nodes `Set({text})`"
     )
     body.sink.error(Code.ORDER, message, span, advice)
+
+
+def _by_field(name: str, touched: Touched) -> Iterator[tuple[str, Touched]]:
+    """Split the accesses to a variable by the first step that is a string in every change."""
+    for at in range(min((len(one.keys) for one in touched.writes), default=0)):
+        fields = [_field(one.keys, at) for one in touched.writes]
+        if None not in fields:
+            for field in dict.fromkeys(fields):
+                reads = [one for one in touched.reads if _field(one[0], at) in (None, field)]
+                writes = [one for one in touched.writes if _field(one.keys, at) == field]
+                yield f"{field!r} in {name}", Touched(reads, writes)
+            return
+    yield name, touched
+
+
+def _field(keys: tuple[Expr, ...], at: int) -> str | None:
+    key = bare(keys[at]) if at < len(keys) else None
+    return key.value if isinstance(key, Const) and isinstance(key.value, str) else None
 
 
 def _is_only_stored(touched: Touched) -> bool:
@@ -125,8 +145,8 @@ def _appends(loop: For) -> bool:
 def _simplified(loop: For) -> For:
     """The loop in terms that `Rounds` knows. The result is not well-typed.
 
-    An index is a key. The round's element is an entry of a set. Appending to a local is a union,
-    because that list is loose afterwards.
+    Indexes and fields are keys. The element is an entry of a set. Appending to a local is a
+    union, because that list is loose afterwards.
     """
     own = Local(loop.binder.type, loop.binder.name)
     tests = [one.args for one in find(loop.body, Apply) if one.op is Op.CONTAINS]
@@ -136,6 +156,8 @@ def _simplified(loop: For) -> For:
         match node:
             case Index(index):
                 return Key(index)
+            case Apply(op=Op.FIELD, args=(whole,), name=name) if _is_mutable(whole):
+                return Apply(node.type, Op.GET, (whole, Const(strings([name]), name)))
             case Apply(op=Op.AT):
                 return replace(node, op=Op.GET)
             case Apply(op=Op.CONTAINS, args=(whole, item)) if isinstance(whole.type, SetType):
@@ -154,6 +176,10 @@ def _simplified(loop: For) -> For:
         return node
 
     return rewritten(loop, Index | Apply | Mutate | Bind, simple)
+
+
+def _is_mutable(record: Expr) -> bool:
+    return aliases.may_be_live(record.type) and not isinstance(record.type, DictType)
 
 
 def _watched(body: Body, loop: For, claim: Claim, source: ast.expr) -> list[Stmt]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import re
 from collections.abc import Sequence
 from textwrap import indent
 from typing import Any
@@ -11,6 +12,8 @@ from quorate.language import Instance
 from quorate.language.adopt import freeze
 from quorate.language.ir.verifier import verify
 from quorate.language.labels import Trap
+from quorate.language.semantics import Semantics
+from quorate.tests.generated.names import Below
 from quorate.tests.generated.sources import instance_of
 
 HEAD = """
@@ -194,6 +197,38 @@ def assert_as_python(bodies: Sequence[str]) -> None:
     right = plain_outcomes(made)
     assert any(right)
     for semantics in (made.reference(), made.evaluator()):
-        (start,) = semantics.initial_states()
-        targets = [step.target for step in semantics.successors(start)]
-        assert [None if isinstance(one, Trap) else one for one in targets] == right, semantics
+        assert first_steps(semantics) == right, semantics
+
+
+_PARTS = {
+    "L": "a|a|b|b|self.xs|self.rows[K]|g[K]|self.row(K)",
+    "G": "g|g|self.rows",
+    "K": "0|1|-1|k|k",
+    "V": "L|L|L|[i]|[]|L[:]|L[1:]|list(L)|L + L|self.same(L)|(L if i > 0 else L)|L.copy()|[*L]"
+    "|max(G, key=len)|G.pop()|(L or L)|sorted(L)|self.evens()|(L, 1)[0]|next(iter(G))",
+    "W": "G|[V, V]|G[:]|G[::-1]|[V] * 2|copy.deepcopy(G)|[r for r in G]|[r[:] for r in G]|G + [V]"
+    "|sorted(G)|[L for _ in range(2)]|G[:2]",
+    "S": "a = V|b = V|a = V|g = W|a, b = V, V|a = b = V|k = 1 - k|L.append(i)|L.append(7)|L.pop()"
+    "|a += V|self.xs += V|g[K] += [3]|L[0] = 5|L.reverse()|G[K] = V|G.append(V)|G.reverse()"
+    "|self.xs = V|self.push(V, 4)|del G[0]|G[0], G[1] = G[1], G[0]|self.out = L[:]|G.insert(0, V)",
+    "B": "S|S|S|S|if i > 1: S|for _ in range(2): S; S|for r in G: r.append(1); S|for r in G: a = r"
+    "|for x in L: S|if i > 0: S\nelse: S|for r, q in zip(G, G): S; self.out = r + q",
+}
+
+
+def sharing_body(below: Below) -> str:
+    """Statements that give lists several names and change them. Many are refused."""
+
+    def filled(hole: re.Match[str]) -> str:
+        options = _PARTS[hole[0]].split("|")
+        return re.sub("[A-Z]", filled, options[below(len(options))])
+
+    text = "a, k = [1], 0; b = [2]; g = [[3], [4]]\n" + "B\n" * (2 + below(3))
+    return re.sub("[A-Z]", filled, text + "self.out += L + L")
+
+
+def first_steps(semantics: Semantics) -> list[Any]:
+    """The state after each first step, or None for a trap."""
+    (start,) = semantics.initial_states()
+    targets = [step.target for step in semantics.successors(start)]
+    return [None if isinstance(one, Trap) else one for one in targets]
