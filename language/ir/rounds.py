@@ -37,7 +37,18 @@ from .nodes import (
     Stmt,
     Var,
 )
-from .types import ANY_INT, INT, BagType, IntType, SeqType, SetType, Type
+from .types import (
+    ANY_INT,
+    INT,
+    BagType,
+    IntType,
+    SeqType,
+    SetType,
+    Type,
+    is_mutable,
+    is_string,
+    strings,
+)
 from .walk import conjuncts, locals_bound, parts_of, state_written
 
 Keys = tuple[Expr, ...]
@@ -84,6 +95,20 @@ class Touched:
     reads: list[tuple[Keys, Span | None]] = field(default_factory=list)
     writes: list[Write] = field(default_factory=list)
 
+    def by_field(self) -> list[Touched]:
+        """Split the accesses into groups that are disjoint, because they name different fields."""
+        keys = [*(keys for keys, _ in self.reads), *(write.keys for write in self.writes)]
+        for column in () if any(w.room for w in self.writes) else zip(*keys, strict=False):
+            names = [key.value for key in column if isinstance(key, Const) and is_string(key.type)]
+            if len(names) == len(keys) and len(set(names)) > 1:
+                groups = {name: Touched() for name in names}
+                for name, read in zip(names, self.reads, strict=False):
+                    groups[name].reads.append(read)
+                for name, write in zip(names[len(self.reads) :], self.writes, strict=True):
+                    groups[name].writes.append(write)
+                return list(groups.values())
+        return [self]
+
 
 @dataclass(frozen=True)
 class Trouble:
@@ -124,7 +149,8 @@ class Rounds:
         """The obstacle to reordering the rounds, or None if they commute."""
         found = [
             self._named(name, touched)
-            for name, touched in self.touched.items()
+            for name, whole in self.touched.items()
+            for touched in whole.by_field()
             if touched.writes and not self._is_own(touched) and not self._commutes(touched)
         ]
         if found:
@@ -408,7 +434,7 @@ class Rounds:
 
     def _look(self, expr: Expr, known: Known) -> None:
         match expr:
-            case Var() | Local() | Apply(op=Op.GET):
+            case _ if isinstance(expr, Var | Local) or _is_step(expr):
                 root, keys = _entry(expr)
                 for key in keys:
                     self._look(key, known)
@@ -492,12 +518,21 @@ class Rounds:
 # --- Shapes ---------------------------------------------------------------------------------------
 
 
+def _is_step(expr: Expr) -> bool:
+    """True for an entry of a map, or a field that can be assigned. Such a field counts as a key."""
+    if not isinstance(expr, Apply):
+        return False
+    return expr.op is Op.GET or (expr.op is Op.FIELD and is_mutable(expr.args[0].type))
+
+
 def _entry(expr: Expr) -> tuple[Expr, Keys]:
     """The map that an expression reads an entry of, however deep, and the keys."""
     keys: list[Expr] = []
-    while isinstance(expr, Apply) and expr.op is Op.GET:
-        expr, key = expr.args
-        keys.insert(0, key)
+    while isinstance(expr, Apply) and _is_step(expr):
+        keys.insert(
+            0, expr.args[1] if expr.op is Op.GET else Const(strings([expr.name]), expr.name)
+        )
+        expr = expr.args[0]
     return expr, tuple(keys)
 
 

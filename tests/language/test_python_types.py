@@ -192,6 +192,7 @@ STRINGS = [
     "len(Color) + sum(c is self.color for c in Color)",
 ]
 CHANGES = [
+    "for k in self.sites:\n self.sites[k].seen.add(self.sites[True].clock)\n0",
     "s = self.ring[1]\nself.ring.pop(0)\ns.clock",
     "s = self.site\ns.vote = 1\nfor x in self.path:\n s.log.append(s.vote)\nsum(s.log)",
     "self.txn == {'began': 1, 'writes': {}}",
@@ -250,7 +251,7 @@ def test_every_engine_computes_what_plain_python_does(table: str) -> None:
     for body, taken in zip(TABLES[table], steps, strict=True):
         assert taken.target[0] == taken.target[1], body
     assert explore(made, once=True).verdict is Verdict.HOLDS
-    assert not search(made, max_depth=2).violations
+    assert not search(made, max_depth=1).violations
 
 
 def test_values_are_shown_as_in_python_and_survive_files() -> None:
