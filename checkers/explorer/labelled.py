@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
 from ...language.instance import Instance
+from ...language.ir.drawing import leading
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -23,7 +24,6 @@ from ...language.ir.nodes import (
     Local,
     Op,
     Path,
-    Require,
     SpecIR,
     Stmt,
     Variable,
@@ -50,7 +50,7 @@ class _Notes:
     def noted(self) -> Action:
         """The action, noting its steps."""
         body = self.action.body
-        guards = next((i for i, s in enumerate(body) if not isinstance(s, Require)), len(body))
+        guards = leading(self.action)
         given = []
         for parameter in self.action.parameters:
             self.parameters.append(self._variable(parameter.name, parameter.type))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -94,8 +95,9 @@ def _judged(mistake: Mistake, order: Sequence[Expected]) -> Judged | None:
         if wrong is None:
             continue
         hint = hint or NOTHING
-        if expected.ground.alike(wrong):
-            continue
+        with suppress(SpecErrors):  # it may lack the guard that a parameter is drawn from
+            if expected.ground.alike(wrong):
+                continue
         noticed, changed = _noticed(expected, mistake)
         if noticed:
             return Judged(mistake.kind, place, noticed, expected.name)

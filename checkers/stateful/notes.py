@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ...language.ir import nodes
+from ...language.ir.drawing import leading
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -25,7 +26,6 @@ from ...language.ir.nodes import (
     If,
     Local,
     Op,
-    Require,
     Span,
     SpecIR,
     Stmt,
@@ -90,10 +90,7 @@ class _Writer:
         self.parameters[action.name] = tuple(place.var for place, _ in own)
         notes = tuple(_written(place, value) for place, value in own)
         # Keep the leading guards first: the compiler uses them to prune arguments.
-        guards = next(
-            (i for i, stmt in enumerate(action.body) if not isinstance(stmt, Require)),
-            len(action.body),
-        )
+        guards = leading(action)
         body = (*action.body[:guards], *notes, *self._body(action.body[guards:]))
         return dataclasses.replace(action, body=body)
 

@@ -266,7 +266,10 @@ class Operators:
 
     def _range(self, kind: SetType, first: Num, last: Num) -> Symbolic:
         there = []
-        for number in range(first.low, last.high):
+        assert isinstance(kind.element, IntType)
+        # The type knows more than the formula of `min(n, 3)`, whose interval is that of n.
+        low, high = max(first.low, kind.element.low), min(last.high, kind.element.high + 1)
+        for number in range(low, high):
             value = numbers.known(number)
             inside = bits.both(numbers.no_more(first, value), numbers.less(value, last))
             there.append((inside, value))

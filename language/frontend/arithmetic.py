@@ -58,6 +58,10 @@ class Steps:
     def apply(self, op: Op, *operands: Expr | int) -> Expr:
         """An arithmetic operator or a comparison."""
         args = [construct.integer(one) if isinstance(one, int) else one for one in operands]
+        if op in (Op.MUL, Op.FLOORDIV) and args[1] == construct.integer(1):
+            return args[0]
+        if op in (Op.ADD, Op.MUL) and args[0] == construct.integer(int(op is Op.MUL)):
+            return args[1]
         if op in (Op.EQ, Op.LT):
             return construct.comparison(op, args[0], args[1], self.span)
         return construct.arithmetic(op, args, self.span)
@@ -125,6 +129,7 @@ def _repeated(steps: Steps, start: Expr, op: Op, factor: Expr, count: Expr) -> E
         count = steps.held(steps.apply(Op.MIN, count, enough))
     most = ends(count)[1]
     if isinstance(count, Const):
+        count = construct.integer(most)
         if isinstance(factor, Const) and abs(whole := ends(factor)[0] ** most) <= INT.high:
             return steps.apply(op, start, whole)
         if most <= 4:
@@ -135,9 +140,9 @@ def _repeated(steps: Steps, start: Expr, op: Op, factor: Expr, count: Expr) -> E
         least, greatest = ends(steps.apply(op, Local(IntType(low, high), name), factor))
         low, high = min(low, least), max(high, greatest)
     value, at = Local(IntType(low, high), name), Local(IntType(0, max(0, most - 1)), index)
-    rounds = Apply(SetType(at.type), Op.RANGE, (construct.integer(0), construct.integer(most)))
+    rounds = Apply(SetType(at.type), Op.RANGE, (construct.integer(0), count))
     step = Bind(name, value.type, steps.within(steps.apply(op, value, factor), low, high))
-    binder = Binder(index, at.type, rounds, steps.apply(Op.LT, at, count))
+    binder = Binder(index, at.type, rounds)
     steps.statements += [Bind(name, value.type, start), For(binder, (step,), steps.span)]
     return value
 

@@ -7,9 +7,10 @@ one value for `n`.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from itertools import takewhile
 
 from .definedness import Known, defined
-from .nodes import Action, Apply, Expr, Local, Op, Parameter, Require, Stmt
+from .nodes import Action, Apply, Bind, Expr, Local, Op, Parameter, Require, Stmt
 from .room import is_open
 from .supply import supply
 from .types import (
@@ -74,6 +75,12 @@ def to_try(action: Action) -> int:
         if parameter.name not in asked and drawn_from(action, depth) is None:
             count *= cardinality(parameter.type)
     return count
+
+
+def leading(action: Action) -> int:
+    """The number of statements that must stay first, because parameters are drawn from them."""
+    kinds = (Require, Bind) if any(is_open(one.type) for one in action.parameters) else Require
+    return sum(1 for _ in takewhile(lambda stmt: isinstance(stmt, kinds), action.body))
 
 
 def guards(body: Iterable[Stmt]) -> Iterator[Expr]:

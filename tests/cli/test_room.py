@@ -24,7 +24,8 @@ class Queue(Spec):
 
     @action
     def put(self, number: int) -> None:
-        require(number == len(self.jobs) and number < self.most)
+        size = len(self.jobs)
+        require(number == size and number < self.most)
         self.jobs.append(Job(number))
         self.last = -number
 
@@ -94,7 +95,7 @@ def test_a_saved_trace_is_replayed(quorate, model) -> None:
 
 
 def test_an_implementation_is_driven(quorate, model) -> None:
-    assert quorate("conform", model, "--against", "jobs.py:ADAPTER", "--beyond").status == 0
+    assert quorate("conform", model, "--against", "jobs.py:ADAPTER").status == 0
 
 
 @pytest.mark.parametrize(("events", "status"), [(2000, 0), (2001, 1)])

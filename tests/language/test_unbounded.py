@@ -80,6 +80,7 @@ def test_arithmetic_is_that_of_python(text: str, kind: str) -> None:
         (TOP, "sum([a, a, -a])", ""),
         (TOP, "sum([a, a, 2])", "leaves 64 bits"),
         (-TOP + 5, "(a >> 3) ^ (a & 1022)", ""),
+        (62, "2 ** a + sum(range(min(a, 3)))", ""),
         (-1, "2 ** a", "is negative"),
     ],
 )
