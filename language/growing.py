@@ -8,7 +8,7 @@ import math
 import time
 from collections.abc import Callable
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar, cast
 
 from .diagnostics import Code, SpecErrors
 from .ir.room import OutOfRoom, RoomLimitError
@@ -59,7 +59,7 @@ def growing(work: Callable[Concatenate[Instance, P], R]) -> Callable[Concatenate
     def run(instance: Instance, *args: P.args, **kwargs: P.kwargs) -> R:
         return with_room(instance, lambda: work(instance, *args, **kwargs))
 
-    return run
+    return cast("Callable[Concatenate[Instance, P], R]", run)
 
 
 class Growing:

@@ -58,8 +58,9 @@ class Seen:
             return
         if origin in _UNIONS:
             some = [(at, one) for at, one in enumerate(arguments) if one is not type(None)]
-            at, inner = some[0] if len(some) == 1 else (0, type(value))
-            self._visit(inner, value, (*site, at))
+            for at, inner in some:
+                if len(some) == 1 or _is_of(inner, value):
+                    self._visit(inner, value, (*site, at))
         elif base is int and not bounds:
             self._note(site, value)
         elif origin is tuple and ... not in arguments:
@@ -112,6 +113,11 @@ def _split(hint: Any) -> tuple[Any, list[Between | AtMost]]:
         return hint, []
     base, *extras = typing.get_args(hint)
     return base, [one for one in extras if isinstance(one, Between | AtMost)]
+
+
+def _is_of(member: Any, value: Value) -> bool:
+    """True if a value belongs to a member of a union, as far as its class tells."""
+    return _name(_split(member)[0]) == type(value).__name__
 
 
 def _contents(collection: Value, arguments: int) -> Iterator[tuple[int, Value]]:

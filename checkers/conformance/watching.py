@@ -6,6 +6,7 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future, wait
+from contextlib import closing
 from enum import Enum
 
 from ...traces.run import Here
@@ -38,7 +39,7 @@ def watched(
     """
     future: Future[None] = Future()
     # A daemon: a call that never returns must not keep the process from ending.
-    threading.Thread(target=_done, args=(work, future), daemon=True).start()
+    threading.Thread(target=_done, args=(work, calls, future), daemon=True).start()
     number, since = -1, time.perf_counter()
     ended = Ended.DONE
     while True:
@@ -61,9 +62,10 @@ def watched(
             give_up()
 
 
-def _done(work: Callable[[], None], future: Future[None]) -> None:
+def _done(work: Callable[[], None], calls: Here, future: Future[None]) -> None:
     try:
-        work()
+        with closing(calls):
+            work()
         future.set_result(None)
     except BaseException as error:  # noqa: BLE001 - raised again in the waiting thread
         future.set_exception(error)

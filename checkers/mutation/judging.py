@@ -118,7 +118,7 @@ def _noticed(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str
             once=True,
         ).ended()
     except (SpecErrors, SpecProblem, UsageError) as error:
-        return (f"refused: {error}",), ""
+        return (f"refused: {str(error).splitlines()[0]}",), ""
     except InternalDisagreement:
         if not expected.symmetry:
             raise

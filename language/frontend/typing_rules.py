@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import combinations
 
 from ..ir.dicts import dict_of, has_slots, most_keys
-from ..ir.room import Room, room_of
+from ..ir.room import MOST, Room, is_wide, parts, room_of
 from ..ir.types import (
     ANY_INT,
     BOOL,
@@ -111,6 +111,9 @@ def join(a: Type, b: Type) -> Type | None:
         case SetType(x, m), SetType(y, n):
             inner = join(x, y)
             capacity = None if m is None or n is None else max(m, n)
+            if (m is None) != (n is None) and inner and any(map(is_wide, parts(inner))):
+                most = max(most_elements(a), most_elements(b))  # the new elements set no limit
+                capacity = most if most <= MOST else None
             return None if inner is None else SetType(inner, capacity)
         case SeqType(x, m), SeqType(y, n):
             inner = join(x, y)

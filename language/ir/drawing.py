@@ -49,7 +49,7 @@ def drawn_from(action: Action, depth: int) -> Expr | None:
     source, parameter = required_source(action, depth), action.parameters[depth]
     if source is None and is_open(parameter.type):
         found = supply(action, depth)
-        return found and found.values
+        return None if found is None else found.values
     if source is not None or cardinality(parameter.type) <= FEW:
         return source
     known = Known()

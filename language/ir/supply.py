@@ -38,7 +38,7 @@ from .types import (
     cardinality,
     is_subtype,
 )
-from .walk import conjuncts, locals_read
+from .walk import conjuncts, locals_read, substituted
 
 _FEW = 64
 """Values of a later parameter, at most, that a supply may depend on."""
@@ -162,8 +162,10 @@ class _Search:
                 if all(one is not None and is_subtype(one.type, kind) for one in items):
                     args = tuple(Apply(kind, Op.COERCE, (one,)) for one in items if one)
                     return Apply(SetType(kind, len(args)), Op.SET, args)
+            case Do(body=(Bind(name, _, wanted),), result=test) if self._is_it(wanted):
+                return self._members(substituted(test, name, wanted))
             case Comprehension(fold=Fold.ANY, body=test) if defined(condition, self.known):
-                for value in filter(None, map(self._equal, [*conjuncts(test)][:1])):
+                if (value := self._equal(next(iter(conjuncts(test))))) is not None:
                     return replace(condition, type=SetType(value.type), fold=Fold.SET, body=value)
         return None
 

@@ -100,6 +100,7 @@ log: list[int] = [5, -1, 5]
 has: Map[Node, int] = each(2)
 net: set[Message] = [Message(1, (2,))]
 inbox: Map[Node, set[int]] = each({4})
+few: set[tuple[Annotated[int, between(0, 3)], bool]] = {(1, True)}
 table: dict[int, int] = {3: 1, -8: 2}
 pairs: set[tuple[int, int]] = {(1, 2), (1, 3), (4, 4)}"""
 
@@ -123,6 +124,7 @@ pairs: set[tuple[int, int]] = {(1, 2), (1, 3), (4, 4)}"""
         ("i: int, j: int", "require(i in self.table and 0 <= j < self.table[i])", 3),
         ("i: int, j: int", "require((i, j) in self.pairs)", 3),
         ("i: int", "require(Message(i, [2]) in self.net)", 1),
+        ("p: tuple[int, bool]", "require(p in self.few)", 1),
         ("i: int", "require(i < 3)", None),
         ("i: int", "require(self.log[i] > 0 and 0 <= i < 2)", None),
         ("bits: list[bool]", "pass", None),
@@ -169,6 +171,7 @@ def test_growth_without_end_is_inconclusive(engine, monkeypatch) -> None:
         ("s: set[int] = {1, 2, 3, 4, 5, 6}", "self.s.discard(1)", 2),
         ("s: set[int] = set()\n@start\ndef s0(self): self.s = set(range(7))", "self.s.clear()", 2),
         ("s: set[Message] = set()", "self.s.add(Message(-1, [1, 2, 3, 4, 5]))", 2),
+        ("n: int = 70", "t = {1}\nfor i in range(70):\n t.add(self.n + i)", 1),
         ("q: list[list[int]] = [[]]", "require(len(self.q[0]) < 5)\nself.q[0].append(1)", 6),
         (
             "n: int = 6",
