@@ -132,7 +132,9 @@ implementations.two_phase_commit.effects > implementations.contract:Persist,Send
 implementations.two_phase_commit.errors = implementations.contract.errors
 implementations.two_phase_commit.persistence > implementations.two_phase_commit.records:load,persist implementations.contract:RecordLog
 language.adopt:Place = language.adopt:Destination
-language.frontend.build:MAX_BINDINGS = language.frontend.build:MOST_TRIED
+language.frontend.build:MAX_BINDINGS = language.frontend.parameters:MOST_TRIED
+language.frontend.calls:LONGEST = language.frontend.ranges:LONGEST
+language.frontend.operators:ARITHMETIC = language.frontend.arithmetic:ARITHMETIC
 language.frontend.scopes:written_variables = language.ir.walk:state_written
 language.frontend.typing_rules:within = language.ir.types:is_subtype
 language.ir.body_rules:Report = language.ir.body_rules:ProblemSink

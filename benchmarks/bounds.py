@@ -66,6 +66,11 @@ class BoundedBank(Bank):
     log: Annotated[list[Amount], at_most(6)] = empty()
     sent: Annotated[int, between(0, 6)] = 0
 
+    @action
+    def receive(self, payment: tuple[Node, Amount, Serial]) -> None:
+        """A payment arrives."""
+        super().receive(payment)
+
 
 def main() -> None:
     """Print a line for each of the two."""

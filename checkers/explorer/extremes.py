@@ -84,7 +84,10 @@ class _Scan:
         return Seen(shape, map(self._compiled.unpack, {row for _, row in self._best.values()}))
 
     def _codes(self, part: Part, among: Places) -> Rows:
-        words: Rows = self._rows[among, part.word]
+        words: Rows = self._rows[:, part.word]
+        words = words if len(among) == len(words) else words[among]
+        if part.layout.width == 64:
+            return words
         return words >> np.uint64(part.shift) & np.uint64(2**part.layout.width - 1)
 
     def _note(self, codes: Rows, among: Places, path: str) -> None:
@@ -121,7 +124,11 @@ class _Scan:
             case Bits(kind=SetType(capacity=int())) as bits:
                 words = self._rows[among, part.word : part.word + bits.size]
                 words = self._codes(part, among)[:, None] if bits.small else words
-                self._note(np.unpackbits(words.view(np.uint8), axis=1).sum(axis=1), among, path)
+                self._note(
+                    np.unpackbits(np.ascontiguousarray(words).view(np.uint8), axis=1).sum(axis=1),
+                    among,
+                    path,
+                )
                 self._note(words[:, -1], among, f"{path}[]")  # the longest element comes last
 
 

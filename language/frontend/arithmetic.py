@@ -28,7 +28,7 @@ from . import construct, tuples
 from .context import Body
 from .expressions import int_expression, require_int
 
-_PLAIN = {
+ARITHMETIC = {
     ast.Add: Op.ADD,
     ast.Sub: Op.SUB,
     ast.Mult: Op.MUL,
@@ -106,8 +106,8 @@ def binary(body: Body, sign: ast.operator, left: Expr, right: Expr, node: ast.ex
     truths = left.type == right.type == BOOL
     if not (truths and kind in _BITWISE):
         left, right = require_int(body, left, node), require_int(body, right, node)
-    if kind in _PLAIN:
-        return construct.arithmetic(_PLAIN[kind], [left, right], body.span(node))
+    if kind in ARITHMETIC:
+        return construct.arithmetic(ARITHMETIC[kind], [left, right], body.span(node))
     if kind not in (*_BITWISE, ast.Pow, ast.LShift, ast.RShift):
         body.fail(Code.TYPE, "ints have no such operator", node)
     steps = Steps(body, node)
