@@ -118,6 +118,9 @@ class SetMethods(_Methods):
         """True if the two have no element in common."""
         return not self.intersection(other)
 
+    def __reversed__(self) -> Iterator[Any]:
+        return reversed(list(cast(Iterable[Any], self)))
+
     def __ior__(self, other: Iterable[Any]) -> Any:
         return self._augmented(self.union(other))
 

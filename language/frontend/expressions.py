@@ -542,6 +542,9 @@ def label_of(expr: Expr) -> str:
 def _slice(body: Body, base: Expr, bounds: ast.Slice, capacity: int, node: ast.Subscript) -> Expr:
     from .slices import sliced
 
+    if aliases.DEQUE in aliases.facts_of(body.unit, base):
+        advice = f"write `list({ast.unparse(node.value)})[{ast.unparse(bounds)}]`"
+        body.fail(Code.TYPE, "a deque has no slices", node, advice)
     ends = [end for end in (bounds.lower, bounds.upper) if end is not None]
     if bounds.step is not None or not ends or any(map(is_none, ends)):
         return sliced(body, base, bounds, node)

@@ -8,7 +8,7 @@ import copy
 import operator
 from collections.abc import Callable
 from dataclasses import replace
-from typing import Any
+from typing import Any, NoReturn
 
 from ..diagnostics import Code
 from ..ir.definedness import Known, defined
@@ -18,6 +18,7 @@ from . import (
     aliases,
     comprehensions,
     expressions,
+    idioms,
     lowering,
     operators,
     ordering,
@@ -41,6 +42,8 @@ def call(body: Body, function: Any, node: ast.Call, expected: Type | None) -> Ex
         return _copied(body, node, deep=function is copy.deepcopy)
     if function in (min, max):
         return selection.extreme(body, node, largest=function is max)
+    if function in (set.union, set.intersection) and node.args:
+        _of_sets(body, function.__name__, node)
     if function is sorted:
         return selection.sorted_call(body, node)
     if function is next:
@@ -55,7 +58,9 @@ def call(body: Body, function: Any, node: ast.Call, expected: Type | None) -> Ex
 
 
 def iterator(body: Body, node: ast.expr, _: Type | None) -> Expr:
-    """Refuse an iterator as a value."""
+    """Refuse an iterator as a value, unless a list in its place would mean the same."""
+    if idioms.is_consumed_at_once(body.node, node) and not may_fail(streams.stream(body, node)):
+        return streams.listed(body, node)
     text = ast.unparse(node)
     advice = f"[{text[1:-1]}]" if isinstance(node, ast.GeneratorExp) else f"list({text})"
     message = "an iterator is used up as it is read, so it cannot be kept or passed on"
@@ -124,6 +129,14 @@ def _copied(body: Body, node: ast.Call, *, deep: bool) -> Expr:
     if inner and (path is None or any(at[0][0] == aliases.LOCAL for at in aliases.positions(path))):
         kept |= {aliases.UNKNOWN}
     return aliases.marked(body, value, node, kept)
+
+
+def _of_sets(body: Body, name: str, node: ast.Call) -> NoReturn:
+    """Refuse `set.union(...)`, which takes no set of the state as its first argument."""
+    rest = ", ".join(map(ast.unparse, node.args))
+    first = "set()" if name == "union" else f"set().union({rest})"
+    message = f"set.{name}() needs a set to be called on"
+    body.fail(Code.CALL, message, node, f"write `{first}.{name}({rest})`")
 
 
 def _sum_from(body: Body, node: ast.Call) -> Expr:

@@ -87,7 +87,9 @@ def unary(body: Body, node: ast.UnaryOp) -> Expr:
 def binary_operator(body: Body, node: ast.BinOp, expected: Type | None) -> Expr:
     """The operand that is a display takes its element type from the other."""
     displays = (ast.Set, ast.List, ast.SetComp)
-    if isinstance(node.left, displays) and not isinstance(node.right, displays):
+    if isinstance(node.left, ast.List) and isinstance(node.op, ast.Mult):
+        left, right = translate(body, node.left, expected), expression(body, node.right)
+    elif isinstance(node.left, displays) and not isinstance(node.right, displays):
         right = expression(body, node.right)
         left = translate(body, node.left, right.type)
     else:

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from .. import declarations
 from ..ir.types import DictType, MapType, SeqType
-from . import aliases, dict_reads, iteration, links, sequencing, statements, targets
+from . import aliases, dict_reads, idioms, iteration, links, sequencing, statements, targets
 from .context import Body
 from .effects import ANYWHERE, effects_of, own_effects
 from .scopes import assigned_names, parents_in
@@ -52,6 +52,9 @@ def by_key(body: Body, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.
                 emit(written(form, value, K=keys, S=picked.keys))
                 entry = picked._replace(keys=keys), len(body.unit.changes)
                 body.picked.update(dict.fromkeys(loops, entry))
+        case ast.Assign(_, ast.Call() as call) if idioms.is_stored_back(body.node, node):
+            method = sequencing.edited(call.func, attr="setdefault")
+            return sequencing.edited(node, value=sequencing.edited(call, func=method))
         case ast.For() if node in body.picked:
             return _loop(node, *body.picked[node])
         case ast.For(target, ast.ListComp() | ast.Call(ast.Name("list"), [ast.Attribute()])):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+from dataclasses import replace
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Comprehension, Const, Expr, Fold, Op
@@ -59,7 +60,13 @@ def sliced(body: Body, items: Expr, cut: ast.Slice, node: ast.expr) -> Expr:
     block = lowering.Block(body, node)
     made = _sliced(block, block.let(items), cut)
     frozen = aliases.facts_of(body.unit, items) & {aliases.FROZEN}
-    return aliases.copy_of(body, block.done(made), node, frozen)
+    return aliases.copy_of(body, block.done(_like(made, items)), node, frozen)
+
+
+def _like(made: Expr, items: Expr) -> Expr:
+    """A result in the Python class of the sequence that it was made from."""
+    assert isinstance(made.type, SeqType)
+    return replace(made, type=replace(made.type, spelled=getattr(items.type, "spelled", "")))
 
 
 def _sliced(block: lowering.Block, items: Expr, cut: ast.Slice) -> Expr:
@@ -138,7 +145,7 @@ def repeated(body: Body, items: Expr, times: Expr, node: ast.expr) -> Expr:
         case _:
             binder, item = block.each(block.let(items))
             made = block.collected([streams.counting(block, times)[0], binder], item)
-    return aliases.copy_of(body, block.done(made), node, facts)
+    return aliases.copy_of(body, block.done(_like(made, items)), node, facts)
 
 
 def order(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:

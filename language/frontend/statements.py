@@ -38,6 +38,7 @@ from . import (
     fields,
     iteration,
     loops,
+    lowering,
     optionals,
     ordering,
     refusals,
@@ -210,6 +211,8 @@ def _unpacked(body: Body, target: ast.expr, value: ast.expr) -> Expr:
         ) == len(right):
             if not any(isinstance(one, ast.Starred) for one in (*left, *right)):
                 return tuples.make([_unpacked(body, *p) for p in zip(left, right, strict=True)])
+        case ((ast.Tuple() | ast.List()), _) if streams.is_lazy(body, value):
+            return streams.listed(body, value)
         case ast.Name(id=name), _:
             return expression_hinted(body, value, _annotated_local(body, name))
         case ((ast.Attribute() | ast.Subscript()), _):
@@ -246,6 +249,8 @@ def _annotated_local(body: Body, name: str) -> Type | None:
 
 def _store(body: Body, target: ast.expr, value: Expr, node: ast.expr) -> list[Stmt]:
     if isinstance(target, ast.Tuple | ast.List):
+        if isinstance(value.type, SetType):
+            value = streams.listed(body, lowering.named(body, value, node))
         if len(target.elts) > 1:
             ordering.require_fixed(body, value, node)
         return targets.unpack(body, target, value, _store)

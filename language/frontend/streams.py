@@ -9,6 +9,7 @@ import ast
 import itertools
 import math
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any, NamedTuple
 
 from ..diagnostics import Code
@@ -22,6 +23,7 @@ from . import (
     construct,
     expressions,
     functions,
+    idioms,
     lowering,
     ordering,
     sequencing,
@@ -292,7 +294,8 @@ def _combinations(block: lowering.Block, node: ast.Call) -> Stream:
     items = listed(body, given["iterable"])
     text = ast.unparse(given["iterable"])
     advice = f"take every order, `permutations({text}, ...)`, or fix one: `sorted({text})`"
-    ordering.require_fixed(body, items, given["iterable"], advice)
+    if not idioms.ignores_inner_order(body.node, node):
+        ordering.require_fixed(body, items, given["iterable"], advice)
     return _arranged(block, items, expressions.int_expression(body, given["r"]), rising=True)
 
 
@@ -304,10 +307,7 @@ def permutations(block: lowering.Block, node: ast.Call) -> Stream:
     items = comprehensions.source_of(body, given["iterable"])
     if not (isinstance(items.type, SetType) and _length(count)):
         items = listed(body, given["iterable"])
-    made = _arranged(block, items, count, rising=False)
-    if ordering.is_loose(body.unit, items):
-        ordering.marked(body.unit, made.binders[-1].source, loose=True)
-    return made
+    return _arranged(block, items, count, rising=False)
 
 
 def _length(count: Expr | None) -> int:
@@ -315,6 +315,16 @@ def _length(count: Expr | None) -> int:
 
 
 def _arranged(block: lowering.Block, items: Expr, count: Expr | None, *, rising: bool) -> Stream:
+    made = _selections(block, items, count, rising=rising)
+    if ordering.is_loose(block.body.unit, items):
+        *outer, last = made.binders
+        source = replace(last.source, span=replace(block.span))
+        last = replace(last, source=ordering.marked(block.body.unit, source, loose=True))
+        return Stream((*outer, last), made.value)
+    return made
+
+
+def _selections(block: lowering.Block, items: Expr, count: Expr | None, *, rising: bool) -> Stream:
     """Selections of `count` elements at different positions, which may have to rise."""
     binders: list[Binder] = []
     items = _once(block, items, binders)

@@ -82,6 +82,8 @@ list(map(max, self.xs, self.dq))
 [a - b for a, b in combinations(self.xs[i:], 2)]
 [sum(c) for c in combinations(self.dq, i)]
 sorted(a - b for a, b in permutations(self.ss, 2))
+[sum(a % 2 == b % 2 for a, b in combinations(self.ss | {i}, 2))]
+sorted(sum(c) for c in combinations(self.ss, 2))
 [p[i] for p in permutations(range(3))]
 [a - b for a, b in product(range(2), self.dq)] + [a for a, _ in product([i, 1], repeat=2)]
 [b - a for a, b in pairwise(self.xs)]
@@ -145,6 +147,10 @@ SHARING = [
     "t = []\nfor x in range(2):\n r = [x]; r.append(i); t.append(r)\nself.rows = t",
     "t = deque([i])\nwhile t:\n x = t.popleft(); self.out.append(x)\n if x > 0: t.append(x - 1)",
     "t = list(self.ss); t.sort(); self.out = t",
+    "(x,) = self.ss - {8, i}; a, b = map(self.odd, self.rows[1]); self.out = [x, a, b]",
+    "t = (x for x in self.xs if x > i)\nself.out = sorted(t)",
+    "d = {0: [1]}\nt = d.get(i, [])\nt.append(i)\nd[i] = t\nself.out = d[i]",
+    "t: list[int | None] = [None] * 3; t[i] = 4; self.out = [x or 0 for x in t]",
     "t = self.ss\nif i > 0:\n if i > 3: return\nt = sorted(t)\nself.out = t",
     "t = self.xs if i > 0 else self.rows\ndel t[i]",
     "t = next(r for r in self.rows if len(r) > i)\nt.append(i)",
