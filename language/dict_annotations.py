@@ -11,9 +11,20 @@ from . import annotations as resolving
 from .adopt import Each, Empty
 from .ir.dicts import dict_of, has_slots
 from .ir.room import parts
-from .ir.types import BagType, DictType, IntType, MapType, Type, cardinality, tuple_of
+from .ir.types import (
+    BagType,
+    BoolType,
+    DictType,
+    IntType,
+    MapType,
+    OptionType,
+    Type,
+    cardinality,
+    tuple_of,
+)
 
 ORIGINS = (dict, defaultdict, Counter, abc.Mapping, abc.MutableMapping)
+_ZEROS: dict[type, Any] = {IntType: 0, BoolType: False, OptionType: None}
 
 
 def resolved(
@@ -81,5 +92,5 @@ def as_initial(kind: Type, value: object) -> Type:
     if not isinstance(value, abc.Mapping) and kind.spelled == "Counter":
         family, default = "Counter", 0
     elif not isinstance(value, abc.Mapping) and kind.spelled == "defaultdict":
-        family, default = "defaultdict", 0 if isinstance(inner, IntType) else Empty()
+        family, default = "defaultdict", _ZEROS.get(type(inner), Empty())
     return dict_of(kind.key, inner, kind.capacity, family, default)

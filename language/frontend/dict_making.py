@@ -15,7 +15,7 @@ from ..diagnostics import Code
 from ..dict_annotations import as_initial, family_of, growing
 from ..ir import dicts
 from ..ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
-from ..ir.room import exceeds, is_open
+from ..ir.room import exceeds, is_open, parts
 from ..ir.rounds import is_key_of
 from ..ir.traps import TIE
 from ..ir.types import INT, DictType, IntType, MapType, OptionType, Type, cardinality, is_subtype
@@ -188,15 +188,17 @@ def each(body: Body, value: Expr, kind: DictType, node: ast.expr) -> Expr:
 def plain(body: Body, value: Any, kind: DictType, node: ast.expr) -> Expr:
     """A Python dict as an expression of a type."""
     body.shape.resolver.features.add("dict")
-    if kind.family == "defaultdict":
-        initial.plain_value(body, kind.default, kind.value, node)  # for its errors
+    for part in parts(kind):
+        if isinstance(part, DictType) and part.family == "defaultdict":
+            initial.plain_value(body, part.default, part.value, node)  # for its errors
     if isinstance(value, Each):
         made = each(body, initial.plain_value(body, value.value, kind.value, node), kind, node)
         return expressions.coerce(body, made, kind, node)
     if isinstance(value, Empty):
         return dicts.empty(kind)
     if not isinstance(value, Mapping) or family_of(value)[0] != kind.family:
-        body.fail(Code.DECLARATION, f"{value!r} is not a {describe(kind)}", node, "write `{}`")
+        advice = "write `{}`, and for absent keys `.get(key, 0)` or `.setdefault(key, set())`"
+        body.fail(Code.DECLARATION, f"{value!r} is not a {describe(kind)}", node, advice)
     if exceeds(len(value), kind.capacity):
         body.fail(Code.DECLARATION, f"{len(value)} keys, but at_most({kind.capacity})", node)
     args = tuple(
