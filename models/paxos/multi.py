@@ -134,7 +134,7 @@ class MultiPaxos(Spec):
         require(self.is_smallest_quorum(quorum))
         require(all(self.has_promised(acceptor, ballot) for acceptor in quorum))
         self.leading.add(ballot)
-        heard = {p for p in self.promises if p.ballot == ballot and p.sender in quorum}
+        heard = Set(p for p in self.promises if p.ballot == ballot and p.sender in quorum)
         slots = range(1, self.slots + 1)
         last = max((slot for slot in slots if self.latest(heard, slot) is not None), default=0)
         for slot in range(1, last + 1):
