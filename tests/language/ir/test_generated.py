@@ -53,7 +53,7 @@ def test_every_kind_of_node_and_type_occurs() -> None:
         for kind in vars(module).values()
         if dataclasses.is_dataclass(kind) and isinstance(kind, type) and not found_in_seeds()[kind]
     ]
-    assert missing == ["Span"]
+    assert missing == ["Span", "DictType"]  # Dicts are generated as source, by `dicts.py`.
 
 
 def test_the_same_seed_gives_the_same_spec() -> None:
