@@ -31,6 +31,7 @@ from .ir.types import (
     SetType,
     Type,
     UnionType,
+    has_live_items,
 )
 from .labels import Trap, Trapped
 from .rows import Row, assembled, is_record_class, is_row, rebuilt
@@ -136,6 +137,9 @@ def adopt(value: Any, place: Destination) -> Any:
         return Dict(place, value)
     if isinstance(place.type, _IMMUTABLE):
         value = check(value, place)
+        if type(value) is Row and isinstance(place.type, RecordType) and has_live_items(place.type):
+            pairs = zip(value, place.type.fields, strict=True)
+            return Row(*(adopt(item, place.of(inner)) for item, (_, inner) in pairs))
         if not hasattr(type(value), "__quorate_original__"):
             return value
         from .mutable import thawed

@@ -27,7 +27,7 @@ from .frozen import FrozenSeq, FrozenSet
 from .ir.nodes import TrapKind
 from .ir.types import BagType, MapType, SeqType, SetType, Sort
 from .methods import ListMethods, SetMethods, detached
-from .rows import rebuilt
+from .rows import Row, rebuilt
 from .values import FrozenBag, FrozenMap, Node, Value, order_key
 
 if TYPE_CHECKING:
@@ -45,6 +45,8 @@ V = TypeVar("V")
 
 def copied(value: Any) -> Any:
     """A live value that shares nothing that can change with the given one."""
+    if type(value) is Row:
+        return Row(*map(copied, value))
     if not isinstance(value, Live):
         changing = "__quorate_twin__" in vars(type(value))
         return rebuilt(type(value), value, copied) if changing else value
@@ -402,7 +404,7 @@ class Seq(ListMethods, Generic[T]):
     def __radd__(self, other: Iterable[T]) -> Seq[T]:
         made: Seq[T] = Seq()
         made._items = [*other, *self._items]
-        return made.frozen() if isinstance(other, tuple) else made  # type: ignore[no-any-return]
+        return made.frozen() if isinstance(other, tuple) else made
 
     def __eq__(self, other: object) -> bool:
         if isinstance(other, Seq | list | tuple | deque | Empty):

@@ -92,7 +92,10 @@ class SetMethods(_Methods):
         """The elements that exactly one of the two has."""
         return self._derived(self._new(self._items.symmetric_difference(*self._of([other]))))
 
-    __xor__ = __rxor__ = symmetric_difference
+    def __xor__(self, other: Iterable[Any]) -> Any:
+        return self.symmetric_difference(other)
+
+    __rxor__ = __xor__
 
     def intersection_update(self, *others: Iterable[Any]) -> None:
         """Keep the elements that all the collections have."""
@@ -119,7 +122,7 @@ class SetMethods(_Methods):
         return not self.intersection(other)
 
     def __reversed__(self) -> Iterator[Any]:
-        return reversed(list(cast(Iterable[Any], self)))
+        return iter(list(cast(Iterable[Any], self))[::-1])
 
     def __ior__(self, other: Iterable[Any]) -> Any:
         return self._augmented(self.union(other))
@@ -202,7 +205,7 @@ class ListMethods(_Methods):
         del self._items[index]
 
     def __reversed__(self) -> Iterator[Any]:
-        return reversed(self._items)
+        return cast(Iterator[Any], reversed(self._items))
 
     def __mul__(self, times: int) -> Any:
         return self._derived(self._new(self._items * times))

@@ -35,6 +35,7 @@ from ..ir.types import (
     SetType,
     Type,
     UnionType,
+    has_live_items,
     is_mutable,
     is_tuple,
 )
@@ -62,7 +63,11 @@ def may_be_live(kind: Type) -> bool:
     """True if values of a type can change in place. Fields of frozen records never do."""
     if isinstance(kind, OptionType):
         return may_be_live(kind.inner)
-    return isinstance(kind, SetType | SeqType | BagType | MapType | DictType) or is_mutable(kind)
+    return (
+        isinstance(kind, SetType | SeqType | BagType | MapType | DictType)
+        or is_mutable(kind)
+        or has_live_items(kind)
+    )
 
 
 def holds_live(kind: Type) -> bool:
@@ -279,6 +284,7 @@ def positions(path: Expr) -> list[tuple[str, ...]]:
             return positions(outer)
         case Apply(args=(outer, *_)):
             dotted = path.op is Op.FIELD and getattr(outer.type, "spelled", "") != "TypedDict"
+            dotted = dotted and not is_tuple(outer.type)
             return [(*at, path.name if dotted else ITEM) for at in positions(outer)]
     return []
 

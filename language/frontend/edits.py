@@ -14,7 +14,7 @@ from dataclasses import replace
 from ..diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Apply, Assign, Expr, If, Local, Op, Stmt
-from ..ir.types import DictType, MapType, RecordType, SeqType, SetType, Type, is_mutable
+from ..ir.types import DictType, MapType, RecordType, SeqType, SetType, Type, is_mutable, is_tuple
 from . import (
     aliases,
     collection_methods,
@@ -230,6 +230,9 @@ def _augmented(body: Body, node: ast.AugAssign, target: ast.expr, plain: Plain) 
     named, state = isinstance(node.target, ast.Name), in_state(body, target)
     collection = isinstance(old.type, SetType | SeqType)
     builtin = getattr(old.type, "spelled", "") in ("set", "list", "deque")
+    if isinstance(node.target, ast.Subscript) and is_tuple(_read(body, node.target.value).type):
+        advice = "call a method of the item, such as `extend`, or build another tuple"
+        body.fail(Code.EFFECT, "an item of a tuple cannot be assigned", node.target, advice)
     if collection and named and state and not builtin:
         advice = "call a method, such as `update` or `extend`, or write `x = x | ...`"
         message = f"{describe(old.type)} is not changed in place by an operator"
@@ -256,7 +259,7 @@ def _augmented(body: Body, node: ast.AugAssign, target: ast.expr, plain: Plain) 
 def _in_place(
     body: Body, node: ast.AugAssign, target: ast.expr, old: Expr, plain: Plain
 ) -> list[Stmt]:
-    method = _IN_PLACE.get((type(old.type), type(node.op)))  # type: ignore[arg-type]
+    method = _IN_PLACE.get((type(old.type), type(node.op)))
     state, made = in_state(body, target), None
     if method != "extend":
         whole = sequencing.located(ast.BinOp(_loaded(target), node.op, node.value), node)

@@ -118,3 +118,12 @@ def _form(node: Any, skipped: ast.AST, names: dict[str, str]) -> str:
     if not isinstance(node, ast.AST):
         return repr(node)
     return f"{type(node)}{[_form(value, skipped, names) for _, value in ast.iter_fields(node)]}"
+
+
+def is_only_iterated(function: ast.FunctionDef, name: str) -> bool:
+    """True if a name is read only as the source of loops and comprehensions."""
+    return all(
+        getattr(parent, "iter", None) is node
+        for node, parent in parents_in(function).items()
+        if isinstance(node, ast.Name) and node.id == name and isinstance(node.ctx, ast.Load)
+    )

@@ -51,14 +51,11 @@ def by_index(body: Body, node: ast.For) -> ast.For:
     """A loop over a list as a loop over its indexes, if elements may change meanwhile."""
     source, start = node.iter, None
     if isinstance(source, ast.Call) and statements.is_call_of(body, source, enumerate):
-        match source.args, source.keywords:
-            case [source], []:
+        match [*source.args, *(keyword.value for keyword in source.keywords)]:
+            case [source]:
                 start = 0
-            case ([source, ast.Constant(int(start))], []) | (
-                [source],
-                [ast.keyword("start", ast.Constant(int(start)))],
-            ):
-                pass
+            case [source, ast.Constant(int(given))]:
+                start = given
     if not isinstance(source, ast.Name | ast.Attribute | ast.Subscript):
         return node
     if not _changes_parts(body, node):

@@ -7,6 +7,7 @@ import re
 
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, Local, Op, Var
+from ..ir.types import is_tuple
 from . import aliases, expressions, fields, lowering, sequencing
 from .context import Body, SpecObject
 from .scopes import parents_in
@@ -53,6 +54,10 @@ def written(body: Body, path: Expr, at: ast.expr) -> ast.expr:
             made = ast.Subscript(written(body, outer, at), index, ast.Load())
         case Apply(op=Op.FIELD, args=(outer,)) if fields.typed_dict(outer.type):
             made = ast.Subscript(written(body, outer, at), ast.Constant(path.name), ast.Load())
+        case Apply(op=Op.FIELD, args=(outer,)) if is_tuple(outer.type):
+            made = ast.Subscript(
+                written(body, outer, at), ast.Constant(int(path.name[1:])), ast.Load()
+            )
         case Apply(op=Op.FIELD, args=(outer,)):
             made = ast.Attribute(written(body, outer, at), path.name, ast.Load())
         case Apply(op=Op.IF, args=(test, then, orelse)):

@@ -19,8 +19,19 @@ from ..ir.nodes import (
     Stmt,
 )
 from ..ir.traps import place_name
-from ..ir.types import BagType, DictType, IntType, MapType, OptionType, SeqType, SetType, Type
-from . import aliases, construct, dict_reads, fields, ordering, refusals
+from ..ir.types import (
+    BagType,
+    DictType,
+    IntType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    has_live_items,
+)
+from . import aliases, construct, dict_reads, fields, ordering, refusals, texts
 from .context import Body, Constant, SpecObject
 from .effects import ANYWHERE, own_effects
 from .expressions import (
@@ -110,6 +121,12 @@ def _inner(body: Body, outer: Path, index: ast.expr, node: ast.expr) -> Path:
             at = expression(body, index)
             if isinstance(at.type, IntType):
                 return Path(outer.var, (*outer.steps, Index(at)), element, span)
+        case RecordType() if has_live_items(outer.type) and isinstance(index, ast.Constant):
+            item = outer.type.field(name := f"_{index.value}")
+            if item is not None and isinstance(getattr(node, "ctx", None), ast.Load):
+                body.shape.resolver.features.add("dict")  # That pass encodes steps into records.
+                step = Key(texts.literal(name, None), record="tuple")
+                return Path(outer.var, (*outer.steps, step), item, span)
         case OptionType():
             body.fail(Code.NONE, "this may be None here", node)
     body.fail(Code.TYPE, f"{describe(outer.type)} has no places inside", node)

@@ -10,8 +10,10 @@ from __future__ import annotations
 import ast
 
 from ..ir.nodes import Expr, Local
-from . import aliases, iteration, links, sequencing
-from .context import Body
+from ..ir.types import SeqType, SetType
+from . import aliases, idioms, iteration, links, lowering, sequencing, streams
+from .context import Body, Restart
+from .scopes import parents_in
 from .typing_rules import join
 
 
@@ -27,6 +29,28 @@ def release(body: Body, target: ast.Name, value: Expr) -> None:
     old = body.unit.type_of(found.name, found.type)
     if aliases.may_be_live(old) and join(old, value.type) is None and _is_top_level(body, target):
         body.released.append((target.id, body.names.pop(target.id)))
+
+
+def as_source(body: Body, target: ast.Name, value: Expr) -> Expr:
+    """A set as a list, for a name that also gets a list and is only looped over."""
+    if not isinstance(value.type, SetType | SeqType):
+        return value
+    unit, name, found = body.unit, target.id, body.names.get(target.id)
+    if name in body.interim:  # the result of a conditional expression with effects
+        match parents_in(body.node).get(body.interim[name]):
+            case ast.Assign([ast.Name(name)]):
+                pass
+            case _:
+                return value
+    key = body.site, name
+    if key in unit.filled and isinstance(value.type, SetType):
+        return streams.listed(body, lowering.named(body, value, target))
+    old = unit.types.get(found.name) if isinstance(found, Local) else None
+    mixed = {type(old), type(value.type)} == {SetType, SeqType} and key not in unit.filled
+    if mixed and idioms.is_only_iterated(body.node, name):
+        unit.filled[key] = value.type
+        raise Restart
+    return value
 
 
 def branched(body: Body, node: ast.stmt) -> ast.If | None:

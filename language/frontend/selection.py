@@ -192,7 +192,7 @@ def first(body: Body, node: ast.Call) -> Expr:
 
 
 def _default(block: lowering.Block, node: ast.expr | None, like: Expr) -> Expr | None:
-    return node and block.let(collection_methods.item(block.body, node, like.type))
+    return None if node is None else block.let(collection_methods.item(block.body, node, like.type))
 
 
 def _is_empty(items: Expr) -> Expr:

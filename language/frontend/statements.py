@@ -266,6 +266,7 @@ def store_in_state(body: Body, target: ast.expr, value: Expr, node: ast.expr) ->
 
 def _assign_local(body: Body, target: ast.Name, value: Expr, annotated: Type | None) -> Stmt:
     retyping.release(body, target, value)
+    value = retyping.as_source(body, target, value)
     found = body.names.get(target.id)
     if isinstance(found, SpecObject):
         body.fail(Code.SUBSET, f"{target.id!r} stands for the spec", target)

@@ -181,6 +181,12 @@ def paired(one: RecordType, other: RecordType) -> list[tuple[Type, Type]]:
     return []
 
 
+def has_live_items(kind: object) -> bool:
+    """True for a tuple with an item that is declared as a list, deque or set."""
+    items = kind.fields if isinstance(kind, RecordType) and kind.name == "tuple" else ()
+    return any(getattr(item, "spelled", "") in ("list", "deque", "set") for _, item in items)
+
+
 def is_mutable(kind: object) -> bool:
     """True for a record whose fields can be assigned, or a union with one."""
     if isinstance(kind, UnionType):

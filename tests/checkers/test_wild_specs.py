@@ -21,6 +21,7 @@ from quorate.language.growing import with_room
 from quorate.language.ir.nodes import Property
 from quorate.language.ir.room import RoomLimitError
 from quorate.tests.generated.dicts import dict_source
+from quorate.tests.generated.lists import list_source
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.generated.unbounded import unbounded_source
 from quorate.tests.generated.wild import wild_source
@@ -34,6 +35,8 @@ DEPTH = 4
 def wild_instance(seed: int) -> Instance:
     """An instance of one to five nodes. Raises SpecErrors where it is refused."""
     choice = random.Random(seed)
+    if seed % 12 == 2:
+        return instance_of(list_source(choice.randrange), 2, size=1)
     if seed % 12 == 8:
         return instance_of(dict_source(choice.randrange), 1 + choice.randrange(2), size=1)
     source = (unbounded_source if seed % 12 == 5 else wild_source)(choice.randrange)

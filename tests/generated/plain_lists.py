@@ -35,6 +35,7 @@ class Generated(Spec):
     ss: Annotated[set[N], at_most(5)] = {1, 2, 8}
     rows: Annotated[list[Annotated[list[N], at_most(3)]], at_most(3)] = [[1], [2, 0]]
     votes: Annotated[set[Vote], at_most(3)] = {Vote(1, 5), Vote(2, 4), Vote(2, 3)}
+    pair: tuple[N, Annotated[list[N], at_most(4)]] = (1, [2])
     def odd(self, x):
         return x % 2
     def push(self, items, x):
@@ -147,6 +148,10 @@ SHARING = [
     "t = []\nfor x in range(2):\n r = [x]; r.append(i); t.append(r)\nself.rows = t",
     "t = deque([i])\nwhile t:\n x = t.popleft(); self.out.append(x)\n if x > 0: t.append(x - 1)",
     "t = list(self.ss); t.sort(); self.out = t",
+    "_, t = self.pair; t.append(i); self.pair[1].reverse(); self.out = t",
+    "t = self.pair; self.pair[1].append(i); self.out = t[1]",
+    "t = self.pair[1]; self.pair = (i, []); self.out = t",
+    "if i > 0: t = self.ss\nelse: t = self.xs\nself.out = [sum(x for x in t)]",
     "(x,) = self.ss - {8, i}; a, b = map(self.odd, self.rows[1]); self.out = [x, a, b]",
     "t = (x for x in self.xs if x > i)\nself.out = sorted(t)",
     "d = {0: [1]}\nt = d.get(i, [])\nt.append(i)\nd[i] = t\nself.out = d[i]",
@@ -207,7 +212,7 @@ def assert_as_python(bodies: Sequence[str]) -> None:
 
 
 _PARTS = {
-    "L": "a|a|b|b|self.xs|self.rows[K]|g[K]|self.row(K)",
+    "L": "a|a|b|b|self.xs|self.rows[K]|g[K]|self.row(K)|self.pair[1]",
     "G": "g|g|self.rows",
     "K": "0|1|-1|k|k",
     "V": "L|L|L|[i]|[]|L[:]|L[1:]|list(L)|L + L|self.same(L)|(L if i > 0 else L)|L.copy()|[*L]"
@@ -216,6 +221,7 @@ _PARTS = {
     "|sorted(G)|[L for _ in range(2)]|G[:2]",
     "S": "a = V|b = V|a = V|g = W|a, b = V, V|a = b = V|k = 1 - k|L.append(i)|L.append(7)|L.pop()"
     "|a += V|self.xs += V|g[K] += [3]|L[0] = 5|L.reverse()|G[K] = V|G.append(V)|G.reverse()"
+    "|self.pair = (0, V)|_, a = self.pair"
     "|self.xs = V|self.push(V, 4)|del G[0]|G[0], G[1] = G[1], G[0]|self.out = L[:]|G.insert(0, V)",
     "B": "S|S|S|S|if i > 1: S|for _ in range(2): S; S|for r in G: r.append(1); S|for r in G: a = r"
     "|for x in L: S|if i > 0: S\nelse: S|for r, q in zip(G, G): S; self.out = r + q",
