@@ -203,7 +203,7 @@ class QuorumCommit(CrashRestart):
                 self.announce(to, Decision.ABORT)
             else:
                 self.awaited[to].discard(sender)
-                if len(self.awaited[to]) == 0:
+                if not self.awaited[to]:
                     others = Set(s for s in self.sites if s != to)
                     self.attempt(to, State.PRE_COMMITTED, others)
 
@@ -239,7 +239,7 @@ class QuorumCommit(CrashRestart):
         if self.role[to] is Role.NUMBERING and sender in self.awaited[to]:
             self.highest[to] = max(self.highest[to], message.last_elected)
             self.awaited[to].discard(sender)
-            if len(self.awaited[to]) == 0:
+            if not self.awaited[to]:
                 self.number(to)
 
     def on_number(self, sender: Node, to: Node, message: Numbered) -> None:
@@ -255,7 +255,7 @@ class QuorumCommit(CrashRestart):
         if self.role[to] is Role.COLLECTING and sender in self.awaited[to]:
             self.reports[to][sender] = message
             self.awaited[to].discard(sender)
-            if len(self.awaited[to]) == 0:
+            if not self.awaited[to]:
                 self.conclude(to)
 
     def on_attempt(self, sender: Node, to: Node, message: Attempt) -> None:

@@ -219,7 +219,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
                 self.coordinator_decides(Decision.ABORT)
             else:
                 self.missing.discard(message.sender)
-                if len(self.missing) == 0:
+                if not self.missing:
                     self.coordinator = State.PREPARED
                     self.missing = self.participants
                     for participant in self.participants:
@@ -240,14 +240,14 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
             require(self.coordinator_up)
             if self.coordinator is State.PREPARED and not self.coordinator_has_failed:
                 self.missing.discard(message.sender)
-                if len(self.missing) == 0:
+                if not self.missing:
                     self.coordinator_decides(Decision.COMMIT)
         else:
             backup = message.to
             require(self.reachable(backup))
             if self.undecided(backup) and self.role[backup] is Role.PREPARING:
                 self.awaited[backup].discard(message.sender)
-                if len(self.awaited[backup]) == 0:
+                if not self.awaited[backup]:
                     self.backup_decides(backup, Decision.COMMIT)
 
     @timeout
@@ -374,7 +374,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         if self.waits_as(backup, Role.POLLING) and message.sender in self.awaited[backup]:
             self.reports[backup][message.sender] = message.state
             self.awaited[backup].discard(message.sender)
-            if len(self.awaited[backup]) == 0:
+            if not self.awaited[backup]:
                 self.conclude(backup)
 
     @timeout
@@ -405,7 +405,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
                 self.send_to(message.sender, DecisionNotice(message.sender, Decision.ABORT))
             elif self.total_recovery and self.coordinator_has_failed and message.sender is not None:
                 self.missing.discard(message.sender)
-                if len(self.missing) == 0:
+                if not self.missing:
                     self.coordinator_decides(Decision.COMMIT)
         else:
             participant = message.to
@@ -571,7 +571,7 @@ class ThreePhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions
         self.awaited[backup] = Set(p for p in self.participants if backup < p)
         for other in self.awaited[backup]:
             self.send_between(backup, other, StateRequest(backup, other))
-        if len(self.awaited[backup]) == 0:
+        if not self.awaited[backup]:
             self.conclude(backup)
 
     def report(self, participant: Node, backup: Node) -> None:

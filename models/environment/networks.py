@@ -162,7 +162,7 @@ class FifoNetwork(Spec, Generic[M]):
 
     def receive(self, sender: Node, to: Node, message: M) -> None:
         """Take the oldest message of a channel; not possible unless it is `message`."""
-        require(len(self.channels[sender][to]) > 0)
+        require(self.channels[sender][to])
         require(self.channels[sender][to][0] == message)
         self.channels[sender][to].pop(0)
 
@@ -170,5 +170,5 @@ class FifoNetwork(Spec, Generic[M]):
     def lose(self, sender: Node, to: Node) -> None:
         """The network loses the oldest message of a channel."""
         require(self.lossy)
-        require(len(self.channels[sender][to]) > 0)
+        require(self.channels[sender][to])
         self.channels[sender][to].pop(0)

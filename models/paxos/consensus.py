@@ -23,7 +23,7 @@ class Consensus(Spec):
     @action
     def choose_value(self, value: Value) -> None:
         """A value becomes chosen, as long as none is."""
-        require(len(self.chosen) == 0)
+        require(not self.chosen)
         self.chosen.add(value)
 
     def choosable(self) -> Set[Value]:

@@ -192,7 +192,7 @@ class PySyncObj(CrashRestart):
     @deliver
     def arrive(self, sender: Node, to: Node) -> None:
         """The oldest message of a connection arrives."""
-        require(len(self.channels[sender][to]) > 0)
+        require(self.channels[sender][to])
         message = self.channels[sender][to][0]
         self.channels[sender][to].pop(0)
         match message:
@@ -211,7 +211,7 @@ class PySyncObj(CrashRestart):
     def break_connection(self, sender: Node, to: Node) -> None:
         """A connection breaks, loses its messages in both directions, and is reopened."""
         require(self.connections_break)
-        require(len(self.channels[sender][to]) > 0)
+        require(self.channels[sender][to])
         self.disconnect(sender, to)
 
     @crash

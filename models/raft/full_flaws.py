@@ -31,7 +31,7 @@ class FlawedRaftFull(RaftFull):
             return super().configuration(server)
         used = self.first
         for entry in self.log[server][self.snapshot_index[server] :]:
-            if len(self.configurations[entry.value]) > 0:
+            if self.configurations[entry.value]:
                 used = self.configurations[entry.value]
         return used
 

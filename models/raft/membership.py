@@ -147,7 +147,7 @@ class RaftMembership(Raft):
     def client_request(self, server: Node, value: Value) -> None:
         """A leader appends a client's command (5.3). If members change, one value is a command."""
         if self.membership is not Membership.NONE:
-            require(len(self.configurations[value]) == 0)
+            require(not self.configurations[value])
             require(self.command is None or self.command == value)
             self.command = value
         super().client_request(server, value)
@@ -224,7 +224,7 @@ class RaftMembership(Raft):
         """The latest configuration in its log up to an index."""
         used = self.first
         for entry in self.log[server][:reached]:
-            if len(self.configurations[entry.value]) > 0:
+            if self.configurations[entry.value]:
                 used = self.configurations[entry.value]
         return used
 
@@ -309,7 +309,7 @@ class RaftMembership(Raft):
         if any(self.configurations[other] == configuration for other in self.values):
             require(self.configurations[value] == configuration)
         else:
-            require(len(self.configurations[value]) == 0)
+            require(not self.configurations[value])
             require(value != self.command)
             self.configurations[value] = configuration
 

@@ -369,9 +369,7 @@ class Raft(BoundedNetwork[Message], CrashRestart):
         """The candidate's log is at least as up-to-date: by last term, then by length (5.4.1)."""
         length = len(self.log[server])
         term = self.term_at(server, length)
-        return message.last_log_term > term or (
-            message.last_log_term == term and message.last_log_index >= length
-        )
+        return (message.last_log_term, message.last_log_index) >= (term, length)
 
     # Log replication (5.3)
 
