@@ -12,7 +12,8 @@ from collections.abc import Iterator, Sequence
 from types import UnionType
 
 from ..diagnostics import Code
-from ..ir.nodes import Bind, Expr, For
+from ..ir.nodes import Bind, Expr, For, Local
+from ..ir.room import parts
 from ..ir.types import SeqType, SetType
 from ..ir.walk import locals_read, state_read, statements_of
 from . import (
@@ -37,6 +38,21 @@ def _live_path(body: Body, value: Expr) -> Expr | None:
         return None
     local = any(at[0][0] == aliases.LOCAL for at in aliases.positions(path))
     return path if local or path.type.spelled else None
+
+
+def _unfollowed(body: Body, value: Expr) -> Iterator[str]:
+    """The roots through which a list may change, if it is not known where in them it is."""
+    unit = body.unit
+    path = aliases.path_of(unit, value) or value
+    facts = aliases.facts_of(unit, path)
+    facts -= aliases.itself(path.name) if isinstance(path, Local) else frozenset()
+    if not isinstance(value.type, SeqType) or not any(one[0] == aliases.SAME for one in facts):
+        return
+    known = {at[0] for at in aliases.positions(path)} if aliases.path_of(unit, value) else set()
+    for root in aliases.roots_in(facts) - known:
+        variable = body.shape.variables.get(root)
+        if variable is None or any(getattr(one, "spelled", "") for one in parts(variable.type)):
+            yield root
 
 
 def peek(body: Body, node: ast.expr) -> Expr:
@@ -106,6 +122,7 @@ class Watch:
         if self.indexed or streams.is_lazy(body, node.iter):
             values = list(self._operands(self.indexed or node.iter, source))
         self.paths = [path for value in values if (path := _live_path(body, value))]
+        self.shared = {root for value in values for root in _unfollowed(body, value)}
         if self.indexed:
             self.paths = [aliases.path_of(body.unit, values[0]) or values[0]]
             self.lazy = {root for path in self.paths for root in aliases.key_roots(path)}
@@ -133,7 +150,7 @@ class Watch:
             for one in bound:
                 if isinstance(one.type, SeqType) and one.name in locals_read(one.value):
                     ordering.loosen(unit, one.name)
-        if not (self.paths or self.lazy):
+        if not (self.paths or self.lazy or self.shared):
             return
         changes = [(at, site[len(body.site)]) for at, site in unit.changes[self.first :]]
         in_place = {site[-1] for _, site in unit.changes[self.first :]}
@@ -162,7 +179,10 @@ class Watch:
                 moved = self.indexed and way[: len(whole)] == whole
                 if moved or (at[:-1] == way and (not self.indexed or hasattr(self.node, "since"))):
                     return True
-        return at[0] in self.lazy
+                # A list that is popped from its container is still the one that the loop reads.
+                if len(at) > 1 and at[0].startswith(f"{aliases.LOCAL}taken") and len(way) > 1:
+                    return True
+        return at[0] in self.lazy or (len(at) > 1 and at[0] in self.shared)
 
 
 def _last_lines(nodes: Sequence[ast.stmt], leaves: UnionType | type) -> Iterator[int]:

@@ -122,7 +122,7 @@ def _inner(body: Body, outer: Path, index: ast.expr, node: ast.expr) -> Path:
             if isinstance(at.type, IntType):
                 return Path(outer.var, (*outer.steps, Index(at)), element, span)
         case RecordType() if has_live_items(outer.type) and isinstance(index, ast.Constant):
-            item = outer.type.field(name := f"_{index.value}")
+            item = outer.type.field(name := f"_{index.value!r}")
             if item is not None and isinstance(getattr(node, "ctx", None), ast.Load):
                 body.shape.resolver.features.add("dict")  # That pass encodes steps into records.
                 step = Key(texts.literal(name, None), record="tuple")

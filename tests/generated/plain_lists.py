@@ -224,7 +224,7 @@ _PARTS = {
     "|self.pair = (0, V)|_, a = self.pair"
     "|self.xs = V|self.push(V, 4)|del G[0]|G[0], G[1] = G[1], G[0]|self.out = L[:]|G.insert(0, V)",
     "B": "S|S|S|S|if i > 1: S|for _ in range(2): S; S|for r in G: r.append(1); S|for r in G: a = r"
-    "|for x in L: S|if i > 0: S\nelse: S|for r, q in zip(G, G): S; self.out = r + q",
+    "|for x in V: S|if i > 0: S\nelse: S|for r, q in zip(G, G): S; self.out = r + q",
 }
 
 
