@@ -48,9 +48,9 @@ def test_a_limit_is_inconclusive_and_no_pass(quorate: Quorate, lock: str) -> Non
     assert "no counterexample of up to 1 state" in ran.out
 
 
-def test_without_a_limit_there_is_one_of_time(quorate: Quorate, tmp_path: Path) -> None:
-    text = COUNTER + "from quorate.checkers.symbolic import bmc\nbmc.SECONDS = 0.05\n"
-    path = write(tmp_path, "counter.py", text)
+def test_without_a_limit_there_is_one_of_time(quorate, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr("quorate.checkers.symbolic.bmc.SECONDS", 0.05)
+    path = write(tmp_path, "counter.py", COUNTER)
     ran = quorate("check", f"{path}:Many", "--set", "nodes=12", "--engine", "bmc", "--json", "-")
     assert (ran.status, ran.json["verdict"]) == (3, "inconclusive")
     assert ran.json["reason"].startswith("the limit of 0.05 seconds was reached")
