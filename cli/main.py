@@ -11,6 +11,7 @@ def main() -> None:
     """Run the command and end the process with its status."""
     hold()
     gc.set_threshold(20_000)  # imports and translation make many objects, but few cycles
+    from ..language.stack import on_large_stack
     from .commands import run
 
-    run()
+    on_large_stack(run)

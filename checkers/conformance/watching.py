@@ -8,6 +8,7 @@ from collections.abc import Callable
 from concurrent.futures import Future, wait
 from enum import Enum
 
+from ...language.stack import on_large_stack
 from ...traces.run import Here
 
 _EVERY = 0.1  # polling interval in seconds
@@ -63,7 +64,7 @@ def watched(
 
 def _done(work: Callable[[], None], future: Future[None]) -> None:
     try:
-        work()
+        on_large_stack(work)
         future.set_result(None)
     except BaseException as error:  # noqa: BLE001 - raised again in the waiting thread
         future.set_exception(error)
