@@ -71,6 +71,7 @@ class Evaluator:
         self._properties = {item.name: item for item in spec.properties}
         self._refinements = {item.name: item for item in spec.refinements}
         self._expressions = Expressions(self.universe)
+        self._value = self._expressions.value
         self.left_out: Counter[str] = Counter()
         self._sources: dict[tuple[str, int], Expr | None] = {}
         self._choosing: dict[int, bool] = {}  # by the identity of statements, which the spec keeps
@@ -133,9 +134,6 @@ class Evaluator:
         frame = Frame(self._variables(state), None, {})
         mapping = self._refinements[refinement_name].mapping
         return tuple(self._value(expr, frame) for expr in mapping)
-
-    def _value(self, expr: Expr, frame: Frame) -> Value:
-        return self._expressions.value(expr, frame)
 
     def _variables(self, state: State) -> dict[str, Value]:
         return dict(zip(self._names, state, strict=True))
@@ -201,7 +199,15 @@ class Evaluator:
         self, body: tuple[Stmt, ...], variables: dict[str, Value], names: dict[str, Value]
     ) -> Iterator[Outcome]:
         start = _Branch(Frame(dict(variables), None, dict(names)), ())
-        return self._guarded(body, start, lambda b: iter([Outcome(b.choices, b.frame.variables)]))
+        try:  # most runs end at a guard before any choice, and need no generators
+            for position, stmt in enumerate(body):
+                if self._chooses(stmt):
+                    return self._guarded(body[position:], start, _ended)
+                if not self._done(stmt, start):
+                    return iter(())
+        except Trapped as trapped:
+            return iter([Outcome((), trapped.trap)])
+        return _ended(start)
 
     def _guarded(self, body: tuple[Stmt, ...], branch: _Branch, then: _Then) -> Iterator[Outcome]:
         """`_run`, with a trap in this branch turned into its outcome."""
@@ -317,6 +323,10 @@ class Evaluator:
         for holder, where in reversed(holders):
             new = _replaced(holder, where, new)
         frame.variables[place.var] = new
+
+
+def _ended(branch: _Branch) -> Iterator[Outcome]:
+    yield Outcome(branch.choices, branch.frame.variables)
 
 
 def _replaced(holder: Value, where: Value, new: Value) -> Value:

@@ -6,7 +6,7 @@ import operator
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
-from itertools import repeat
+from functools import partial
 from typing import assert_never
 
 from ..domains import values_of
@@ -57,6 +57,9 @@ class Frame:
         return Frame(self.variables, self.after, dict(self.locals))
 
 
+_Closure = Callable[[Frame], Value]
+
+
 class OutOfBoundError(Exception):
     """A value does not fit a type; turned into a trap where the node is known."""
 
@@ -66,11 +69,17 @@ class Expressions:
 
     def __init__(self, universe: Universe) -> None:
         self.universe = universe
+        self._closures: dict[int, _Closure] = {}
+        self._kept: list[Expr] = []  # so that no other expression gets their id
 
     def value(self, expr: Expr, frame: Frame) -> Value:
         """The value of an expression."""
         if isinstance(expr, Apply):  # the two usual cases come first: class patterns are slow
-            return self._apply(expr, frame)
+            closure = self._closures.get(id(expr))
+            if closure is None:
+                self._kept.append(expr)
+                closure = self._closures[id(expr)] = self._closure(expr)
+            return closure(frame)
         if isinstance(expr, Local):
             return frame.locals[expr.name]
         match expr:
@@ -134,32 +143,49 @@ class Expressions:
                 case _:
                     raise AssertionError(f"not a pure statement: {stmt!r}")
 
-    def _apply(self, expr: Apply, frame: Frame) -> Value:
-        args = expr.args
+    def _closure(self, expr: Expr) -> _Closure:
+        """An expression as a function, so that its operators are looked up only once."""
+        match expr:
+            case Apply():
+                return self._applied(expr, list(map(self._closure, expr.args)))
+            case Local(name=name):
+                return lambda frame: frame.locals[name]
+            case Var(name=name, after=False):
+                return lambda frame: frame.variables[name]
+            case Const():
+                constant = self.value(expr, Frame({}, None, {}))
+                return lambda _: constant
+        return partial(self.value, expr)
+
+    def _applied(self, expr: Apply, args: list[_Closure]) -> _Closure:
         if simple := _SIMPLE.get(expr.op):
-            if len(args) == 2:
-                return simple(self.value(args[0], frame), self.value(args[1], frame))
-            if len(args) == 1:
-                return simple(self.value(args[0], frame))
-            return simple(*map(self.value, args, repeat(frame)))
+            match args:
+                case [first]:
+                    return lambda frame: simple(first(frame))
+                case [first, second]:
+                    return lambda frame: simple(first(frame), second(frame))
+            return lambda frame: simple(*[arg(frame) for arg in args])
         match expr.op:
             case Op.FIELD:
-                return getattr(self.value(args[0], frame), expr.name)
+                return lambda frame: getattr(args[0](frame), expr.name)
             case Op.IS:
-                return type(self.value(args[0], frame)) is self.universe.records[expr.name]
+                return lambda frame: type(args[0](frame)) is self.universe.records[expr.name]
             case Op.AND | Op.OR:
                 decisive = expr.op is Op.OR
-                for arg in args:
-                    if bool(self.value(arg, frame)) is decisive:
-                        return decisive
-                return not decisive
+
+                def shortcut(frame: Frame) -> bool:
+                    for arg in args:
+                        if bool(arg(frame)) is decisive:
+                            return decisive
+                    return not decisive
+
+                return shortcut
             case Op.IF:
-                condition, then, orelse = expr.args
-                return self.value(then if self.value(condition, frame) else orelse, frame)
+                condition, then, orelse = args
+                return lambda frame: then(frame) if condition(frame) else orelse(frame)
             case Op.DOMAIN:
-                assert isinstance(expr.type, SetType)
-                return frozenset(values_of(expr.type.element, self.universe))
-        return self._typed(expr, list(map(self.value, args, repeat(frame))))
+                return lambda frame: frozenset(self.elements(expr, frame))
+        return lambda frame: self._typed(expr, [arg(frame) for arg in args])
 
     def _typed(self, expr: Apply, args: list[Value]) -> Value:
         """The operators that need a name, a type or the universe, or that can trap."""
@@ -250,14 +276,14 @@ class Expressions:
 
     def _bodies(self, expr: Comprehension, depth: int, frame: Frame) -> Iterator[Value]:
         """The body for each binding of the binders from `depth` on, one by one."""
-        if depth == len(expr.binders):
-            yield self.value(expr.body, frame)
-            return
-        binder = expr.binders[depth]
-        for element in self.bound(binder, frame):
-            inner = frame.inner()
+        binder, inner = expr.binders[depth], frame.inner()
+        for element in self.elements(binder.source, frame):
             inner.locals[binder.name] = element
-            yield from self._bodies(expr, depth + 1, inner)
+            if binder.condition is None or self.value(binder.condition, inner):
+                if depth + 1 == len(expr.binders):
+                    yield self.value(expr.body, inner)
+                else:
+                    yield from self._bodies(expr, depth + 1, inner)
 
 
 def _fitting(value: Value, fits: bool) -> Value:
@@ -279,8 +305,8 @@ def _with(mapping: FrozenMap[Value, Value], key: Value, value: Value) -> FrozenM
 _SIMPLE: dict[Op, Callable[..., Value]] = {
     Op.NOT: operator.not_,
     Op.EQ: operator.eq,
-    Op.LT: lambda a, b: order_key(a) < order_key(b),
-    Op.LE: lambda a, b: order_key(a) <= order_key(b),
+    Op.LT: lambda a, b: a < b if type(a) is type(b) is int else order_key(a) < order_key(b),
+    Op.LE: lambda a, b: a <= b if type(a) is type(b) is int else order_key(a) <= order_key(b),
     Op.ADD: operator.add,
     Op.SUB: operator.sub,
     Op.MUL: operator.mul,
