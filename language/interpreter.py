@@ -51,6 +51,7 @@ class Reference:
         self._actions = actions
         self._properties = properties
         self._refinements = refinements
+        self._recent: list[tuple[State, Any]] = []
         self.left_out = 0
 
     def initial_states(self) -> list[State | Trap]:
@@ -166,7 +167,12 @@ class Reference:
             return _trapping(run)
 
     def _live(self, state: State) -> Any:
-        return self._shape.spec._from_state(self._shape, state)
+        """A new live object. Copying one is faster than checking the same state's bounds again."""
+        live = next((made for known, made in self._recent if known is state), None)
+        if live is None:
+            live = self._shape.spec._from_state(self._shape, state)
+            self._recent = [(state, live), *self._recent[:3]]
+        return live._copied()
 
     def _with_role(self, role: str) -> list[Method]:
         return [method for method in self._shape.methods if method.mark.role == role]

@@ -256,7 +256,7 @@ def _overridden(spec: type[Spec]) -> Iterable[DeclarationError]:
     """Methods that make a spec a spec and are not for redefinition."""
     for owner in spec.__mro__:
         for name in _OWN:
-            if _is_spec(owner) and name in owner.__dict__:
+            if name in owner.__dict__ and _is_spec(owner):
                 message = f"{name} is the language's own"
                 advice = "initial values stand in the class body; several are chosen in @start"
                 yield DeclarationError(message, owner, name, advice)
@@ -403,8 +403,9 @@ def _methods(spec: type[Spec], errors: list[DeclarationError]) -> Iterable[Metho
         for name in (name for name, value in vars(owner).items() if mark_of(value)):
             message = f"{name} would be ignored: {owner.__name__} does not derive from Spec"
             errors.append(DeclarationError(message, owner, name, f"write {owner.__name__}(Spec)"))
+    specs = list(filter(_is_spec, spec.__mro__))
     for name in names:
-        defined = [o for o in spec.__mro__ if _is_spec(o) and name in o.__dict__]
+        defined = [o for o in specs if name in o.__dict__]
         owner, *bases = defined
         mark = mark_of(owner.__dict__[name])
         for base in bases:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
+from functools import lru_cache
 
 from ..language.ir.nodes import SpecIR
 from ..language.labels import Label, Trap
@@ -20,23 +21,27 @@ def walk(semantics: Semantics, ir: SpecIR, meta: TraceMeta, *, steps: int, seed:
 
     It makes no claim, and stops early where no step has a next state.
     """
-    chance = random.Random(seed)
-    state = chance.choice([one for one in semantics.initial_states() if not isinstance(one, Trap)])
-    states: list[State] = [state]
-    labels: list[Label] = []
-    for _ in range(steps):
-        enabled = [
-            (one.label, one.target)
-            for one in semantics.successors(states[-1])
-            if not isinstance(one.target, Trap)
-        ]
-        if not enabled:
-            break
-        label, target = chance.choice(enabled)
-        labels.append(label)
-        states.append(target)
+    return next(_walks(semantics, ir, meta, steps, [seed]))
+
+
+def _walks(
+    semantics: Semantics, ir: SpecIR, meta: TraceMeta, steps: int, seeds: Iterable[int]
+) -> Iterator[Trace]:
+    @lru_cache(maxsize=512)  # walks share their first states, and return to recent ones
+    def enabled(state: State) -> list[tuple[Label, State]]:
+        found = semantics.successors(state)
+        return [(one.label, one.target) for one in found if not isinstance(one.target, Trap)]
+
     names = tuple(variable.name for variable in ir.variables)
-    return Trace(names, tuple(states), tuple(labels), meta)
+    initial = [one for one in semantics.initial_states() if not isinstance(one, Trap)]
+    for chance in map(random.Random, seeds):
+        states = [chance.choice(initial)]
+        labels: list[Label] = []
+        while len(labels) < steps and (options := enabled(states[-1])):
+            label, target = chance.choice(options)
+            labels.append(label)
+            states.append(target)
+        yield Trace(names, tuple(states), tuple(labels), meta)
 
 
 def check_adapter(
@@ -56,8 +61,7 @@ def check_adapter(
     Sessions follow one another, so one that leaves something behind for the next is found too.
     """
     meta = TraceMeta(model=ir.name, parameters=dict(parameters or {}), flaws=flaws)
-    for number in range(walks):
-        trace = walk(semantics, ir, meta, steps=steps, seed=seed + number)
+    for trace in _walks(semantics, ir, meta, steps, range(seed, seed + walks)):
         result = follow(trace, adapter, ir=ir, step_limit=step_limit)
         if result.outcome is not Outcome.REPRODUCED or result.notes:
             return trace, result
