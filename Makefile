@@ -6,7 +6,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 STAMP := $(VENV)/.installed
 
-.PHONY: install demo test test-changed lint types kernels bench browser-test site clean
+.PHONY: install demo test pytest test-changed lint types kernels bench browser-test site clean
 
 install: $(STAMP)
 
@@ -21,7 +21,10 @@ $(STAMP): pyproject.toml constraints.txt
 demo: install
 	@$(BIN)/python -m quorate.cli.demo out/demo
 
-test: lint types
+# With --jobs=2, as in CI, the tests use the core that mypy leaves idle.
+test: lint types pytest
+
+pytest: install
 	$(BIN)/python -m pytest -n 2 --dist worksteal
 
 # The tests that changes since a commit can affect, nearest first, for about a minute.

@@ -8,8 +8,13 @@ import signal
 from pathlib import Path
 
 import pytest
+from _pytest import runner
 from hypothesis import settings
 
+from quorate.language import instantiate
+from quorate.language.shape import shape_of
+from quorate.language.spec import sizes
+from quorate.language.stack import on_large_stack
 from quorate.tests.imports import forgetting
 
 # The same examples on every run: a failure in CI is a failure here, and a pass is repeatable.
@@ -35,13 +40,39 @@ def imports_of_one_file(tmp_path_factory):
         yield
 
 
+_INSTANCES = {}
+
+
+@pytest.fixture
+def shared_instances(monkeypatch):
+    """Translate each instance once. Only for tests that change neither specs nor the language."""
+
+    def shared(spec, parameters, flaws, properties, **options):
+        bound = shape_of(spec, parameters | dict.fromkeys(flaws, True)).parameters  # with defaults
+        key = spec, repr(sizes(bound)), flaws, *properties.items(), *options.items()
+        if key not in _INSTANCES:
+            _INSTANCES[key] = instantiate(spec, parameters, flaws, properties, **options)
+        return _INSTANCES[key]
+
+    monkeypatch.setattr("quorate.cli.instances.instantiate", shared)
+
+
+def pytest_make_collect_report(collector):
+    return on_large_stack(runner.pytest_make_collect_report, collector)
+
+
 def pytest_collection_finish() -> None:
     """Spare the garbage collector the thousands of collected tests, and run it less often."""
     gc.freeze()
     gc.set_threshold(20_000)
 
 
+def pytest_runtest_protocol(item, nextitem):
+    return on_large_stack(runner.pytest_runtest_protocol, item, nextitem)
+
+
 def pytest_configure(config):
+    gc.set_threshold(200_000)  # until the tests are collected
     if config.getoption("--changed"):
         from quorate.tests.affected import Affected
 

@@ -82,6 +82,7 @@ def case(model: Model, entry: InstanceEntry):
 
 
 @pytest.mark.parametrize(("model", "entry"), [case(*one) for one in FAST])
+@pytest.mark.usefixtures("shared_instances")
 def test_a_fast_instance_is_as_expected(
     model: Model, entry: InstanceEntry, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

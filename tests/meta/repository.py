@@ -107,8 +107,9 @@ def _imports(package: tuple[str, ...], text: str) -> tuple[Import, ...]:
 
 
 def _imported(package: tuple[str, ...], tree: ast.Module) -> Iterator[Import]:
-    typing = {inner for block in ast.walk(tree) if _is_typing(block) for inner in ast.walk(block)}
-    for node in ast.walk(tree):
+    nodes = _statements(tree)
+    typing = {inner for block in nodes if _is_typing(block) for inner in _statements(block)}
+    for node in nodes:
         if isinstance(node, ast.Import):
             for alias in node.names:
                 yield Import(node.lineno, alias.name, False, node in typing)
@@ -119,6 +120,15 @@ def _imported(package: tuple[str, ...], tree: ast.Module) -> Iterator[Import]:
                 module = ".".join(["quorate", *above, *([module] if module else [])])
             for name in (module, *(f"{module}.{alias.name}" for alias in node.names)):
                 yield Import(node.lineno, name, bool(node.level), node in typing)
+
+
+def _statements(tree: ast.AST) -> list[ast.AST]:
+    """Like `ast.walk`, but does not enter expressions."""
+    found = [tree]
+    for node in found:
+        for block in ("body", "handlers", "orelse", "finalbody", "cases"):
+            found.extend(getattr(node, block, ()))
+    return found
 
 
 def _is_typing(node: ast.AST) -> bool:
@@ -172,7 +182,7 @@ def sizes(root: Path) -> list[str]:
         lines = text.splitlines()
         if len(lines) > MAX_FILE_LINES:
             found.append(f"{where}: {len(lines)} lines, at most {MAX_FILE_LINES}")
-        for node in ast.walk(ast.parse(text)):
+        for node in _statements(ast.parse(text)):
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 length = _lines(node) - sum(_lines(inner) for inner in _held(node))
                 if length > MAX_FUNCTION_LINES:
