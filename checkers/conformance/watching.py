@@ -9,6 +9,7 @@ from concurrent.futures import Future, wait
 from contextlib import closing
 from enum import Enum
 
+from ...language.stack import on_large_stack
 from ...traces.run import Here
 
 _EVERY = 0.1  # polling interval in seconds
@@ -65,7 +66,7 @@ def watched(
 def _done(work: Callable[[], None], calls: Here, future: Future[None]) -> None:
     try:
         with closing(calls):
-            work()
+            on_large_stack(work)
         future.set_result(None)
     except BaseException as error:  # noqa: BLE001 - raised again in the waiting thread
         future.set_exception(error)
