@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from ..language.failures import UsageError
+from ..language.growing import with_room
 from ..language.instance import Instance
 from ..language.ir.nodes import SpecIR, TrapKind
 from ..language.ir.traps import ASSERTIONS, has_assertions
@@ -34,6 +36,14 @@ def failure(trace: Trace) -> Violation:
     meta = trace.meta
     message = meta.note if meta.trap is None else meta.trap.trap.message
     return Violation(meta.property, meta.property_kind, trace, message)
+
+
+def require_start(instance: Instance) -> None:
+    """Raise UsageError if an assertion fails in `start`: no run can be compared with the spec."""
+    if has_assertions(instance.ir.start):
+        for one in with_room(instance, lambda: instance.evaluator().initial_states()):
+            if isinstance(one, Trap) and one.kind is TrapKind.ASSERT:
+                raise UsageError(f"{instance.name}: {start_failure(instance, one).message}")
 
 
 def start_failure(instance: Instance, trap: Trap) -> Violation:

@@ -11,6 +11,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
+from ..checkers.assertions import asserts, require_start
 from ..checkers.memory import peak_memory
 from ..checkers.result import (
     INTERRUPTED,
@@ -51,6 +52,7 @@ MOST_RUNS = 2000
 """Runs that end early are made up for by further ones, up to this number."""
 SHOWN = 40
 """The number of events that are printed of a run that does not settle."""
+_UNASSERTED = "assertions in the spec's actions: only the implementation's steps are run"
 
 
 @dataclass
@@ -93,6 +95,7 @@ class Simulating:
         progress: Callable[[str], None],
     ) -> CheckResult:
         """Simulate until a run fails or the time is up. Raises UsageError."""
+        require_start(self.instance)
         cluster = Cluster.of(self.model, self.settings, self.instance, self.against)
         length = events or EVENTS
         seeds = itertools.islice(itertools.count(seed), None if time_limit else MOST_RUNS)
@@ -267,6 +270,7 @@ class Simulating:
             coverage={name: times for name, times in sorted(done.happened.items()) if times},
             not_checked=(
                 *(f"{name}: {reason}" for name, reason in judge.not_judged.items()),
+                *([_UNASSERTED] if asserts(self.instance.ir) else []),
                 *_not_simulated(cluster),
                 "states that no seed reached",
             ),

@@ -17,6 +17,7 @@ from numpy.typing import NDArray
 
 from ...language.growing import growing
 from ...language.instance import Instance
+from ...language.ir.nodes import TrapKind
 from ...language.labels import Label, Trap, Trapped
 from ...language.values import State
 from ..errors import SpecProblem
@@ -131,9 +132,10 @@ def _require_room(compiled: Compiled, search: Search) -> None:
 
 
 def _no_next_state(instance: Instance, trap: Trap) -> SpecProblem:
+    asserted = trap.kind is TrapKind.ASSERT
+    what = "violates an assertion" if asserted else "has a step without a next state"
     return SpecProblem(
-        f"{instance.name} has a step without a next state: {trap.message}; "
-        "`quorate check` shows the way there"
+        f"{instance.name} {what}: {trap.message}; `quorate check` shows the way there"
     )
 
 

@@ -19,6 +19,7 @@ from ...language.ir.nodes import (
     Binder,
     Const,
     Local,
+    Op,
     Parameter,
     Path,
     Property,
@@ -114,7 +115,7 @@ class _Structure(Writer):
                 self.variable(value)
             case Const(type=EnumType(members=members)), "value":
                 self.out.append(f"member {members.index(value)}")
-            case Apply(args=args), "name" if value:
+            case Apply(args=args), "name" if value and item.op is not Op.CHECK:
                 self.out.append(f"part {_position(args[0].type, value)}")
             case Apply(), "label":
                 self.names.append(value)

@@ -116,6 +116,8 @@ def _of_step(
     if isinstance(target, Trap):
         return Reason(text, differences=(target.message,))
     found = tuple(_told(event, state, target)) or _not_added(event)
+    failed = [one.target.message for one in taken if isinstance(one.target, Trap)]
+    found += tuple(f"with another choice it fails: {message}" for message in failed[:1])
     return Reason(f"{text} leads to another state", differences=found)
 
 

@@ -18,6 +18,7 @@ from ...language.ir.room import is_open
 from ...language.ir.types import cardinality
 from ...language.values import State, Universe
 from ...traces.log_map import LogMap
+from ..assertions import require_start
 from .log import UNLOGGED, Candidate, Event, is_declared
 from .moves import LimitReachedError, Limits
 from .order import Order, Runs, chosen, unused
@@ -81,6 +82,7 @@ def validate(
     order that all events have. Raises UsageError.
     """
     limits, log_map = limits or Limits(), log_map or LogMap()
+    require_start(instance)
     events = _current(events, instance)
     runs = Runs(events, chosen(events, order))
     told = {one.variable for event in events for one in event.told}

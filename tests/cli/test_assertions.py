@@ -105,3 +105,57 @@ Counter().up()
 """
     out = subprocess.check_output([sys.executable, "-O", "-c", code], text=True)
     assert out.endswith("top is 0\nadding 0\n")
+
+
+ADAPTER = """
+from quorate.traces import Control
+class Adapter:
+    control = Control.IN_PROCESS
+    n = 0
+    def start(self, parameters, flaws): return Adapter()
+    def apply(self, label, before, after): self.n += label.choices[0]
+    def project(self): return {"n": self.n}
+    def close(self): pass
+"""
+VALIDATE = "validate log.ndjson --model counter.py:Counter --set"
+AGAINST = "counter.py:Counter --against code_of.py:Adapter --set"
+
+
+@pytest.mark.parametrize(
+    ("command", "status", "text"),
+    [
+        (f"{VALIDATE} top=9", 0, "valid"),
+        (f"{VALIDATE} top=1", 1, "it fails: `assert self.n != self.top"),
+        (f"{VALIDATE} top=0", 2, "top is 0"),
+        (f"conform {AGAINST} top=9", 0, "conforms"),
+        (f"conform {AGAINST} top=2", 2, "violates an assertion"),
+        (f"check --engine simulate {AGAINST} top=0", 2, "top is 0"),
+    ],
+)
+def test_code_and_logs_are_compared_with_a_spec_that_asserts(
+    quorate, command, status, text
+) -> None:
+    Path("code_of.py").write_text(ADAPTER)
+    Path("log.ndjson").write_text('{"event": "up", "global": {"n": 1}}\n')
+    ran = quorate(*command.split())
+    assert ran.status == status, ran.err
+    assert text in ran.out + ran.err
+
+
+def test_ci_and_its_report_show_failed_assertions(quorate) -> None:
+    zero = '[[instances]]\nname = "zero"\nparameters = { top = 0 }\nexpected = "holds"\n'
+    Path("manifest.toml").write_text(f'{MANIFEST}{zero}properties = ["assertions"]')
+    Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1')
+    ran = quorate("ci")
+    assert (ran.status, "1 of 2" in ran.out, "top is 0" in ran.out) == (1, True, True), ran.out
+    quorate("report")
+    page = Path("quorate-report.html").read_text(encoding="utf-8")
+    assert "n is 2" in page
+    assert "top is 0" in page
+
+
+def test_an_assertion_notices_a_mutant(quorate) -> None:
+    Path("counter.py").write_text(SPEC.replace("between(0, 3)", "between(0, 9)"))
+    holding = MANIFEST.replace("top = 2", "top = 4").partition("expected")[0]
+    Path("manifest.toml").write_text(f'{holding}expected = "holds"')
+    assert "assertions  2" in quorate("mutate", "counter").out

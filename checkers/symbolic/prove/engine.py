@@ -93,7 +93,7 @@ def _refuse_checks(instance: Instance, items: tuple[Property, ...]) -> None:
     """Raise UsageError for `assert`, `raise` and `while`: a proof does not cover traps."""
     for one in find((instance.ir.actions, instance.ir.start, items), Apply):
         if one.op is Op.CHECK:
-            what = "`while`" if one.name == "limit" else f"`{one.label}`"
+            what = "`while` or recursion" if one.name == "limit" else f"`{one.label}`"
             raise UsageError(
                 f"{instance.name} cannot be proved for any number: --engine {ENGINE} does not "
                 f"take {what} ({place_of(one.span)}); --engine induction does, for the given sizes"
