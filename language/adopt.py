@@ -115,9 +115,11 @@ class Each:
         return callable(values) and all(value == self.value for value in values())
 
 
-def trap(kind: TrapKind, subject: str, message: str) -> NoReturn:
-    """Raise `Trapped`."""
-    raise Trapped(Trap(kind, subject, message))
+def trap(
+    kind: TrapKind, subject: str, message: str, error: type[Exception] | None = None
+) -> NoReturn:
+    """Raise `Trapped`. A `try` in the spec can catch it as `error`."""
+    raise Trapped(Trap(kind, subject, message)) from (error(message) if error else None)
 
 
 def out_of_bound(subject: str, value: object, allowed: str) -> NoReturn:

@@ -106,7 +106,7 @@ class Set(SetMethods, Generic[T]):
         value = self._element(item)
         if value not in self._items:
             subject = self._place.subject if self._place else "set"
-            trap(TrapKind.MISSING, subject, f"{subject} has no {item!r} to remove")
+            trap(TrapKind.MISSING, subject, f"{subject} has no {item!r} to remove", KeyError)
         self._items.remove(value)
 
     def _new(self, items: Iterable[Any]) -> Set[Any]:
@@ -351,7 +351,12 @@ class Seq(ListMethods, Generic[T]):
         """Take the element at an index, by default the last."""
         if not self._items:
             subject = self._place.subject if self._place else "sequence"
-            trap(TrapKind.MISSING, subject, f"{subject} is empty: there is nothing to pop")
+            trap(
+                TrapKind.MISSING,
+                subject,
+                f"{subject} is empty: there is nothing to pop",
+                IndexError,
+            )
         return detached(self._items.pop(self._position(index)))  # type: ignore[no-any-return]
 
     def clear(self) -> None:
@@ -362,7 +367,7 @@ class Seq(ListMethods, Generic[T]):
         if not -len(self._items) <= index < len(self._items):
             subject = self._place.subject if self._place else "sequence"
             message = f"{subject} has {len(self._items)} elements: there is no index {index}"
-            trap(TrapKind.INDEX, subject, message)
+            trap(TrapKind.INDEX, subject, message, IndexError)
         return index
 
     @overload

@@ -1,4 +1,4 @@
-"""Runs `assert`, `raise`, `while` and `print` under the reference interpreter.
+"""Runs `assert`, `raise`, `try`, `while`, recursion and `print` under the reference interpreter.
 
 A function that has one of them gets its code compiled again, with calls into this module. That
 keeps assertions under `python -O`, ends endless loops and silences `print`. Outside a check the
@@ -11,6 +11,7 @@ import ast
 import contextlib
 import io
 import sys
+import traceback
 import warnings
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -20,9 +21,9 @@ from typing import Any
 from weakref import WeakSet
 
 from .declarations import current_run
-from .failures import abridged
+from .failures import Disabled, abridged
 from .ir.nodes import TrapKind
-from .ir.traps import failed_check
+from .ir.traps import CALLS, failed_check
 from .labels import Trapped
 from .plain import plain
 
@@ -30,12 +31,13 @@ printing: WeakSet[type] = WeakSet()
 """The specs in which the front end has met a `print`."""
 
 _HOOKS = "__quorate__"
+_handlers: list[Any] = []  # the classes that the `try` statements under way catch
 _listeners: list[io.StringIO] = []
 
 
 def text_of(node: ast.Assert | ast.Raise) -> str:
     """The source of a claim on one line, as the IR labels it."""
-    return " ".join(ast.unparse(node).replace('"', "'").split())
+    return vars(node).get("text") or " ".join(ast.unparse(node).replace('"', "'").split())
 
 
 def instrument(function: Any, source: str) -> None:
@@ -81,7 +83,22 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Raise(self, node: ast.Raise) -> ast.stmt:
         claim = text_of(ast.Raise(node.exc.func) if isinstance(node.exc, ast.Call) else node)
-        node.exc = _hook(_fail, text_of(node), claim, node.lineno, _deferred(node.exc))
+        node.exc = _hook(
+            _fail, text_of(node), claim, node.lineno, _deferred(node.exc or _hook(_handled)), 1
+        )
+        return node
+
+    def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.stmt:
+        self.generic_visit(node)
+        node.body.insert(0, ast.Expr(_hook(_enter, self.path, node.lineno)))
+        return node
+
+    def visit_Try(self, node: ast.Try) -> ast.stmt:
+        self.generic_visit(node)
+        classes = ast.Tuple([one.type for one in node.handlers if one.type], ast.Load())
+        node.body = [ast.With([ast.withitem(_hook(_catching, classes))], node.body)]
+        if node.finalbody:
+            node.finalbody = [ast.If(_hook(_goes_on), node.finalbody, [])]
         return node
 
     def visit_While(self, node: ast.While) -> list[ast.stmt]:
@@ -99,18 +116,52 @@ class _Rewriter(ast.NodeTransformer):
         return node
 
 
-def _fail(text: str, claim: str, line: int, message: Callable[[], object]) -> object:
+def _fail(
+    text: str, claim: str, line: int, message: Callable[[], object], raised: bool = False
+) -> object:
     """End a checked step with a trap. Outside a check, return the message or the exception."""
     if current_run() is None:
         return claim if (given := message()) is None else given
     try:
         given = message()
+        if raised and issubclass(given if isinstance(given, type) else type(given), (*_handlers,)):
+            return given
         told = "" if given is None or isinstance(given, type) else str(given)
     except Exception as error:  # noqa: BLE001 - the claim fails, whatever its message does
         told = f"its message raises {error!r}"
     trap = failed_check(TrapKind.ASSERT, claim, line)
     whole = f"{trap.message}: {plain(abridged(told, 1000))}" if told else trap.message
     raise Trapped(replace(trap, subject=text, message=whole))
+
+
+def _handled() -> BaseException | None:
+    return sys.exception()
+
+
+@contextlib.contextmanager
+def _catching(classes: Any) -> Iterator[None]:
+    _handlers.append(classes)
+    try:
+        yield
+    except Trapped as trapped:
+        if (error := trapped.__cause__) is not None and isinstance(error, classes):
+            raise error from None
+        raise
+    finally:
+        _handlers.pop()
+
+
+def _goes_on() -> bool:
+    """False if a guard or a trap has ended the checked step, which no `finally` can change."""
+    return current_run() is None or not isinstance(sys.exception(), Trapped | Disabled)
+
+
+def _enter(path: str, line: int) -> None:
+    run = current_run()
+    if run is not None and run.while_limits and (limit := run.while_limits.get((path, line))):
+        codes = [frame.f_code for frame, _ in traceback.walk_stack(sys._getframe(1))]
+        if sum(code is codes[0] for code in codes) > limit:
+            raise Trapped(failed_check(TrapKind.LIMIT, f"{limit}{CALLS}{codes[0].co_name}", line))
 
 
 def _next_round(done: int, path: str, line: int) -> int:

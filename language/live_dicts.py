@@ -79,7 +79,7 @@ class Dict(Live, MutableMapping[Any, Any]):
         if key not in self:
             subject = self._place.subject
             message = f"{subject} has no key {key!r} (KeyError); {_advice(self._type, subject)}"
-            trap(TrapKind.MISSING, subject, message)
+            trap(TrapKind.MISSING, subject, message, KeyError)
         return freeze(key)
 
     def __setitem__(self, key: Any, value: Any) -> None:

@@ -10,7 +10,7 @@ from ..diagnostics import Code
 from ..ir.nodes import Apply, Bind, Const, Expr, Op, Stmt, TrapKind
 from ..ir.types import BOOL, OptionType, Type
 from ..ir.walk import rewritten
-from . import construct, sequencing
+from . import construct, recursion, sequencing
 from .context import Body
 from .effects import effects_of
 from .expressions import condition
@@ -41,8 +41,10 @@ def claim(body: Body, node: ast.Assert | ast.Raise) -> list[Stmt]:
     """Translate `assert` or `raise`."""
     if isinstance(node, Limit):
         limit = str(body.shape.while_limits[body.file.path, node.lineno])
-        return [_check(body, condition(body, node.test), node, TrapKind.LIMIT, limit)]
+        return [check(body, condition(body, node.test), node, TrapKind.LIMIT, limit)]
     body.unit.assertions += 1
+    if isinstance(node, recursion.TooDeep):
+        return [recursion.trap(body, node)]
     _require_text(body, [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause])
     test = node.test if isinstance(node, ast.Assert) else ast.Constant(False)
     if isinstance(test, ast.Tuple) and test.elts:
@@ -52,7 +54,7 @@ def claim(body: Body, node: ast.Assert | ast.Raise) -> list[Stmt]:
     for part in sequencing.conjuncts(body, test, out):
         holds = condition(body, part)
         if not construct.is_true(holds):  # Otherwise it is there for type checkers.
-            out.append(_check(body, holds, node, TrapKind.ASSERT, instrumented.text_of(node)))
+            out.append(check(body, holds, node, TrapKind.ASSERT, instrumented.text_of(node)))
             learnt = learn(body, part, True)
             body.narrowed = {**body.narrowed, **({} if contradictory(learnt) else learnt)}
     if out:
@@ -60,10 +62,11 @@ def claim(body: Body, node: ast.Assert | ast.Raise) -> list[Stmt]:
     return out
 
 
-def _check(body: Body, test: Expr, node: ast.stmt, kind: TrapKind, label: str) -> Stmt:
+def check(body: Body, test: Expr, node: ast.stmt, kind: TrapKind, label: str) -> Stmt:
+    """A statement that traps unless a test holds."""
     span = body.span(node)
-    check = Apply(BOOL, Op.CHECK, (test,), kind.value, label, span)
-    return Bind(body.unit.fresh("checked"), BOOL, check, span)
+    made = Apply(BOOL, Op.CHECK, (test,), kind.value, label, span)
+    return Bind(body.unit.fresh("checked"), BOOL, made, span)
 
 
 def printed(body: Body, node: ast.Call) -> list[Stmt]:

@@ -43,6 +43,7 @@ from . import (
     eager,
     enumerations,
     functions,
+    generators,
     members,
     mixed,
     ordering,
@@ -90,6 +91,9 @@ def call(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 
 
 def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None) -> Expr:
+    searching = value is any or value is all
+    if searching and (made := generators.searched(body, node, stop=value is any)) is not None:
+        return made
     if (made := dict_making.called(body, value, node, expected)) is not None:
         return made
     if (made := functions.call(body, value, node, expected)) is not None:

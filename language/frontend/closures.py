@@ -10,6 +10,8 @@ from ..diagnostics import Code
 from .context import Body, Constant
 from .scopes import assigned_names
 
+_PARTS = "body", "orelse", "finalbody"
+
 
 def define(body: Body, node: ast.FunctionDef) -> None:
     """Bind the name of an inner function."""
@@ -23,9 +25,8 @@ def define(body: Body, node: ast.FunctionDef) -> None:
         message = f"{node.name!r} does not stand for this function wherever it is used"
         body.fail(Code.NAME, message, node, advice)
     codes = (one for one in outer.__code__.co_consts if isinstance(one, CodeType))
-    code = next(
-        (c for c in codes if (c.co_firstlineno, c.co_name) == (node.lineno, node.name)), None
-    )
+    key = node.lineno, getattr(node, "code_name", node.name)
+    code = next((c for c in codes if (c.co_firstlineno, c.co_name) == key), None)
     if code is None:
         body.fail(Code.SUBSET, "this function is never defined", node, "remove it")
     for name in sorted(_shadowed(body.node).intersection(code.co_freevars)):
@@ -54,7 +55,7 @@ def capture(child: Body) -> None:
 
 def _dominates(function: ast.FunctionDef, inner: ast.FunctionDef) -> bool:
     """True if the name has no other value, and is only used in the block that defines it."""
-    blocks = (getattr(n, part, None) for n in ast.walk(function) for part in ("body", "orelse"))
+    blocks = (getattr(n, part, None) for n in ast.walk(function) for part in _PARTS)
     block = next(one for one in blocks if isinstance(one, list) and inner in one)
     uses = (n for n in ast.walk(function) if isinstance(n, ast.Name) and n.id == inner.name)
     within = all(block[0].lineno <= use.lineno <= block[-1].end_lineno for use in uses)

@@ -97,6 +97,7 @@ class Unit:
         self.bound: set[str] = set()  # locals that were stored to, on any way
         self.blank: dict[str, tuple[Span, ...]] = {}  # locals that were only given None
         self.assertions = 0
+        self.copies = 0  # of recursive helpers
         self.claiming: dict[ast.AST, Expr] = {}  # expressions with assertions in their helpers
         self.defined: set[str] = set()
         self.aliases: dict[str, frozenset[str]] = {}
@@ -284,6 +285,8 @@ def open_body(
     function: Callable[..., Any],
     owner: type | None,
     caller: tuple[Body, ast.AST] | None = None,
+    *,
+    generator: bool = False,
 ) -> Body:
     """A body for a function; Skip, with the error noted, where its source cannot be had."""
     try:
@@ -297,11 +300,11 @@ def open_body(
             sink.error(Code.SOURCE, str(error), span, "write the function in a file of its own")
         raise Skip from None
     body = Body(shape, sources, sink, unit, function, owner, file, node)
-    if inspect.isgeneratorfunction(function):  # also by a yield that is never reached
+    if inspect.isgeneratorfunction(function) and not generator:
         found = next(n for n in ast.walk(node) if isinstance(n, ast.Yield | ast.YieldFrom))
         method = "append" if isinstance(found, ast.Yield) else "extend"
         value = ast.unparse(found.value) if found.value else "None"
         advice = f"begin with `found = []`, write `found.{method}({value})`, and `return found`"
-        message = "yield is outside the language: a helper runs to its end when it is called"
+        message = "yield belongs in a helper without effects, whose elements the caller takes"
         body.fail(Code.SUBSET, message, found, advice)
     return body

@@ -7,6 +7,7 @@ as a value.
 from __future__ import annotations
 
 import ast
+import builtins
 import contextlib
 import inspect
 from collections.abc import Iterator
@@ -26,6 +27,7 @@ CHANGING = frozenset({
 })  # fmt: skip
 """Methods that change a collection in place."""
 
+_ERRORS = {name: one for name, one in vars(builtins).items() if name.endswith("Error")}
 _STEERING = declarations.choose, declarations.require, declarations.within
 
 
@@ -86,17 +88,26 @@ def _own(body: Body, function: Any, within: ast.FunctionDef, node: ast.AST) -> f
         stored = isinstance(getattr(target, "ctx", None), ast.Store | ast.Del)
         return frozenset([position_of(target)] if stored and isinstance(target, ast.expr) else [])
     key = body.shape.spec, node
-    known = body.sources.effects
+    known, pending = body.sources.effects, body.sources.pending
     if key not in known:
-        known[key] = frozenset()  # Recursion is refused later.
-        known[key] = frozenset(_of_call(body, function, within, node))
+        known[key], count = frozenset(), len(known)
+        pending[key] = False
+        try:
+            known[key] = frozenset(_of_call(body, function, within, node))
+        finally:
+            recursive = pending.pop(key)
+        if recursive and not any(pending.values()):  # Calls in the cycle saw only a part of it.
+            for partial in list(known)[count + 1 :]:
+                del known[partial]
+    elif key in pending:
+        pending[key] = True
     return known[key]
 
 
 def _of_call(
     body: Body, function: Any, within: ast.FunctionDef, node: ast.Call
 ) -> Iterator[Effect]:
-    called = [_global(function, node.func)]
+    called = [global_named(function, node.func)]
     match node.func:
         case ast.Attribute(attr="lose_volatile"):
             yield Effect(ANYWHERE)
@@ -157,14 +168,15 @@ _LIBRARIES = (
 )
 
 
-def _global(function: Any, node: ast.expr) -> Any:
+def global_named(function: Any, node: ast.expr) -> Any:
+    """The value of a dotted name that is not a local, or None."""
     match node:
         case ast.Name(id=name) if name in function.__code__.co_freevars:
             return function.__closure__[function.__code__.co_freevars.index(name)].cell_contents
         case ast.Name(id=name) if name not in function.__code__.co_varnames:
-            return function.__globals__.get(name)
+            return function.__globals__.get(name, _ERRORS.get(name))
         case ast.Attribute():
-            return getattr(_global(function, node.value), node.attr, None)
+            return getattr(global_named(function, node.value), node.attr, None)
     return None
 
 

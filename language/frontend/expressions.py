@@ -271,9 +271,10 @@ def _sized() -> Callable[[Body, Expr], Expr]:
 
 @cache
 def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
-    from . import calls, comprehensions, dict_making, functions, operators, truths
+    from . import calls, comprehensions, dict_making, functions, generators, operators, truths
 
     return {
+        generators.Wanted: generators.wanted,
         ast.Constant: _literal,
         ast.Name: _name,
         ast.Attribute: _attribute,

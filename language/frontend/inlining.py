@@ -37,6 +37,7 @@ class Target:
     owner: type | None
     spec: SpecObject | None
     bound: bool = dataclasses.field(default=False, kw_only=True)  # a method of a record
+    prepare: Callable[[Body], None] | None = dataclasses.field(default=None, compare=False)
 
 
 def method_of(body: Body, function: ast.expr) -> Target | None:
@@ -89,21 +90,30 @@ def _find(
     body.fail(Code.NAME, message, node)
 
 
-def child_body(body: Body, target: Target, node: ast.Call) -> Body:
+def child_body(body: Body, target: Target, node: ast.Call, *, generator: bool = False) -> Body:
     """A body for an inlined function, without its parameters bound yet."""
-    if len(body.calls) > MAX_DEPTH:
+    if len(set(body.calls)) > MAX_DEPTH:
         message = f"helpers call each other more than {MAX_DEPTH} deep"
         body.fail(Code.RECURSION, message, node, "write some of them into their callers")
-    if target.function in body.calls:
-        message = f"{target.function.__name__} calls itself"
-        advice = "helpers are inlined, so write a loop: `while ...:` or `for ... in ...:`"
-        body.fail(Code.RECURSION, message, node, advice)
     child = open_body(
-        body.shape, body.sources, body.sink, body.unit, target.function, target.owner, (body, node)
+        body.shape,
+        body.sources,
+        body.sink,
+        body.unit,
+        target.function,
+        target.owner,
+        (body, node),
+        generator=generator,
     )
     child.calls = (*body.calls, target.function)
     child.site = (*body.site, body.span(node))
     capture(child)
+    if target.function in body.calls:
+        from . import recursion
+
+        recursion.enter(body, child, node)
+    if target.prepare is not None:
+        target.prepare(child)
     return child
 
 
@@ -230,8 +240,18 @@ def bind_local(body: Body, name: str, expr: Expr, out: list[Stmt], node: ast.AST
 
 def inline_value(body: Body, target: Target, node: ast.Call, *, tested: bool = False) -> Expr:
     """A call of a helper that has a value and no effects."""
+    if inspect.isgeneratorfunction(target.function):
+        from . import generators
+
+        return generators.listed(body, target, node)
     child = child_body(body, target, node)
-    child.tested, unit = tested, body.unit
+    child.tested = tested
+    return value_of_call(body, child, target, node)
+
+
+def value_of_call(body: Body, child: Body, target: Target, node: ast.Call) -> Expr:
+    """Bind the arguments of a helper without effects, and translate it."""
+    unit = body.unit
     outside, unit.outside = unit.outside, len(unit.names)
     try:
         binds = bind_arguments(body, child, target, node, by_value=False)

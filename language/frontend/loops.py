@@ -64,7 +64,7 @@ def jumps(node: ast.AST, inside: bool = False) -> bool:
         case ast.For() | ast.While():
             left = any(jumps(one, True) for one in node.body)
             return left or any(jumps(one, inside) for one in node.orelse)
-        case ast.If() | ast.Match() | ast.match_case():
+        case ast.If() | ast.Match() | ast.match_case() | ast.Try() | ast.ExceptHandler():
             return any(jumps(one, inside) for one in ast.iter_child_nodes(node))
     return assertions.always_fails(node) and not inside
 

@@ -99,16 +99,15 @@ def refuse_statement(body: Body, node: ast.stmt) -> NoReturn:
         body.failed.update(node.names)
     what, reason, advice = type(node).__name__.lower(), "", ""
     match node:
-        case ast.Try():
-            reason = "an exception ends the check with a trace"
-            advice = "test first: `if key in d:`, `if queue:`, or `require(...)`"
-            advice += "; let a helper `return False` where it would raise"
+        case ast.TryStar():
+            what, advice = "`except*`", "write `except`"
         case ast.Global(names=[name, *_]):
             reason = "a global is not part of the state"
             advice = f"declare `{name}: ... = ...` in the class, and write `self.{name}`"
         case ast.Nonlocal(names=[name, *_]):
-            reason = "an inner function only reads the locals around it"
-            advice = f"return the value: `{name} = {body.node.name}(...)`"
+            what = "this nonlocal"
+            reason = f"{name!r} must be bound by assignments alone, and a first None needs a type"
+            advice = f"begin the outer function with `{name}: ... = ...`, and rename its other uses"
         case ast.With():
             reason = "a step is atomic, and opens nothing"
             advice = "model a lock as a variable: `require(self.holder is None)`"

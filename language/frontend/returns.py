@@ -7,12 +7,25 @@ from collections.abc import Sequence
 from functools import lru_cache
 
 from ..diagnostics import Code
-from ..ir.nodes import Bind, Do, Local, Stmt
-from ..ir.types import BOOL, OptionType, Type
-from . import assertions, construct, loops, searches, sequencing, statements
+from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt
+from ..ir.types import (
+    BOOL,
+    BoolType,
+    EnumType,
+    IntType,
+    OptionType,
+    SeqType,
+    SetType,
+    Type,
+)
+from ..ir.walk import rewritten
+from . import assertions, catching, construct, loops, recursion, searches, sequencing, statements
 from .context import Body, Skip
 from .expressions import condition, expression, expression_hinted, is_none
 from .scopes import own_statements
+
+_UNUSED = Const(BOOL, False)
+"""The result of a helper that has raised, until its type is known."""
 
 
 def leave(body: Body, node: ast.Return, result: str | None) -> list[Stmt]:
@@ -21,7 +34,9 @@ def leave(body: Body, node: ast.Return, result: str | None) -> list[Stmt]:
     value = node.value or sequencing.located(ast.Constant(None), node)
     out: list[Stmt] = []
     result = body.loop.result if body.loop else result
-    if result is not None:
+    if result is not None and isinstance(node, catching.Abandon):
+        out.append(Bind(result, BOOL, _UNUSED))
+    elif result is not None:
         if is_none(value) and len(body.calls) == 1:
             advice = "write `return True` or `return False`"
             body.fail(Code.EFFECT, "a property returns a bool", node, advice)
@@ -67,7 +82,8 @@ def returning(body: Body, nodes: Sequence[ast.stmt], expected: Type | None) -> D
     names, narrowed, grown = dict(body.names), dict(body.narrowed), len(unit.grown)
     taken, ruled_out, bound = dict(unit.names), set(unit.ruled_out), set(unit.bound)
     made, ended = statements.block(body, nodes, result)
-    if set(unit.grown[grown:]) == {result} and not body.effects and not body.sink.all():
+    once = body.effects or unit.copies  # Recursion would repeat it at each level.
+    if set(unit.grown[grown:]) == {result} and not once and not body.sink.all():
         # Nothing has read the result yet, so repeating this helper saves a round of the unit.
         del unit.grown[grown:]
         body.names, body.narrowed, unit.names, unit.ruled_out = names, narrowed, taken, ruled_out
@@ -81,6 +97,17 @@ def returning(body: Body, nodes: Sequence[ast.stmt], expected: Type | None) -> D
         body.fail(Code.EFFECT, message, function, advice)
     kind, block = unit.type_of(result, expected or BOOL), tuple(made)
     own = own_statements(function)
+    raises = function.returns is not None and result not in unit.bound
+    if expected is None and (raises or any(isinstance(one, recursion.TooDeep) for one in own)):
+        kind = recursion.result_type(body)
+    if any(isinstance(one, catching.Abandon) for one in own):
+
+        def filled(one: Bind) -> Bind:
+            return Bind(result, kind, _any_value(body, kind)) if one.value is _UNUSED else one
+
+        return Do(
+            kind, assertions.with_results(rewritten(block, Bind, filled), kind), Local(kind, result)
+        )
     if any(isinstance(one, ast.While) or assertions.always_fails(one) for one in own):
         block = assertions.with_results(block, kind)
     searching = any(isinstance(one, ast.For) and loops.jumps(one) for one in own)
@@ -91,6 +118,23 @@ def returning(body: Body, nodes: Sequence[ast.stmt], expected: Type | None) -> D
     ):
         return formula if isinstance(formula, Do) else Do(kind, (), formula)
     return Do(kind, block, Local(kind, result))
+
+
+def _any_value(body: Body, kind: Type) -> Expr:
+    """A value for a result that is never read."""
+    match kind:
+        case BoolType():
+            return construct.truth(False)
+        case IntType():
+            return Const(kind, min(max(0, kind.low), kind.high))
+        case EnumType():
+            return Const(kind, kind.members[0])
+        case OptionType():
+            return construct.none(kind)
+        case SeqType() | SetType():
+            return Apply(kind, Op.SEQ if isinstance(kind, SeqType) else Op.SET)
+    message = f"{body.node.name}() raises into a `try`, so its result has to be optional"
+    body.fail(Code.SUBSET, message, body.node, "declare it as `-> ... | None`")
 
 
 @lru_cache(maxsize=1024)

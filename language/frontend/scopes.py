@@ -6,6 +6,7 @@ import ast
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
 
+_BLOCKS = (ast.stmt, ast.match_case, ast.ExceptHandler)
 _SCOPES = (ast.SetComp, ast.ListComp, ast.DictComp, ast.GeneratorExp, ast.Lambda)
 
 
@@ -53,7 +54,7 @@ def own_statements(node: ast.AST) -> tuple[ast.AST, ...]:
     """The statements in a function at any depth, without those of inner functions."""
     found: list[ast.AST] = []
     for child in ast.iter_child_nodes(node):
-        if isinstance(child, ast.stmt | ast.match_case) and not isinstance(child, ast.FunctionDef):
+        if isinstance(child, _BLOCKS) and not isinstance(child, ast.FunctionDef):
             found += [child, *own_statements(child)]
     return tuple(found)
 

@@ -8,10 +8,8 @@ the front end meets an effect only as a whole statement or through `valued`, wit
 from __future__ import annotations
 
 import ast
-import copy
 from collections.abc import Iterator, Sequence
-from itertools import count
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from .. import declarations
 from ..diagnostics import Code
@@ -28,12 +26,13 @@ from . import (
     statements,
 )
 from .aliases import may_be_live, roots_in
-from .context import Body, Lost, Skip
+from .context import Body, Skip
 from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
 from .expressions import expression, meaning
 from .inlining import helper_of, inline_effects
+from .syntax import N, edited, located, new_name
 
-N = TypeVar("N", bound=ast.AST)
+__all__ = ["conjuncts", "edited", "located", "new_name", "sequenced", "valued"]
 
 
 def valued(body: Body, node: ast.expr) -> tuple[list[Stmt], Expr] | None:
@@ -93,29 +92,6 @@ def conjuncts(body: Body, test: ast.expr, out: list[Stmt]) -> Iterator[ast.expr]
     both = isinstance(test, ast.BoolOp) and isinstance(test.op, ast.And)
     for part in _operands(test) if both and effects_of(body, test) else [test]:
         yield _Order(body, out).test(part)
-
-
-def new_name(body: Body, node: ast.expr, stem: str = "value") -> ast.Name:
-    """A new local for the value of an expression."""
-    code = body.function.__code__
-    taken = {*body.names, *code.co_names, *code.co_varnames, *code.co_cellvars, *code.co_freevars}
-    names = (f"{stem}{number}" for number in count(1))
-    name = next(n for n in names if n not in taken)
-    body.interim[name] = node
-    body.names[name] = Lost(node.lineno)  # taken, but without a value yet
-    return located(ast.Name(name, ast.Load()), node)
-
-
-def edited(node: N, **fields: Any) -> N:
-    """A copy of a node with other fields."""
-    made = copy.copy(node)
-    vars(made).update(fields)
-    return made
-
-
-def located(made: N, at: ast.AST) -> N:
-    """Give new syntax the position of the source that it stands for."""
-    return ast.fix_missing_locations(ast.copy_location(made, at))
 
 
 def _store(name: ast.Name, value: ast.expr) -> ast.stmt:

@@ -13,6 +13,7 @@ from typing import Any
 from ..diagnostics import read_source
 from ..files import lines_of
 from ..ir.nodes import Span
+from .desugaring import desugared
 
 
 class SourceError(Exception):
@@ -57,6 +58,7 @@ class Sources:
     def __init__(self) -> None:
         self._files: dict[str, SourceFile] = {}
         self.effects: dict[tuple[type, ast.AST], frozenset[Any]] = {}  # of calls, for each spec
+        self.pending: dict[tuple[type, ast.AST], bool] = {}  # calls being searched; True: met again
 
     def function(self, function: Callable[..., Any]) -> tuple[ast.FunctionDef, SourceFile]:
         """The syntax of a function; SourceError where it cannot be found."""
@@ -65,7 +67,7 @@ class Sources:
             raise SourceError(f"{function!r} is not a Python function")
         file = self._file(code.co_filename)
         node = file.functions.get(code.co_firstlineno)
-        if node is None or node.name != function.__name__:
+        if node is None or function.__name__ not in (node.name, getattr(node, "code_name", "")):
             raise SourceError(f"the source of {function.__qualname__} is not in {file.path}")
         return node, file
 
@@ -109,7 +111,7 @@ def _parsed(path: str) -> SourceFile:
         key = (path, stat.st_mtime_ns, stat.st_size)
         if key not in _known:
             text = read_source(path)
-            _known[key] = _index(SourceFile(path, lines_of(text)), ast.parse(text))
+            _known[key] = _index(SourceFile(path, lines_of(text)), desugared(text))
     except (OSError, UnicodeDecodeError, SyntaxError, RecursionError) as error:
         raise SourceError(f"the source file {path} cannot be read: {error}") from None
     return _known[key]
@@ -125,7 +127,7 @@ def _index(file: SourceFile, tree: ast.AST, scope: str = "") -> SourceFile:
         elif isinstance(node, ast.ClassDef):
             file.classes[scope + node.name] = node
             inner = f"{scope}{node.name}."
-        if isinstance(node, ast.stmt | ast.match_case):
+        if isinstance(node, ast.stmt | ast.match_case | ast.ExceptHandler):
             _index(file, node, inner)
     return file
 

@@ -30,6 +30,7 @@ from . import (
     aliases,
     assertions,
     blanks,
+    catching,
     closures,
     construct,
     dict_changes,
@@ -88,6 +89,9 @@ def block(body: Body, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[S
     try:
         for position, written in enumerate(nodes):
             try:
+                if isinstance(written, catching.Attempt):
+                    out += catching.attempt(body, written)
+                    continue
                 node = sequencing.sequenced(body, written, out)
                 if (split := retyping.branched(body, node)) or loops.jumps(node):
                     node = split or node
@@ -124,6 +128,8 @@ def _branch(
             return match_statement(body, node, rest, result)
         case ast.For() | ast.While():
             return loops.loop(body, node, rest, result)
+        case ast.Try():
+            return block(body, [*catching.opened(body, node), *rest], result)
         case ast.Return():
             return returns.leave(body, node, result), True
         case ast.Break() | ast.Continue():
@@ -164,6 +170,8 @@ def _plain(body: Body, node: ast.stmt) -> list[Stmt]:
             from .matching import match_statement
 
             return match_statement(body, node, (), None)[0]
+        case ast.Try():
+            return block(body, catching.opened(body, node), None)[0]
         case ast.Assert() | ast.Raise():
             return assertions.claim(body, node)
         case ast.FunctionDef():
@@ -423,6 +431,9 @@ def _if(
     if isinstance(test, Const):
         return (list(then), then_ended) if test.value else (list(orelse), orelse_ended)
     ended = then_ended and orelse_ended
+    for nodes, learnt in zip((node.body, node.orelse), known, strict=True):
+        if contradictory(learnt) and assigned_in(nodes):  # An empty arm would leave them unbound.
+            return [*eager.evaluated(body, [test]), *then, *orelse], ended
     if not then and not orelse:
         return eager.evaluated(body, [test]), ended
     if not then:

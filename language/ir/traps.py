@@ -30,6 +30,9 @@ ASSERTIONS = "assertions"
 NO_KEY, NO_ELEMENT = "key of ", "element of "
 """Beginnings of the label of a NARROW that stands for a look-up in a collection."""
 
+CALLS = " calls of "
+"""Stands between the limit and the helper in the label of a check on recursion."""
+
 TIE = "a tie in "
 """Starts the label of a check that the order of a set makes no difference."""
 
@@ -97,6 +100,10 @@ def failed_check(kind: TrapKind, label: str, line: int | None) -> Trap:
     where = "" if line is None else f" in line {line}"
     if kind is TrapKind.ASSERT:
         return Trap(kind, label, f"`{label}`{where}", line)
+    if CALLS in label:
+        depth, _, name = label.partition(CALLS)
+        advice = f"if it does end, write `recursion_limit = {int(depth) + 2}` in the class"
+        return Trap(kind, name, f"{name}(){where} is over {depth} calls deep; {advice}", line)
     more = 2 * int(label) if label.isdecimal() else "..."
     advice = f"if it does end, write `while_limit = {more}` in the class"
     return Trap(kind, "while", f"the `while`{where} goes on after {label} rounds; {advice}", line)

@@ -25,11 +25,28 @@ def sure(given):
     if given != 5:
         return given
     raise ValueError(given)
+def down(k):
+    return 0 if k <= 0 else (down(k - 1) + READ) % 3
+def some():
+    for at in range(2):
+        if ASK:
+            yield at
+    yield 2
+def risky(given):
+    if given == 1:
+        raise OSError(given)
+    return given % 3
+calls = 0
+def tally():
+    nonlocal calls
+    calls = (calls + 1) % 3
+    return calls
+shifted = lambda k: k + acc
 BLOCK"""
 
 LEAVES = {
     "INT": ("READ", "READ", "acc", "held", "1", "2", "(best or 0)", "bump()"),
-    "TEST": ("ASK", "ASK", "READ", "acc", "best", "best is None"),
+    "TEST": ("ASK", "ASK", "READ", "acc", "best", "best is None", "all(v for v in some())"),
     "BLOCK": (
         "CHANGE", "CHANGE", "acc = INT % 3", "acc = held = INT % 3", "best = INT % 3",
         "if TEST: JUMP", "if TEST: JUMP", "print(f'{acc}')", "require(TEST or TEST)",
@@ -40,6 +57,7 @@ NESTED = {
     "INT": (
         "(INT + INT)", "(INT or INT)", "(INT and INT)", "(INT if TEST else INT)", "bump(INT)",
         "(held := INT % 3)", "(first(INT) or 0)", "sure(INT)", "max(INT, INT)", "choose([1, 0])",
+        "down(READ)", "sum(some())", "tally()", "shifted(INT)",
     ),
     "TEST": ("(TEST and TEST)", "(TEST or TEST)", "(not TEST)", "INT < INT <= INT", "bool(INT)"),
     "BLOCK": (
@@ -49,6 +67,10 @@ NESTED = {
         "for one in self.nodes:\n    if OF: continue\n    ROUND",
         "for one in self.nodes:\n    if OF: return",
         "while acc < 2 and TEST:\n    acc += 1\n    ROUND\nelse:\n    BLOCK",
+        "try:\n    BLOCK\n    held = risky(READ)\nexcept OSError:\n    BLOCK\nelse:\n    BLOCK",
+        "try:\n    for _ in range(2):\n        ROUND\n        risky(acc)\nexcept OSError: JUMP",
+        "try:\n    if TEST: raise OSError\n    CHANGE\nexcept OSError:\n    BLOCK",
+        "try: acc = [2, 0][acc + held]\nexcept IndexError: acc = 1\nfinally: held = acc",
         "while True:\n    held += 1\n    if held > 1: break\n    ROUND",
     ),
 }  # fmt: skip

@@ -109,7 +109,7 @@ def test_the_translation_computes_what_python_does(body: str, right: int) -> Non
         ("t = 0\nfor x in self.seen:\n for t in range(3): pass\nself.out = t", "bound by a loop"),
         ("t = 0\nfor x in self.seen:\n self.out = t\n for t in range(3): pass", "bound by a loop"),
         ("t: Map[bool, Set[Small]] = each(self.seen)\nself.seen.add(3)\nu = t", "changed since"),
-        ("self.generator()", "yield is outside"),
+        ("self.generator()", "yield belongs"),
     ],
 )
 def test_a_body_that_would_mean_something_else_is_refused(body: str, reason: str) -> None:

@@ -143,6 +143,50 @@ BODIES = [
     "self.out = self.head + self.q.pop(0) + self.head",
     "assert self.q.pop() and self.one, f'{self.q}'\nself.out = self.one.a",
     "print(f'{self.n:>3}', *self.q, sep='-')",
+    "def f(k): return 0 if k <= 0 else k + f(k - 1)\nself.out = f(self.head)",
+    "def f(k) -> int: return k if k < 2 else f(k - 1) + f(k - 2)\nself.out = f(4)",
+    "def f():\n if self.q:\n  x = self.q.pop()\n  f()\n  self.e.append(x)\nf()",
+    (
+        "def f() -> int: return self.n + g()\n"
+        "def g(): return self.n + f() if self.tick() < 3 else 0\nself.out = f()"
+    ),
+    "def f(k): return k == 1 or any(f(x) for x in self.q if x < k)\nrequire(f(3))",
+    "def f(k) -> list[int]:\n if k <= 0: return []\n return f(k - 1) + [k]\nself.e = f(self.head)",
+    "def g():\n yield 4\n yield from self.q\n if self.q: return\n yield 5\nself.e = list(g())",
+    "def g():\n yield 4\n yield self.e[0]\nrequire(any(x > 3 for x in g()))",
+    "def g(k):\n while True:\n  yield k\n  k += 1\nrequire(not all(k < 3 for k in g(0)))",
+    "def g(k):\n for x in range(k): yield x, 1\nfor a, b in g(3): self.n += a + b",
+    "k = 1\nf = lambda x: x + k\nk = 2\nself.out = f(1) + max(self.q, key=f)",
+    "f = lambda: self.tick()\nself.out = self.n + f() + f()",
+    "k = 1\ndef f():\n nonlocal k\n k += 2\n return k\nself.out = k + f() + k",
+    "k = 0\ndef f(x):\n nonlocal k\n k += x\nfor x in self.q: f(x)\nself.out = k",
+    "k: int | None = None\ndef f():\n nonlocal k\n k = 2\nf()\nself.out = k or 0",
+    "try:\n self.n = 1\n if self.q: raise KeyError\n self.n = 2\nexcept LookupError: self.out = 1",
+    (
+        "try: x = self.e.pop()\nexcept IndexError: x = 4\nelse: x += 1\nfinally: self.n = 2\n"
+        "self.out = x"
+    ),
+    "try: x = self.q[-3]\nexcept IndexError: return\nelse: x += 1\nself.out = x",
+    "try: self.qs[1][1] += 1\nexcept IndexError: self.out = 1",
+    "d = {1: 2}\ntry: self.out = d[self.n]\nexcept KeyError as e: print(e)",
+    "try: self.q.remove(7)\nexcept KeyError: self.n = 1\nexcept ValueError: self.n = 2",
+    "try: self.n = min(self.e)\nexcept ValueError: self.n = 2",
+    "try:\n while True: self.e.append(self.q.pop())\nexcept IndexError: self.n = 1",
+    "for x in self.q:\n try: self.n += self.q[x]\n except IndexError: continue\n self.out += 1",
+    (
+        "def f():\n if self.tick() > 1: raise OSError('no')\n return 7\ntry:\n self.out = f()\n"
+        " self.out = f()\nexcept OSError: self.n += 3"
+    ),
+    (
+        "def f():\n for x in self.q:\n  if x == 1: raise KeyError(x)\n  self.n += x\ndef g():\n"
+        " try: f()\n except ValueError: self.n = 0\n self.n = 9\ntry: g()\n"
+        "except KeyError: self.out = 1"
+    ),
+    "try:\n try: self.e.pop()\n except IndexError: raise KeyError\nexcept KeyError: self.n = 1",
+    "def f(k):\n try: return self.q[k]\n except IndexError: return 9\nself.out = f(1) + f(4)",
+    "def f(): self.e.pop()\ntry: return f()\nexcept IndexError: self.n = 3",
+    "def f() -> int: raise KeyError\ntry: self.n = f()\nexcept KeyError: self.n = 3",
+    "b = None\nrequire((b is None or b) or self.tick())",
 ]
 
 
@@ -194,6 +238,24 @@ def test_an_assertion_survives_constant_folding(test: str) -> None:
     assert trap.subject == "assert self.n"
 
 
+@pytest.mark.parametrize(
+    ("body", "message"),
+    [
+        ("def f(k): return k == 6 or f(k + 1)\nrequire(f(self.n))", "over 6 calls deep"),
+        ("try: raise KeyError\nexcept ValueError: pass\nfinally: self.e.pop()", "raise KeyError"),
+        ("d = {1: 0}\ntry: self.n = self.e[d[self.n]]\nexcept IndexError: pass", "key"),
+        ("try: self.e.pop()\nexcept IndexError: raise", "`raise`"),
+        ("try: self.n = self.q[0] + 7\nexcept (ValueError, IndexError): pass", "n "),
+        ("k = 0\ndef f():\n nonlocal k\n assert k\nf()", "`assert k`"),
+    ],
+)
+def test_a_failure_that_nothing_catches_is_a_trap(body: str, message: str) -> None:
+    made = instance(body)
+    for semantics in made.evaluator(), made.reference():
+        (step,) = semantics.successors(semantics.initial_states()[0])
+        assert message in step.target.message
+
+
 def test_a_parameter_that_is_stored_to_keeps_its_value_in_the_label() -> None:
     body = indent("require(k in self.q)\nif k > 1: k += 10\nself.out = k", " " * 8)
     made = instance_of(SOURCE.format(body=body).replace("go(self)", "go(self, k: Small)"))
@@ -217,6 +279,19 @@ def test_a_parameter_that_is_stored_to_keeps_its_value_in_the_label() -> None:
         ),
         ("x = 1\ndef f(): return x\nself.out = sum(f() for x in self.q)", "another name"),
         ("while self.q:\n if self.n: self.pick()\n if self.e: self.pick()", "while_limit = 2"),
+        ("def f(k) -> int: return f(k) + f(k) + f(k)\nself.out = f(1)", "recursion_limit = 4"),
+        ("def f(k): return f(k)\nself.out = f(1)", "type of its result"),
+        ("def g(): yield 1\nx = g()", "run it first"),
+        ("def g(): yield 1\nrequire(g())", "run it first"),
+        ("def g(q): yield q[0]\nfor x in g(self.q): self.q.pop()", "run it first"),
+        ("def g(): yield self.tick()\nself.e = list(g())", "without effects"),
+        ("def g():\n p = [1]\n yield p\n p.append(1)\nself.n = sum(len(x) for x in g())", "Q"),
+        ("try: self.tick()\nexcept Exception: pass", "hide mistakes"),
+        ("try: self.n = self.tick() + self.e[0]\nexcept IndexError: pass", "in this position"),
+        ("try: self.n = 1 // self.n + self.e[0]\nexcept IndexError: pass", "in this position"),
+        ("try: self.n = self.head\nexcept IndexError: pass", "in this position"),
+        ("try: return\nfinally: self.n = 1", "cannot pass"),
+        ("def f():\n nonlocal k\n k = 1\nfor k in self.q: f()", "assignments alone"),
         ("print(self.tick())", "cannot have effects"),
         ("self.out = self.q and self.n", "write `bool"),
         ("require(x > 0 for x in self.q)", "always true"),

@@ -1,0 +1,214 @@
+"""`try`, rewritten into branches one statement at a time.
+
+A `raise` becomes its handler, and a look-up gets a test in front. To leave a loop or a helper, an
+exception stores the number of its handler in a local, on which the code after it branches.
+"""
+
+from __future__ import annotations
+
+import ast
+from dataclasses import replace
+from typing import Any, cast
+
+from ..diagnostics import Code
+from ..ir.nodes import Stmt
+from . import assertions, inlining, loops, raising, returns, statements
+from .context import Body
+from .effects import effects_of, global_named
+from .expressions import require_known
+from .scopes import assigned_names
+from .syntax import edited, located, new_name
+
+Classes = tuple[type, ...]
+
+_UNCAUGHT = (
+    AssertionError, AttributeError, NameError, OverflowError, RecursionError, StopIteration,
+    TypeError, UnboundLocalError, ZeroDivisionError,
+)  # fmt: skip
+
+
+class Attempt(ast.Assign):
+    """A call of a helper, with each `try` around it and its local, innermost first."""
+
+    around: tuple[tuple[ast.Try, ast.Name], ...]
+
+
+class Abandon(ast.Return):
+    """The end of a helper by an exception that a caller catches."""
+
+
+def _classes(body: Body, handler: ast.ExceptHandler) -> Classes:
+    if hasattr(handler, "classes"):
+        return cast(Classes, handler.classes)
+    named: list[Any] = getattr(handler.type, "elts", [handler.type])
+    found = tuple(global_named(body.function, one) for one in named)
+    valid = all(isinstance(one, type) and issubclass(one, Exception) for one in found)
+    hidden = (one for one in _UNCAUGHT if one is not RecursionError or one in found)
+    if not valid or any(issubclass(one, found) for one in hidden):
+        advice = "name KeyError, IndexError, ValueError, or a class of your own"
+        message = "this handler would hide mistakes in the spec"
+        body.fail(Code.SUBSET, message, handler.type or handler, advice)
+    if handler.name in body.names or handler.name in assigned_names(body.node):
+        body.fail(Code.NAME, f"{handler.name!r} is a local too", handler, "use another name")
+    return found
+
+
+def _handler(body: Body, node: ast.Try, error: type) -> list[ast.stmt]:
+    return next(one.body for one in node.handlers if issubclass(error, _classes(body, one)))
+
+
+def _store(name: ast.Name, value: ast.expr) -> ast.stmt:
+    return located(ast.Assign([edited(name, ctx=ast.Store())], value), name)
+
+
+def _noting(
+    body: Body, node: ast.Try, flag: ast.Name, inner: list[ast.stmt], *leave: ast.stmt
+) -> list[ast.stmt]:
+    """Statements inside a `try` whose handlers only note their number and leave."""
+    handlers = [
+        edited(one, body=[_store(flag, ast.Constant(number)), *leave], classes=_classes(body, one))
+        for number, one in enumerate(node.handlers, 1)
+    ]
+    return [located(ast.Try(inner, handlers, [], []), inner[0])] if inner else []
+
+
+def _noted(node: ast.Try, flag: ast.Name, first: ast.stmt, rest: list[ast.stmt]) -> list[ast.stmt]:
+    """A statement, and then the handler that it has noted, or else the rest."""
+    for number, one in enumerate(node.handlers, 1):
+        rest = [ast.If(ast.Compare(flag, [ast.Eq()], [ast.Constant(number)]), one.body, rest)]
+    return [_store(flag, ast.Constant(0)), first, *rest]
+
+
+def opened(body: Body, node: ast.Try) -> list[ast.stmt]:
+    """Statements that mean the same as a `try`, with its first statement taken out of it."""
+    assertions.instrument(body)
+    made = _finally(body, node) if node.finalbody else _opened(body, node)
+    return located(ast.If(ast.Constant(True), made, []), node).body
+
+
+def _opened(body: Body, node: ast.Try) -> list[ast.stmt]:
+    caught = tuple(one for handler in node.handlers for one in _classes(body, handler))
+    if not node.body:
+        return node.orelse
+    first, *more = node.body
+    rest: list[ast.stmt] = [edited(node, body=more)]
+    if isinstance(first, ast.FunctionDef) or not raising.may_raise(body, first, caught):
+        return [first, *rest]
+    head: ast.AST = first
+    made = [first, *rest]
+    match first:
+        case ast.Try(finalbody=[last, *_]):
+            message = "an exception cannot pass a `finally` on its way to a handler"
+            body.fail(Code.SUBSET, message, last, "move the `finally` to the outer `try`")
+        case ast.Try():
+            return [edited(node, body=[*opened(body, first), *more])]
+        case ast.Raise():
+            return _raised(body, node, first, caught)
+        case ast.If(test=head):
+            then, orelse = (
+                [edited(node, body=[*arm, *more])] for arm in (first.body, first.orelse)
+            )
+            made = [edited(first, body=then, orelse=orelse)]
+        case ast.For(iter=head) | ast.While(test=head) | ast.Match(subject=head):
+            made = _compound(body, node, first, caught)
+        case ast.stmt(value=ast.Call() as call) if inlining.helper_of(body, call.func):  # type: ignore[misc]
+            head = ast.Tuple([getattr(call.func, "value", ast.Constant(0)), *call.args], ast.Load())
+            head.elts += [one.value for one in call.keywords]
+            made = _called(body, node, first, call)
+    for test, error in reversed(raising.preconditions(body, head, caught)):
+        made = [located(ast.If(test, made, _handler(body, node, error)), first)]
+    return made
+
+
+def _raised(body: Body, node: ast.Try, first: ast.Raise, caught: Classes) -> list[ast.stmt]:
+    error = raising.class_of(body.function, first)
+    parts = (one for one in ast.walk(first) if one is not first.exc)
+    if error is None or not all(raising.is_harmless(body, one) for one in parts):
+        message = "inside a `try`, a `raise` names its class and has a message that cannot fail"
+        body.fail(Code.SUBSET, message, first, "compute the parts of the message in locals first")
+    for name in ast.walk(first):
+        if isinstance(name, ast.Name) and name is not first.cause:
+            require_known(body, name)
+    return _handler(body, node, error) if issubclass(error, caught) else [first]
+
+
+def _compound(
+    body: Body, node: ast.Try, first: ast.For | ast.While | ast.Match, caught: Classes
+) -> list[ast.stmt]:
+    flag = new_name(body, located(ast.Constant(0), first), "raised")
+    if isinstance(first, ast.Match):
+        repeated = [one.guard for one in first.cases if one.guard]
+        cases = [edited(one, body=_noting(body, node, flag, one.body)) for one in first.cases]
+        first = edited(first, cases=cases)
+    else:
+        repeated = [first.test if isinstance(first, ast.While) else first.target]
+        turn = _noting(body, node, flag, first.body, ast.Break())
+        first = edited(first, body=turn, orelse=_noting(body, node, flag, first.orelse))
+    for part in repeated:
+        if raising.may_raise(body, part, caught):
+            raising.refuse(body, part)
+    return _noted(node, flag, first, [edited(node, body=node.body[1:])])
+
+
+def _called(body: Body, node: ast.Try, first: ast.stmt, call: ast.Call) -> list[ast.stmt]:
+    flag, more = new_name(body, call, "raised"), node.body[1:]
+    parts = ast.iter_child_nodes(call)
+    if isinstance(first, ast.AugAssign) or any(effects_of(body, one) for one in parts):
+        raising.refuse(body, call)
+    if isinstance(first, ast.Return) and not _has_value(body, call):
+        first, more = located(ast.Expr(call), first), [edited(first, value=None)]
+    if isinstance(first, ast.Expr):
+        first = located(Attempt([], call), first)
+    elif not isinstance(first, Attempt):
+        value = new_name(body, call)
+        more = [edited(first, value=value), *more]
+        first = located(Attempt([edited(value, ctx=ast.Store())], call), first)
+    first = edited(first, around=(*getattr(first, "around", ()), (node, flag)))
+    return _noted(node, flag, first, [edited(node, body=more)])
+
+
+def _has_value(body: Body, call: ast.Call) -> bool:
+    target = cast(inlining.Target, inlining.helper_of(body, call.func))
+    return returns.has_value(body.sources.function(target.function)[0])
+
+
+def attempt(body: Body, node: Attempt) -> list[Stmt]:
+    """Inline a helper whose exceptions are caught."""
+
+    def prepare(child: Body) -> None:
+        inner = child.node.body
+        for around, flag in node.around:
+            own = new_name(child, located(ast.Constant(0), child.node), "raised")
+            child.names[own.id] = body.names[flag.id]
+            inner = _noting(body, around, own, inner, located(Abandon(), child.node))
+        child.node = edited(child.node, body=inner)
+
+    call = cast(ast.Call, node.value)
+    target = inlining.helper_of(body, call.func)
+    assert target is not None
+    target = replace(target, prepare=prepare)
+    if not node.targets:
+        return inlining.inline_procedure(body, target, call)
+    made, value = inlining.inline_effects(body, target, call)
+    return [*made, statements._assign_local(body, cast(ast.Name, node.targets[0]), value, None)]
+
+
+def _finally(body: Body, node: ast.Try) -> list[ast.stmt]:
+    """The statements with the `finally` at their end, and no `try` around it."""
+    last = node.finalbody
+    for one in last:
+        if loops.jumps(one) or any(not effect.root for effect in effects_of(body, one)):
+            message = "a jump, guard or choice in `finally` could drop an exception"
+            body.fail(Code.SUBSET, message, one, "move it behind the `try`")
+    inner = edited(node, finalbody=[])
+    if any(_leaves(one) for one in ast.iter_child_nodes(inner)):
+        message = "a `return`, `break` or `continue` cannot pass a `finally`"
+        body.fail(Code.SUBSET, message, last[0], "set a local, and jump behind the `try`")
+    return [inner, *last]
+
+
+def _leaves(node: ast.AST) -> bool:
+    """Like `loops.jumps`, without `raise`."""
+    if isinstance(node, ast.For | ast.While | ast.Return | ast.Break | ast.Continue):
+        return loops.jumps(node)
+    return not isinstance(node, ast.FunctionDef) and any(map(_leaves, ast.iter_child_nodes(node)))

@@ -1,0 +1,98 @@
+"""Rewrites a parsed file: a named lambda becomes a `def`, and a `nonlocal` a list of one item."""
+
+from __future__ import annotations
+
+import ast
+import copy
+from collections import Counter
+
+from ..instrumented import text_of
+from .scopes import assigned_in, own_statements
+
+
+def desugared(text: str) -> ast.Module:
+    """Parse a file. Forms that cannot be rewritten stay, and are refused when they are met."""
+    tree = ast.parse(text)
+    if "= lambda" in text or "=lambda" in text:
+        _Lambdas(tree).visit(tree)
+    for function in ast.walk(tree) if "nonlocal" in text else ():
+        if isinstance(function, ast.FunctionDef):
+            shared = (one for one in ast.walk(function) if isinstance(one, ast.Nonlocal))
+            for name in sorted({name for one in shared for name in one.names}):
+                _box(function, name)
+    return tree
+
+
+class _Lambdas(ast.NodeTransformer):
+    def __init__(self, tree: ast.Module) -> None:
+        functions = (n for n in ast.walk(tree) if isinstance(n, ast.Lambda | ast.FunctionDef))
+        self.lines = Counter(one.lineno for one in functions)  # Code is found by its line.
+
+    def visit_ClassDef(self, node: ast.ClassDef) -> ast.stmt:
+        for member in node.body:
+            self.generic_visit(member)
+        return node
+
+    def visit_Assign(self, node: ast.Assign) -> ast.stmt:
+        match node:
+            case ast.Assign([ast.Name(name)], ast.Lambda() as one) if self.lines[one.lineno] == 1:
+                made = ast.parse(f"def {name}(): pass").body[0]
+                result = ast.copy_location(ast.Return(one.body), one.body)
+                vars(made).update(args=one.args, body=[result], code_name="<lambda>")
+                return ast.copy_location(made, one)
+        return node
+
+
+def _box(function: ast.FunctionDef, name: str) -> None:
+    """Turn `name` into `name[0]`, if it is one variable that is first set at the top level."""
+    first = next((one for one in function.body if _mentions(one, name)), None)
+    if not isinstance(first, ast.Assign | ast.AnnAssign) or first.value is None:
+        return
+    targets = first.targets if isinstance(first, ast.Assign) else [first.target]
+    if [getattr(one, "id", "") for one in targets] != [name] or _mentions(first.value, name):
+        return
+    if isinstance(first, ast.Assign) and ast.unparse(first.value) == "None":
+        return
+    if any(_binds(one, name) for one in ast.walk(function) if one is not function) or not _binds(
+        function, name
+    ):
+        return
+    first.value = ast.copy_location(ast.List([first.value], ast.Load()), first.value)
+    if isinstance(first, ast.AnnAssign):
+        first.annotation = ast.Subscript(ast.Name("list", ast.Load()), first.annotation, ast.Load())
+    for one in ast.walk(function):
+        if isinstance(one, ast.Assert | ast.Raise):
+            vars(one)["text"] = text_of(one)
+    function.body = [one if one is first else _Boxed(name).visit(one) for one in function.body]
+    ast.fix_missing_locations(function)
+
+
+def _mentions(node: ast.AST, name: str) -> bool:
+    return any(isinstance(one, ast.Name) and one.id == name for one in ast.walk(node))
+
+
+def _binds(node: ast.AST, name: str) -> bool:
+    """True if a node binds a name in a scope of its own, or where no subscript can stand."""
+    match node:
+        case ast.For() | ast.comprehension() | ast.NamedExpr():
+            return _mentions(node.target, name)
+        case ast.FunctionDef() if node.name != name:
+            node = copy.deepcopy(node)  # The answers below are cached, and the original may change.
+            shared = (one for one in own_statements(node) if isinstance(one, ast.Nonlocal))
+            return name in assigned_in(node.body) and all(name not in one.names for one in shared)
+        case ast.arg():
+            return node.arg == name
+    return getattr(node, "name", None) == name
+
+
+class _Boxed(ast.NodeTransformer):
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+    def visit_Name(self, node: ast.Name) -> ast.expr:
+        item = ast.Subscript(ast.Name(node.id, ast.Load()), ast.Constant(0), node.ctx)
+        return ast.copy_location(item, node) if node.id == self.name else node
+
+    def visit_Nonlocal(self, node: ast.Nonlocal) -> ast.stmt:
+        node.names = [name for name in node.names if name != self.name]
+        return node if node.names else ast.copy_location(ast.Pass(), node)

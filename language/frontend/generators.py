@@ -1,0 +1,151 @@
+"""Helpers with `yield`.
+
+A caller that takes every element gets a list. `any` and `all` may stop early, so their test moves
+to each `yield`. Any other use could observe when the generator runs, and is refused.
+"""
+
+from __future__ import annotations
+
+import ast
+import copy
+import inspect
+from collections import deque
+from collections.abc import Callable
+from typing import cast
+
+from .. import Seq, Set, choose
+from ..diagnostics import Code
+from ..ir.nodes import Expr
+from ..ir.types import Type
+from ..ir.walk import state_read
+from . import aliases, construct, expressions, inlining, iteration, loops, lowering, statements
+from .context import Body
+from .effects import effects_of, own_effects
+from .scopes import parents_in
+from .syntax import edited, located, new_name
+
+_TAKING_ALL = list, tuple, set, frozenset, dict, deque, sorted, sum, min, max, Set, Seq, choose
+
+
+class Wanted(ast.expr):
+    """The caller's test of a yielded value."""
+
+    _fields = ("value",)
+    value: ast.expr
+    test: Callable[[Expr], Expr]
+
+
+def wanted(body: Body, node: Wanted, expected: Type | None) -> Expr:
+    """Translate the caller's test."""
+    return node.test(expressions.expression(body, node.value))
+
+
+class _Rewriter(ast.NodeTransformer):
+    """Replaces each `yield` by statements on the local `item`, and gives each `return` a value."""
+
+    def __init__(self, child: Body, item: ast.Name, then: ast.stmt, end: ast.expr) -> None:
+        self.child, self.item, self.then, self.end = child, item, then, end
+
+    def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.stmt:
+        return node
+
+    def visit_Try(self, node: ast.Try) -> ast.stmt:
+        self.child.fail(Code.SUBSET, "a generator cannot have a try", node, "move it to a helper")
+
+    def visit_Return(self, node: ast.Return) -> ast.stmt:
+        if node.value is not None:
+            self.child.fail(Code.SUBSET, "a generator returns no value", node, "write `return`")
+        return edited(node, value=self.end)
+
+    def visit_Expr(self, node: ast.Expr) -> ast.stmt | list[ast.stmt]:
+        match node.value:
+            case ast.Yield(ast.expr() as value):
+                store = ast.Assign([edited(self.item, ctx=ast.Store())], value)
+                return [located(store, node), located(copy.deepcopy(self.then), node)]
+            case ast.YieldFrom(source):
+                each = new_name(self.child, source, "each")
+                turn = located(ast.Expr(ast.Yield(each)), node)
+                made = ast.For(edited(each, ctx=ast.Store()), source, self.visit(turn), [])
+                return located(made, node)
+        return node
+
+
+def _inlined(
+    body: Body, target: inlining.Target, node: ast.Call, test: Callable[[Expr], Expr] | None
+) -> Expr:
+    """The list of the elements, or with a test, whether one of them passes it."""
+    if own_effects(body, node) or target.function in body.calls:
+        message = "a generator cannot have effects or call itself"
+        body.fail(Code.SUBSET, message, node, "collect its elements in a list, and return that")
+    child = inlining.child_body(body, target, node, generator=True)
+    at = ast.copy_location(ast.Constant(False), child.node)
+    item, found = new_name(child, at, "item"), new_name(child, at, "found")
+    then: ast.stmt = ast.Expr(ast.Call(ast.Attribute(found, "append", ast.Load()), [item], []))
+    first = [ast.Assign([edited(found, ctx=ast.Store())], ast.List([], ast.Load()))]
+    if test is not None:
+        asked = edited(Wanted.__new__(Wanted), value=item, test=test)
+        first, then = [], ast.If(asked, [ast.Return(ast.Constant(True))], [])
+    end, made = at if test else found, copy.deepcopy(child.node)
+    _Rewriter(child, item, then, end).generic_visit(made)
+    child.node = located(edited(made, body=[*first, *made.body, ast.Return(end)], returns=None), at)
+    return inlining.value_of_call(body, child, target, node)
+
+
+def listed(body: Body, target: inlining.Target, node: ast.Call) -> Expr:
+    """A call of a generator whose elements are all taken."""
+    made = _inlined(body, target, node, None)
+    user = parents_in(body.node).get(node)
+    looped = isinstance(user, ast.For) and not target.function.__code__.co_freevars
+    if not (_is_apart(body, cast(ast.For, user), made) if looped else _takes_all(body, node)):
+        message = "this may stop the generator early, keep it, or change what it reads"
+        body.fail(Code.SUBSET, message, node, f"run it first: `list({ast.unparse(node)})`")
+    return made
+
+
+def _takes_all(body: Body, node: ast.AST) -> bool:
+    parents = parents_in(body.node)
+    match user := parents.get(node):
+        case ast.Call(args=[only]) if only is node:
+            return any(statements.is_call_of(body, user, one) for one in _TAKING_ALL)
+        case ast.comprehension() if user.iter is node and not effects_of(body, parents[user]):
+            whole = parents[user]
+            return not isinstance(whole, ast.GeneratorExp) or _takes_all(body, whole)
+    return isinstance(user, ast.Starred)
+
+
+def _is_apart(body: Body, loop: ast.For, items: Expr) -> bool:
+    """True if a loop runs to its end and cannot change what its generator reads."""
+    updated = [one.target for one in ast.walk(loop) if isinstance(one, ast.AugAssign)]
+    for name in (*ast.walk(loop.iter), *updated):
+        if isinstance(name, ast.Name) and isinstance(body.names.get(name.id), Expr):
+            if aliases.holds_live(iteration.peek(body, edited(name, ctx=ast.Load())).type):
+                return False
+        elif isinstance(name, ast.Name) and name in updated:
+            return False
+    roots, read = {one.root for one in effects_of(body, loop)}, state_read(items)
+    apart = all(root.startswith(".") and root[1:] not in read for root in roots)
+    return apart and not any(map(loops.jumps, loop.body))
+
+
+def searched(body: Body, node: ast.Call, *, stop: bool) -> Expr | None:
+    """`any` over a generator, which stops at True, or `all`. None for other iterables."""
+    match node:
+        case ast.Call(_, [ast.GeneratorExp(_, [first, *others]) as items], []):
+            source = first.iter
+        case _:
+            return None
+    if not isinstance(source, ast.Call):
+        return None
+    target = inlining.helper_of(body, source.func)
+    if target is None or not inspect.isgeneratorfunction(target.function):
+        return None
+
+    def test(value: Expr) -> Expr:
+        names, block = dict(body.names), lowering.Block(body, source)
+        only = edited(first, iter=lowering.named(body, block.done(block.listed(value)), source))
+        asked = edited(node, args=[edited(items, generators=[only, *others])])
+        made, body.names = expressions.condition(body, asked), names
+        return made if stop else construct.negation(made)
+
+    found = _inlined(body, target, source, test)
+    return found if stop else construct.negation(found)

@@ -1,0 +1,176 @@
+"""Finds the operations in Python syntax that may raise an exception which a `try` catches."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import inspect
+from collections.abc import Iterator
+from enum import EnumMeta
+from typing import Any, NoReturn
+
+from ..diagnostics import Code
+from ..ir.types import DictType, MapType, SeqType, SetType, is_subtype, is_tuple
+from . import iteration, streams
+from .context import Body
+from .effects import effects_of, global_named, is_helper
+from .source import SourceError
+from .syntax import edited
+
+Classes = tuple[type, ...]
+
+_LOOKUP = KeyError, IndexError
+_CALLS: dict[str, Classes] = {
+    **dict.fromkeys(("pop", "itemgetter", "__getitem__"), _LOOKUP),
+    **dict.fromkeys(("index", "min", "max", "combinations", "permutations"), (ValueError,)),
+    "popleft": (IndexError,),
+    "popitem": (KeyError,),
+    "remove": (KeyError, ValueError),
+}
+_HARMLESS = (
+    ast.Name, ast.Constant, ast.Attribute, ast.Tuple, ast.UnaryOp, ast.JoinedStr, ast.FormattedValue
+)  # fmt: skip
+
+
+def _own(function: Any, node: ast.AST) -> Classes:
+    """The exceptions of an operation itself, whatever the types of its operands."""
+    match node:
+        case ast.Subscript() if not isinstance(node.slice, ast.Slice):
+            return _LOOKUP
+        case ast.Call(ast.Name("min" | "max"), args, keywords) if len(args) > 1 or any(
+            one.arg == "default" for one in keywords
+        ):
+            return ()
+        case ast.Call(ast.Name(name) | ast.Attribute(attr=name)):
+            by_value = isinstance(global_named(function, node.func), EnumMeta)
+            return (ValueError,) if by_value else _CALLS.get(name, ())
+        case ast.Tuple(ctx=ast.Store()) | ast.List(ctx=ast.Store()):
+            return (ValueError,)
+    return ()
+
+
+def class_of(function: Any, node: ast.Raise) -> type | None:
+    """The class that a `raise` names, if it names one."""
+    named = node.exc.func if isinstance(node.exc, ast.Call) else node.exc
+    found = None if named is None else global_named(function, named)
+    return found if isinstance(found, type) else None
+
+
+def _helpers(body: Body, function: Any, node: ast.AST) -> Iterator[Any]:
+    """The functions and properties that a name may stand for."""
+    found = [global_named(function, node)] if isinstance(node, ast.Name | ast.Attribute) else []
+    if isinstance(node, ast.Name):
+        scopes = body, getattr(function, "enclosing", body)
+        found += [getattr(scope.names.get(node.id), "value", None) for scope in scopes]
+    elif isinstance(node, ast.Attribute):
+        owners = (*body.shape.spec.__mro__, *body.shape.resolver.records.values())
+        found += [inspect.getattr_static(one, node.attr, None) for one in owners]
+    return filter(is_helper, (getattr(f, "fget", getattr(f, "__func__", f)) for f in found))
+
+
+def may_raise(body: Body, node: ast.AST, caught: Classes) -> bool:
+    """False if neither a piece of syntax nor its helpers raise one of some classes."""
+    work, seen = [(body.function, node)], set[object]()
+    for function, root in work:
+        for part in ast.walk(root):
+            raised = [class_of(function, part)] if type(part) is ast.Raise else _own(function, part)
+            if any(one is None or issubclass(one, caught) for one in raised):
+                return True
+            for helper in set(_helpers(body, function, part)) - seen:
+                seen.add(helper)
+                with contextlib.suppress(SourceError):
+                    work += [(helper, one) for one in body.sources.function(helper)[0].body]
+    return False
+
+
+def is_harmless(body: Body, node: ast.AST) -> bool:
+    """True if an operation neither fails nor has effects, given its operands."""
+    match node:
+        case ast.BinOp(op=ast.Add() | ast.Sub() | ast.Mult()) | ast.Call(ast.Name("len")):
+            return True
+    plain = isinstance(node, _HARMLESS) or not isinstance(node, ast.expr)
+    stores = isinstance(getattr(node, "ctx", None), ast.Store)
+    return plain and not stores and not any(_helpers(body, body.function, node))
+
+
+def refuse(body: Body, node: ast.AST) -> NoReturn:
+    """Refuse an operation whose exception cannot be led to its handler."""
+    text = ast.unparse(node)
+    message = f"`{text}` may raise an exception that cannot be caught in this position"
+    advice = "give the look-up or call a statement of its own, `value = ...`, or test first"
+    body.fail(Code.SUBSET, message, node, advice)
+
+
+def _in_order(node: ast.AST) -> Iterator[ast.AST]:
+    """The operations of a statement as they run. A conditional one stands for all inside it."""
+    parts = list(ast.iter_child_nodes(node))
+    match node:
+        case ast.Assign():
+            parts = [node.value, *node.targets]
+        case ast.AnnAssign():
+            parts = [node.value, node.target] if node.value else []
+        case ast.AugAssign():
+            parts = [edited(node.target, ctx=ast.Load()), node.value]
+    for part in () if _is_conditional(node) else parts:
+        yield from _in_order(part)
+    yield node
+
+
+def _is_conditional(node: ast.AST) -> bool:
+    lazy = isinstance(node, ast.BoolOp | ast.IfExp | ast.Lambda | ast.Assert)
+    return lazy or hasattr(node, "generators") or len(getattr(node, "ops", ())) > 1
+
+
+def preconditions(body: Body, node: ast.AST, caught: Classes) -> list[tuple[ast.expr, type]]:
+    """Tests to make before a statement, in order, each with the exception if it is false."""
+    found: list[tuple[ast.expr, type]] = []
+    earlier: set[ast.AST] = set()  # operations that a jump to the handler must not skip
+    for part in _in_order(node) if may_raise(body, node, caught) else ():
+        opaque = _is_conditional(part) or any(_helpers(body, body.function, part))
+        if opaque and may_raise(body, part, caught):
+            refuse(body, part)
+        risky = any(issubclass(one, caught) for one in _own(body.function, part))
+        needed = _precondition(body, part) if risky else None
+        if needed and issubclass(needed[1], caught):
+            if earlier - set(ast.walk(needed[0])) or effects_of(body, needed[0]):
+                refuse(body, part)
+            found.append(needed)
+            earlier = {part} if effects_of(body, part) else set()
+        elif not is_harmless(body, part):
+            earlier.add(part)
+    return found
+
+
+def _precondition(body: Body, node: ast.AST) -> tuple[ast.expr, type] | None:
+    """The test under which one operation succeeds. None if it always does."""
+    match node:
+        case ast.Subscript(whole, key, context):
+            name, args = type(context).__name__, [key]
+        case ast.Call(ast.Attribute(whole, name), args, []):
+            pass
+        case ast.Call(ast.Name("min" | "max"), [whole]) if not streams.is_lazy(body, whole):
+            return whole, ValueError
+        case _:
+            refuse(body, node)
+    if effects_of(body, whole):
+        refuse(body, node)
+    kind = iteration.peek(body, whole).type
+    match kind, name, args:
+        case (DictType(), "Store", _) | (DictType(), "pop", [_, _]):
+            return None
+        case DictType(family="dict"), "Load" | "Del" | "pop", [key]:
+            return ast.Compare(key, [ast.In()], [whole]), KeyError
+        case MapType(), _, [key] if is_subtype(iteration.peek(body, key).type, kind.key):
+            return None
+        case SetType() | SeqType(), "remove" | "index", [key]:
+            error = KeyError if isinstance(kind, SetType) else ValueError
+            return ast.Compare(key, [ast.In()], [whole]), error
+        case SeqType(), "pop" | "popleft", []:
+            return whole, IndexError
+        case _, "Load" | "Store" | "Del" | "pop", [at] if isinstance(kind, SeqType) or is_tuple(
+            kind
+        ):
+            size = ast.Call(ast.Name("len", ast.Load()), [whole], [])
+            least = ast.UnaryOp(ast.USub(), size)
+            return ast.Compare(least, [ast.LtE(), ast.Lt()], [at, size]), IndexError
+    refuse(body, node)

@@ -1,0 +1,77 @@
+"""Recursive helpers. They are inlined down to `recursion_limit`, and a deeper call is a trap."""
+
+from __future__ import annotations
+
+import ast
+
+from ..diagnostics import Code
+from ..ir.nodes import Stmt, TrapKind
+from ..ir.traps import CALLS
+from ..ir.types import BOOL, IntType, OptionType, Type
+from . import assertions, construct, sequencing
+from .context import Body, Skip
+from .scopes import own_statements
+
+RECURSION_LIMIT, DEEPEST = 6, 20
+"""The default `recursion_limit`, and the largest."""
+
+MOST_COPIES = 400
+"""Recursive calls that are inlined into one action or property, at most."""
+
+
+class TooDeep(ast.Raise):
+    """The body of a call beyond the limit."""
+
+
+def enter(body: Body, child: Body, node: ast.Call) -> None:
+    """Count a recursive call, and cut it off if it is beyond the limit."""
+    shape, name = body.shape, child.node.name
+    if body.unit.copies > MOST_COPIES:  # It has been reported.
+        raise Skip
+    if child.function.__code__.co_name == "<lambda>":
+        body.fail(Code.RECURSION, "a lambda calls itself", node, f"write `def {name}(...):`")
+    usual = getattr(shape.spec, "recursion_limit", RECURSION_LIMIT)
+    limit = shape.parameters.get("recursion_limit", usual)
+    if "recursion_limit" in shape.variables or type(limit) is not int or not 0 < limit <= DEEPEST:
+        message = f"recursion_limit must be a constant from 1 to {DEEPEST}"
+        advice = "write `recursion_limit = 10` in the class, without a type"
+        body.fail(Code.DECLARATION, message, node, advice)
+    body.unit.copies += 1
+    if body.unit.copies > MOST_COPIES:
+        message = f"{name} calls itself, and {limit} levels take over {MOST_COPIES} copies of it"
+        advice = f"write `recursion_limit = {max(1, limit * 2 // 3)}` in the class, or a loop"
+        body.fail(Code.RECURSION, message, node, advice)
+    assertions.instrument(child)
+    shape.while_limits[child.file.path, child.node.lineno] = limit
+    if body.calls.count(child.function) >= limit:
+        child.node = sequencing.edited(child.node, body=[sequencing.located(TooDeep(), child.node)])
+
+
+def trap(body: Body, node: TooDeep) -> Stmt:
+    """The check that fails in a call beyond the limit."""
+    label = f"{body.shape.while_limits[body.file.path, node.lineno]}{CALLS}{body.node.name}"
+    return assertions.check(body, construct.truth(False), node, TrapKind.LIMIT, label)
+
+
+def result_type(body: Body) -> Type:
+    """The type of a call that reaches no `return`, such as one beyond the limit."""
+    written, _ = body.sources.function(body.function)
+    if body.tested:
+        return BOOL
+    if written.returns is not None:  # All other annotations are hints of the result already.
+        optional = isinstance(body.annotation(written.returns), OptionType)
+        return OptionType(IntType(0, 0)) if optional else IntType(0, 0)
+    values = [one.value for one in own_statements(written) if isinstance(one, ast.Return)]
+    for value in values:
+        match value:
+            case ast.Constant(bool()) | ast.Compare():
+                return BOOL
+            case ast.Constant(int()) | ast.BinOp(right=ast.Constant(int()), op=ast.Add()):
+                return IntType(0, 0)
+            case ast.IfExp() | ast.BoolOp():
+                values += (
+                    value.values if isinstance(value, ast.BoolOp) else [value.body, value.orelse]
+                )
+    message = f"{written.name} calls itself, so it has to declare the type of its result"
+    advice = f"write `def {written.name}({ast.unparse(written.args)}) -> ...:`"
+    body.fail(Code.RECURSION, message, written, advice)

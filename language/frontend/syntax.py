@@ -1,0 +1,35 @@
+"""Builds Python syntax for the parts of the front end that rewrite statements."""
+
+from __future__ import annotations
+
+import ast
+import copy
+from itertools import count
+from typing import Any, TypeVar
+
+from .context import Body, Lost
+
+N = TypeVar("N", bound=ast.AST)
+
+
+def new_name(body: Body, node: ast.expr, stem: str = "value") -> ast.Name:
+    """A new local for the value of an expression."""
+    code = body.function.__code__
+    taken = {*body.names, *code.co_names, *code.co_varnames, *code.co_cellvars, *code.co_freevars}
+    names = (f"{stem}{number}" for number in count(1))
+    name = next(n for n in names if n not in taken)
+    body.interim[name] = node
+    body.names[name] = Lost(node.lineno)  # taken, but without a value yet
+    return located(ast.Name(name, ast.Load()), node)
+
+
+def edited(node: N, **fields: Any) -> N:
+    """A copy of a node with other fields."""
+    made = copy.copy(node)
+    vars(made).update(fields)
+    return made
+
+
+def located(made: N, at: ast.AST) -> N:
+    """Give new syntax the position of the source that it stands for."""
+    return ast.fix_missing_locations(ast.copy_location(made, at))
