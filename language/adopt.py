@@ -15,7 +15,7 @@ from typing import Any, NamedTuple, NoReturn
 from .domains import values_of
 from .frozen import FrozenSeq, FrozenSet
 from .ir.nodes import TrapKind
-from .ir.room import exceeds
+from .ir.room import admits, exceeds
 from .ir.types import (
     INT,
     BagType,
@@ -178,7 +178,7 @@ def check(value: Any, place: Destination) -> Value:
                 return value
         case EnumType("str", members):
             if isinstance(value, str):
-                if value not in members:
+                if not admits(members, value):
                     out_of_bound(place.subject, value, f"one of {', '.join(map(repr, members))}")
                 return Text(value)
         case EnumType(name, members):

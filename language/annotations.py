@@ -19,7 +19,18 @@ from . import dict_annotations, mutable, records
 from .collections import Bag, Map, Nodes, Seq, Set
 from .declarations import AtMost, Between
 from .frozen_dicts import CLASSES
-from .ir.room import UNLIMITED, Room, Rooms, is_open, is_wide, parts
+from .ir.room import (
+    BUILDS,
+    UNLIMITED,
+    AnyStrings,
+    KnownStrings,
+    Room,
+    Rooms,
+    has_built_strings,
+    is_open,
+    is_wide,
+    parts,
+)
 from .ir.types import (
     ANY_INT,
     BOOL,
@@ -45,13 +56,25 @@ from .ir.types import (
 )
 from .rows import Row, field_names
 from .values import Node, Text
-from .vocabulary import named_strings
+from .vocabulary import formats, named_strings
 
 MAX_KEYS = 2**16
 MAX_INT = 2**62
 DENSE = 512
 """Possible elements, at most, of a `set` that has room for all of them from the start."""
 _BAG = "a bag is a variable, or the value of a map"
+_VAGUE = (
+    Any,
+    object,
+    type,
+    range,
+    abc.Iterable,
+    abc.Collection,
+    abc.Container,
+    abc.Sized,
+    abc.Callable,
+    abc.Hashable,
+)
 _SETS: dict[Any, str] = {Set: "", set: "set", frozenset: "frozenset", abc.Set: "set"}
 _SEQUENCES: dict[Any, str] = {
     Seq: "",
@@ -162,6 +185,14 @@ class Resolver:
             return ANY_INT
         return self._plain(annotation)
 
+    def is_vague(self, annotation: Any) -> bool:
+        """True for an annotation that values of many types fit."""
+        if isinstance(annotation, typing.TypeVar):
+            return annotation not in self.type_variables and annotation.__bound__ is None
+        origin, args = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
+        bare = not args and origin in (list, set, frozenset, tuple, dict, deque, abc.Sequence)
+        return bare or origin in _VAGUE or any(map(self.is_vague, args))
+
     def room(self, collection: str, element: Type) -> Room:
         """The provisional capacity of every "list", "set" or "dict" of an element type."""
         return self.rooms.of(f"{collection} of {' '.join(map(_outline, parts(element)))}")
@@ -177,16 +208,27 @@ class Resolver:
             return SetType(element, self.room("set", element))
         return SetType(element)
 
+    def texts(self) -> frozenset[str]:
+        """The values of `str` so far."""
+        return named_strings(self.spec) | self.rooms.stored or frozenset([""])
+
+    def _string(self) -> EnumType:
+        if not named_strings(self.spec) and not formats(self.spec):
+            message = "a str is one that the program names, and it names none"
+            raise AnnotationError(message, 'write Literal["a", "b"]')
+        kind = strings(self.texts())
+        if BUILDS in self.rooms.sizes:
+            self.rooms.used.add(BUILDS)
+            return EnumType(kind.name, KnownStrings(kind.members))
+        return EnumType(kind.name, AnyStrings(kind.members)) if self.rooms is UNLIMITED else kind
+
     def _plain(self, annotation: Any) -> Type:
         if annotation is bool:
             return BOOL
         if annotation is int:
             return INT
         if annotation is str:
-            if not named_strings(self.spec):
-                message = "a str is one that the program names, and it names none"
-                raise AnnotationError(message, 'write Literal["a", "b"]')
-            return strings(named_strings(self.spec))
+            return self._string()
         if isinstance(annotation, type):
             if issubclass(annotation, Enum):
                 return self._enum(annotation)
@@ -197,6 +239,10 @@ class Resolver:
         if any(annotation is bare for bare in (Set, Map, Seq, Bag)):
             raise AnnotationError(
                 f"{annotation.__name__} needs the type of its elements", "write Set[Node], say"
+            )
+        if instead := _INSTEAD.get(getattr(annotation, "__name__", "")):
+            raise AnnotationError(
+                f"{_show(annotation)} is not a type of the spec language", instead
             )
         for own, ours in _OURS:
             if own is (typing.get_origin(annotation) or annotation):
@@ -217,7 +263,7 @@ class Resolver:
 
     def _key(self, annotation: Any) -> Type:
         kind = self.resolve(annotation)
-        if is_open(kind):
+        if is_open(kind) or has_built_strings(kind):
             advice = "write dict[..., ...], which holds only the keys that were stored"
             raise AnnotationError("a Map has every key, and these keys have no bounds", advice)
         if cardinality(kind) > MAX_KEYS:
@@ -403,8 +449,8 @@ class Resolver:
                 return self.integers[ast.unparse(node)]
             case ast.Call(func=ast.Name(id="len"), args=[ast.Name(id=name)]):
                 for sort in self.sorts.values():
-                    if sort.name == name:
-                        return sort.size
+                    if size := dict(sort.groups or [(sort.name, sort.size)]).get(name):
+                        return size
             case ast.UnaryOp(op=ast.USub(), operand=operand):
                 return -self._evaluate(operand, text)
             case ast.BinOp(left=left, op=operator, right=right):
@@ -451,6 +497,8 @@ def _outline(kind: Type) -> str:
     """A word for a type that is the same with any room."""
     if is_wide(kind):
         return "int"
+    if is_string(kind) and has_built_strings(kind):
+        return "str"
     if isinstance(kind, RecordType):
         return f"({','.join(name for name, _ in kind.fields)})"
     return repr(kind) if isinstance(kind, IntType | EnumType | NodeType) else type(kind).__name__
@@ -482,6 +530,14 @@ def node_class_of(annotation: Any) -> type[Node] | None:
         return _node_class(annotation)
     return None
 
+
+_INSTEAD = {
+    "float": "write `int`; for infinity, `int | None` or a constant such as `INFINITY = 10**9`",
+    "OrderedDict": "write a `dict`, and keep the order of its keys in a list: `order.remove(k); "
+    "order.append(k)` moves one to the end, and `del d[order.pop(0)]` drops the oldest",
+    "Queue": "write `deque[...] = deque()`, with `append(x)` for put and `popleft()` for get",
+}
+"""Advice for types that have no translation."""
 
 _OURS = (
     (set, "Set[...]"),

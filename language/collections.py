@@ -185,11 +185,13 @@ class Nodes(Set[N]):
     sort: Sort
 
     @classmethod
-    def of(cls, sort: Sort, node_class: type[Node] = Node) -> Nodes[Any]:
-        """All nodes of a sort."""
+    def of(
+        cls, sort: Sort, node_class: type[Node] = Node, group: range | None = None
+    ) -> Nodes[Any]:
+        """All nodes of a sort, or those of one group."""
         new: Nodes[Any] = cls()
         new.sort = sort
-        new._items = {node_class(sort, index) for index in range(sort.size)}
+        new._items = {node_class(sort, index) for index in group or range(sort.size)}
         return new
 
     def add(self, item: N) -> None:
@@ -343,6 +345,7 @@ class Seq(ListMethods, Generic[T]):
         place = self._place
         if place is not None and isinstance(place.type, SeqType):
             value = check(freeze(item), place.of(place.type.element))
+            self._make_room(0)
             check_size(len(self._items) + 1, place.type.capacity, place.subject, "elements")
             value = adopt(value, place.of(place.type.element, f"{place.subject}[.]"))
         self._items.append(value)

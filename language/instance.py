@@ -14,8 +14,17 @@ from .frontend.build import build_ir
 from .frontend.source import Sources
 from .interpreter import Reference, property_mark
 from .ir.evaluator import Evaluator
-from .ir.nodes import SpecIR
-from .ir.room import MOST_CELLS, OutOfRoom, RoomLimitError, Rooms, cells, has_room
+from .ir.nodes import Apply, Op, SpecIR
+from .ir.room import (
+    MOST_CELLS,
+    OutOfRoom,
+    RoomLimitError,
+    Rooms,
+    cells,
+    has_built_strings,
+    has_room,
+)
+from .ir.walk import find
 from .limited import Limited
 from .semantics import Semantics
 from .shape import DeclarationError, DeclarationErrors, Shape, flaws_of, shape_of
@@ -168,6 +177,8 @@ def _translated(request: _Request, rooms: Rooms) -> Instance:
     found = _properties(shape, request.properties)
     ir = build_ir(shape, found, sources, sink, followed=followed)
     sink.raise_if_any()
+    if rooms.related and _ranges_over_strings(ir):
+        rooms.related.clear()  # A parameter must not range over strings that are never stored.
     shown = {n: v for n, v in sizes(shape.parameters).items() if n not in known}
     reference = Reference(
         shape,
@@ -187,6 +198,12 @@ def _translated(request: _Request, rooms: Rooms) -> Instance:
         Limited(reference, Evaluator(ir, shape.universe)),
         _Origin(ir, shape, found, request.translated, followed),
     )
+
+
+def _ranges_over_strings(ir: SpecIR) -> bool:
+    kinds = [one.type for action in ir.actions for one in action.parameters]
+    kinds += [one.type for one in find(ir.start or (), Apply) if one.op is Op.DOMAIN]
+    return any(map(has_built_strings, kinds))
 
 
 def require_annotations(spec: type[Spec]) -> None:

@@ -252,11 +252,17 @@ def _trapping(run: Callable[[], R]) -> R:
         raise Trapped(Trap(TrapKind.MISSING, "key", message)) from None
     except IndexError as error:  # of a built-in tuple or list
         raise Trapped(Trap(TrapKind.INDEX, str(error).split()[0], str(error))) from None
+    except TypeError as error:
+        if not str(error).startswith("reduce() of empty"):
+            raise
+        raise Trapped(Trap(TrapKind.INDEX, "list", str(error))) from None
     except StopIteration:
         raise Trapped(Trap(TrapKind.INDEX, "next", "next() finds no element")) from None
     except ValueError as error:
         if any(text in str(error) for text in _OF_SEQUENCES):
             raise Trapped(Trap(TrapKind.INDEX, "list", str(error))) from None
+        if str(error).startswith(("invalid literal", "substring")):
+            raise Trapped(Trap(TrapKind.INDEX, "string", str(error))) from None
         if " is not a valid " in str(error):  # of an enumeration
             raise Trapped(Trap(TrapKind.INDEX, str(error).split()[-1], str(error))) from None
         if "values to unpack" in str(error):

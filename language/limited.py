@@ -14,7 +14,7 @@ from typing import TypeVar
 from .interpreter import Reference
 from .ir.evaluator import Evaluator
 from .ir.nodes import Apply, Op
-from .ir.room import has_room
+from .ir.room import has_built_strings, has_room
 from .ir.traps import LIMITS, may_overflow
 from .ir.walk import find
 from .labels import Label, Transition, Trap, Trapped
@@ -38,6 +38,7 @@ class Limited:
         checks = [one for one in find(self._evaluator.spec, Apply) if one.op is Op.COERCE]
         kinds = {id(one.type): one.type for one in checks}
         limited = any(may_overflow(one.args[0]) or one.label in LIMITS for one in checks)
+        limited = limited or any(map(has_built_strings, kinds.values()))
         return self if limited or any(map(has_room, kinds.values())) else self._reference
 
     @property

@@ -139,6 +139,33 @@ class Dict(Live, MutableMapping[Any, Any]):
         for key, count in counts.items():
             self[key] += sign * count
 
+    def most_common(self, count: int | None = None) -> list[tuple[Any, int]]:
+        """The keys with their counts, the highest first."""
+        return Counter(self).most_common(count)
+
+    def elements(self) -> Iterator[Any]:
+        """Each key as often as it is counted."""
+        return Counter(self).elements()
+
+    def __add__(self, other: Any) -> Counter[Any]:
+        return Counter(self) + Counter(other)
+
+    __radd__ = __add__
+
+    def __sub__(self, other: Any) -> Counter[Any]:
+        return Counter(self) - Counter(other)
+
+    def __rsub__(self, other: Any) -> Counter[Any]:
+        return Counter(other) - Counter(self)
+
+    def __iadd__(self, other: Any) -> Self:
+        self._items = dict(checked(self + other, self._place))
+        return self
+
+    def __isub__(self, other: Any) -> Self:
+        self._items = dict(checked(self - other, self._place))
+        return self
+
     def total(self) -> int:
         """The sum of the counts."""
         return sum(self._items.values())

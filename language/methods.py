@@ -166,7 +166,14 @@ class ListMethods(_Methods):
 
     def appendleft(self, item: Any) -> None:
         """Add an element at the front."""
+        self._make_room(-1)
         self.insert(0, item)
+
+    def _make_room(self, end: int) -> None:
+        """Drop an element of a deque that has reached its `maxlen`."""
+        kind = self._place.type if self._place else None
+        if isinstance(kind, SeqType) and kind.slides and len(self._items) == kind.capacity:
+            self.pop(end)
 
     def pop(self, index: int = -1) -> Any:
         """Take the element at an index."""

@@ -7,6 +7,7 @@ import inspect
 import sys
 import types
 import typing
+from collections import deque
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from typing import TYPE_CHECKING, Any
@@ -20,8 +21,8 @@ from .dict_annotations import as_initial
 from .failures import UsageError
 from .flaws import needs_flaws, with_flaws
 from .ir.nodes import Durability
-from .ir.room import UNLIMITED, Rooms
-from .ir.types import Sort, Type
+from .ir.room import ORDERED, UNLIMITED, Room, Rooms
+from .ir.types import SeqType, Sort, Type
 from .placeholders import placeholder
 from .records import field_default
 from .values import Node, Universe
@@ -217,7 +218,7 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any], rooms: Rooms = UNLIMITE
     if needs_flaws(spec, values):
         spec = with_flaws(spec)
     errors = list(_overridden(spec))
-    sorts, parameters = _node_sets(declared, values)
+    sorts, parameters = _node_sets(declared, values, rooms)
     methods = tuple(_methods(spec, errors))
     try:
         states = [a.name for a in attributes if not _is_parameter(a)]
@@ -240,7 +241,8 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any], rooms: Rooms = UNLIMITE
                 errors.append(error)
     if errors:
         raise DeclarationErrors(errors)
-    nodes = {s.sort.name: tuple(s) for s in parameters.values() if isinstance(s, Nodes)}
+    every = {node for one in parameters.values() if isinstance(one, Nodes) for node in one}
+    nodes = {s.name: tuple(sorted(n for n in every if n.sort == s)) for s in sorts.values()}
     for value in parameters.values():
         if isinstance(value, Enum):
             resolver.resolve(type(value))
@@ -323,7 +325,12 @@ def _checked(attribute: Attribute, value: Any) -> Any:
             raise UsageError(f"{name} is one of {allowed}; got {value!r}")
         return value
     message = f"the parameter {name} is neither a node set, an int, a bool nor an enumeration"
-    raise DeclarationError(message, attribute.owner, name)
+    raise DeclarationError(
+        message,
+        attribute.owner,
+        name,
+        f"make it a constant, without an annotation: `{name} = {value!r}`",
+    )
 
 
 def _in_range(attribute: Attribute, value: int, low: int | None, high: int | None) -> int:
@@ -340,31 +347,50 @@ def _in_range(attribute: Attribute, value: int, low: int | None, high: int | Non
 
 
 def _node_sets(
-    declared: Iterable[Attribute], values: Mapping[str, Any]
+    declared: Iterable[Attribute], values: Mapping[str, Any], rooms: Rooms
 ) -> tuple[dict[type[Node], Sort], dict[str, Any]]:
-    sorts: dict[type[Node], Sort] = {}
-    parameters: dict[str, Any] = {}
+    classes: dict[type[Node], list[Attribute]] = {}
     for attribute in declared:
-        value = values[attribute.name]
-        node_class = node_class_of(attribute.annotation)
-        if node_class is None:
-            parameters[attribute.name] = value
-            continue
-        if node_class in sorts:
-            message = (
-                f"two node sets have members of class {node_class.__name__}: "
-                f"{sorts[node_class].name} and {attribute.name}"
-            )
-            advice = "give each its own class: `class Acceptor(Node): ...`, `Nodes[Acceptor]`"
-            raise DeclarationError(message, attribute.owner, attribute.name, advice)
-        origin = typing.get_origin(attribute.annotation) or attribute.annotation
-        if isinstance(value, Nodes):
-            sorts[node_class], parameters[attribute.name] = value.sort, value
-            continue
-        sort = Sort(attribute.name, value, issubclass(origin, OrderedNodes))
-        sorts[node_class] = sort
-        parameters[attribute.name] = origin.of(sort, node_class)
+        if node_class := node_class_of(attribute.annotation):
+            classes.setdefault(node_class, []).append(attribute)
+    sorts = {node_class: _sort(sets, values, rooms) for node_class, sets in classes.items()}
+    parameters = dict(values)
+    for node_class, sets in classes.items():
+        group = range(0)
+        for one in sets:
+            if not isinstance(values[one.name], Nodes):
+                group = range(group.stop, group.stop + values[one.name])
+                parameters[one.name] = _class_of(one).of(sorts[node_class], node_class, group)
     return sorts, parameters
+
+
+def _class_of(attribute: Attribute) -> Any:
+    return typing.get_origin(attribute.annotation) or attribute.annotation
+
+
+def _sort(sets: list[Attribute], values: Mapping[str, Any], rooms: Rooms) -> Sort:
+    """The sort of the node sets with members of one class. Their order tells several apart."""
+    last, given = sets[-1], [values[one.name] for one in sets]
+    advice = "give each set its own class: `class Acceptor(Node): ...`, `Nodes[Acceptor]`"
+    if passed := [one for one in given if isinstance(one, Nodes)]:
+        sort = passed[0].sort
+        nodes = [node for one in passed for node in one]
+        if len(passed) < len(given) or len(nodes) != sort.size or set(nodes) != set(Nodes.of(sort)):
+            message = "node sets with members of one class must be passed on together"
+            raise DeclarationError(message, last.owner, last.name, advice)
+        return sort
+    if len(sets) == 1:
+        ordered = issubclass(_class_of(last), OrderedNodes) or ORDERED + last.name in rooms.sizes
+        return Sort(last.name, given[0], ordered)
+    groups = {one.name: values[one.name] for one in sets}
+    sort = Sort("_and_".join(groups), sum(given), True, tuple(groups.items()))
+    if sort.size > MAX_NODES:
+        message = f"{' and '.join(groups)} have more than {MAX_NODES} nodes together"
+        raise DeclarationError(message, last.owner, last.name, advice)
+    if len({node.name for node in Nodes.of(sort)}) < sort.size:
+        message = f"nodes of {' and '.join(groups)} would have the same name"
+        raise DeclarationError(message, last.owner, last.name, "rename one of the sets")
+    return sort
 
 
 def _integers(parameters: Mapping[str, Any]) -> dict[str, int]:
@@ -407,6 +433,15 @@ def _variable(attribute: Attribute, resolver: Resolver, starts: bool) -> Variabl
         raise DeclarationError(
             error.message, attribute.owner, attribute.name, error.advice
         ) from None
+    most = value.maxlen if isinstance(value, deque) else None
+    if (
+        most
+        and isinstance(kind, SeqType)
+        and kind.spelled == "deque"
+        and (isinstance(kind.capacity, Room) or most <= kind.capacity)
+    ):
+        kind, value = SeqType(kind.element, most, "deque", slides=True), deque(value)
+        resolver.features.add("maxlen")
     value = placeholder(kind, resolver) if unset else value
     return VariableShape(attribute.name, attribute.owner, kind, value, durability, unset)
 

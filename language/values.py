@@ -46,7 +46,7 @@ V = TypeVar("V", covariant=True)
 
 
 class Node:
-    """A node of a sort. Equal by sort and index; ordered by index where the sort is ordered.
+    """A node of a sort. Equal by sort and index; ordered by index.
 
     Subclass it to name a second kind of node: `class Acceptor(Node): ...`.
     """
@@ -61,7 +61,12 @@ class Node:
     @property
     def name(self) -> str:
         """The name shown: the parameter's in the singular, numbered from 1 (`rms` -> `rm1`)."""
-        return f"{singular(self.sort.name)}{self.index + 1}"
+        index = self.index
+        for group, size in self.sort.groups:
+            if index < size:
+                return f"{singular(group)}{index + 1}"
+            index -= size
+        return f"{singular(self.sort.name)}{index + 1}"
 
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, Node):
@@ -87,8 +92,8 @@ class Node:
         return self._ordered(other).index >= other.index
 
     def _ordered(self, other: Node) -> Node:
-        if not self.sort.ordered or self.sort.name != other.sort.name:
-            raise TypeError(f"nodes of {self.sort.name!r} are interchangeable: they have no order")
+        if self.sort.name != other.sort.name:
+            raise TypeError(f"nodes of {self.sort.name!r} and {other.sort.name!r} have no order")
         return self
 
     def __repr__(self) -> str:

@@ -42,6 +42,16 @@ def named_strings(spec: type) -> frozenset[str]:
     return _known[spec]
 
 
+def formats(spec: type) -> bool:
+    """True if the program may build a string without naming one."""
+    return any(
+        isinstance(node, ast.JoinedStr)
+        or (isinstance(node, ast.Call) and _last_name(node.func) in ("str", "repr", "chr"))
+        for module in _modules(spec)
+        for node in ast.walk(_syntax(module))
+    )
+
+
 def _modules(spec: type) -> list[ModuleType]:
     owners = (sys.modules.get(owner.__module__) for owner in spec.__mro__)
     found = [m for m in dict.fromkeys(owners) if m is not None and _folder(m) is not None]

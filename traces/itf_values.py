@@ -29,7 +29,7 @@ from typing import Any
 
 from ..language.counting import counted
 from ..language.frozen_dicts import CLASSES
-from ..language.ir.room import exceeds
+from ..language.ir.room import admits, exceeds
 from ..language.ir.types import (
     BagType,
     BoolType,
@@ -45,6 +45,7 @@ from ..language.ir.types import (
     Type,
     UnionType,
     cardinality,
+    is_string,
 )
 from ..language.rows import Row, field_names, is_row
 from ..language.values import FrozenBag, FrozenMap, Node, Text, Universe, Value, order_key
@@ -215,6 +216,8 @@ class ValueCodec:
     def _named(self, item: Json, kind: EnumType | NodeType, where: str) -> Value:
         names: Mapping[str, Value]
         if isinstance(kind, EnumType):
+            if isinstance(item, str) and is_string(kind) and admits(kind.members, item):
+                return Text(item)
             names = {member: self._universe.member(kind.name, member) for member in kind.members}
         else:
             names = self._nodes[kind.sort.name]

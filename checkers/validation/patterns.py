@@ -25,6 +25,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ...language.frozen_dicts import CLASSES
+from ...language.ir.room import admits
 from ...language.ir.types import (
     BagType,
     BoolType,
@@ -226,6 +227,8 @@ class Reader:
                 return Exact(number)
             case EnumType(name) if type(item) is int and item in self._numbers.get(name, ()):
                 return Exact(self._numbers[name][item])
+            case EnumType("str", members) if isinstance(item, str) and admits(members, item):
+                return Exact(Text(item))
             case EnumType() | NodeType():
                 names = self.names(kind)
                 if not isinstance(item, str) or item not in names:

@@ -23,8 +23,8 @@ from ..ir.nodes import (
     Var,
 )
 from ..ir.traps import NEGATIVE
-from ..ir.types import BOOL, INT, BoolType, IntType, SeqType, SetType, Type, is_subtype
-from . import construct, tuples
+from ..ir.types import BOOL, INT, BoolType, IntType, SeqType, SetType, Type, is_string, is_subtype
+from . import construct, enumerations, expressions, tuples
 from .context import Body
 from .expressions import int_expression, require_int
 
@@ -230,6 +230,13 @@ def _abs(body: Body, node: ast.Call, expected: Type | None) -> Expr:
 
 
 def _int(body: Body, node: ast.Call, expected: Type | None) -> Expr:
+    if len(node.args) == 1 and not node.keywords:
+        from .text_operations import applied
+
+        value = expressions.expression(body, node.args[0])
+        if is_string(value.type):
+            return applied(body, node, int, value)
+        return require_int(body, enumerations.as_number(body, value), node.args[0])
     return _numbers(body, node, 1)[0] if node.args else construct.integer(0, body.span(node))
 
 

@@ -12,7 +12,6 @@ from itertools import takewhile
 from types import FunctionType
 from typing import Any, TypeVar
 
-from ..collections import Nodes
 from ..declarations import Mark
 from ..diagnostics import Code, Diagnostics
 from ..ir.nodes import (
@@ -365,7 +364,7 @@ def _restricted(found: Property, actions: set[str]) -> Property:
 
 
 def _sorts(shape: Shape) -> tuple[Sort, ...]:
-    return tuple(value.sort for value in shape.parameters.values() if isinstance(value, Nodes))
+    return tuple(shape.resolver.sorts.values())
 
 
 def _refinement(builder: Builder, method: Method) -> Refinement | None:

@@ -29,6 +29,7 @@ from ..ir.types import (
     SetType,
     Type,
     UnionType,
+    is_string,
     is_tuple,
 )
 from ..records import default_of
@@ -44,12 +45,15 @@ from . import (
     enumerations,
     functions,
     generators,
+    lambdas,
+    library,
     members,
     mixed,
     ordering,
     ranges,
     refusals,
     streams,
+    text_operations,
     texts,
     tuples,
 )
@@ -94,9 +98,13 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
     searching = value is any or value is all
     if searching and (made := generators.searched(body, node, stop=value is any)) is not None:
         return made
+    if isinstance(value, lambdas.Closure):
+        return lambdas.call(body, value, node)
     if (made := dict_making.called(body, value, node, expected)) is not None:
         return made
     if (made := functions.call(body, value, node, expected)) is not None:
+        return made
+    if (made := library.call(body, value, node)) is not None:
         return made
     builtin = _builtin(value)
     if builtin is not None:
@@ -104,8 +112,15 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
         made = builtin(body, node, expected)
         return ordering.counted(body.unit, made) if value is range else made
     refusals.refuse_call(body, value, node)
-    if texts.builds(value):
-        texts.refuse_building(body, node)
+    if value in text_operations.FUNCTIONS or getattr(value, "__objclass__", None) is str:
+        return text_operations.call(body, value, node)
+    if isinstance(value, types.BuiltinMethodType) and type(value.__self__) is str:
+        text = texts.literal(value.__self__, body.span(node))
+        return text_operations.method(body, text, value.__name__, node)
+    if value is typing.cast:
+        made = expression(body, arguments(body, node, 2)[1])
+        if not aliases.holds_live(made.type):
+            return made
     if isinstance(value, typing.NewType):
         return expression_hinted(body, arguments(body, node, 1)[0], expected)
     if isinstance(value, types.MethodType) and isinstance(node.func, ast.Attribute):
@@ -119,7 +134,7 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
     if is_helper(value):
         return inline_value(body, Target(value, None, None), node)
     name = getattr(value, "__name__", ast.unparse(node.func))
-    advice = "a spec calls its own helpers, records, and any all len sum min max isinstance range"
+    advice = "write it as a helper of your own; docs/language.md lists the built-in functions"
     body.fail(Code.SUBSET, f"{name}() is outside the language", node, advice)
 
 
@@ -142,7 +157,10 @@ def _collection_method(body: Body, function: ast.Attribute, node: ast.Call) -> E
     base = expression(body, function.value)
     if isinstance(base.type, DictType | MapType):
         return dict_reads.method(body, base, node)
-    texts.require_no_string(body, node, base)
+    if is_string(base.type):
+        return text_operations.method(body, base, function.attr, node)
+    if isinstance(base.type, IntType) and function.attr in ("bit_count", "bit_length"):
+        return text_operations.call(body, getattr(int, function.attr), node, base)
     if function.attr == "_replace" and tuples.is_positional(base.type):
         return _replace(body, members.with_receiver(node), None, named=True)
     if (found := members.use(body, base, function, node)) is not None:
@@ -237,6 +255,8 @@ def _len(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     collection = expression(body, argument)
     if tuples.is_positional(collection.type):
         return eager.after(body, [collection], construct.integer(len(tuples.parts(collection))))
+    if is_string(collection.type):
+        return text_operations.applied(body, node, len, collection)
     if isinstance(collection.type, DictType):
         return dicts.size(collection, body.span(node))
     if isinstance(collection.type, MapType):

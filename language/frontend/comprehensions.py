@@ -23,6 +23,7 @@ from ..ir.types import (
     SetType,
     Type,
     cardinality,
+    is_string,
 )
 from . import (
     aliases,
@@ -56,6 +57,10 @@ def source_of(body: Body, node: ast.expr) -> Expr:
         return construct.domain(expr.type.key, body.span(node))
     if isinstance(expr.type, SetType | SeqType | BagType):
         return expr
+    if is_string(expr.type):
+        from .text_operations import applied
+
+        return applied(body, node, list, expr)
     body.fail(Code.TYPE, f"{describe(expr.type)} is not a collection to run over", node)
 
 

@@ -249,6 +249,15 @@ class Body:
             self.shape.resolver.annotated[key] = self._resolved(node, unbounded)
         return self.shape.resolver.annotated[key]
 
+    def hint(self, node: ast.expr) -> Type | None:
+        """The type of a local or of a helper's value; None for `Iterable[int]`, `Any` or `list`."""
+        if (node, self.owner, True) not in self.shape.resolver.annotated:
+            if node not in self.file.annotations:
+                self.file.annotations[node] = self._evaluated(node)
+            if self.shape.resolver.within(self.owner).is_vague(self.file.annotations[node]):
+                return None
+        return self.annotation(node)
+
     def record(self, cls: type, node: ast.AST) -> RecordType:
         """The type of the instances of a record class."""
         try:
@@ -300,6 +309,10 @@ def open_body(
             sink.error(Code.SOURCE, str(error), span, "write the function in a file of its own")
         raise Skip from None
     body = Body(shape, sources, sink, unit, function, owner, file, node)
+    if "maxlen" in shape.resolver.features:
+        from .sliding import require_direct
+
+        require_direct(body)
     if inspect.isgeneratorfunction(function) and not generator:
         found = next(n for n in ast.walk(node) if isinstance(n, ast.Yield | ast.YieldFrom))
         method = "append" if isinstance(found, ast.Yield) else "extend"

@@ -8,7 +8,7 @@ from ..diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Expr, Stmt
 from ..ir.types import DictType, MapType
-from . import aliases, dict_making, eager, edits, lowering, statements
+from . import aliases, counters, dict_making, eager, edits, lowering, statements
 from .context import Body
 from .dict_reads import VIEWS, as_dict, is_blank, key_for, of_family, written
 from .effects import effects_of, position_of
@@ -38,6 +38,10 @@ def statement(body: Body, node: ast.stmt) -> list[Stmt] | None:
         case ast.Expr(ast.Call(ast.Attribute(receiver, name)) as call) if name in _METHODS:
             whole = peek(body, receiver)
             return None if whole is None else _method(body, whole, receiver, name, call)
+        case ast.AugAssign(target, ast.Add() | ast.Sub(), value) if not isinstance(
+            value, ast.Constant
+        ) and counters.is_counter(peek(body, target)):
+            return counters.augmented(body, node)
         case ast.AugAssign(target, ast.BitOr(), value) if whole := peek(body, target):
             if getattr(whole.type, "family", "") != "Counter":
                 call = written("D.update(V)", node, D=target, V=value)

@@ -15,7 +15,7 @@ from ..diagnostics import Code
 from ..dict_annotations import as_initial, family_of, growing
 from ..ir import dicts
 from ..ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
-from ..ir.room import exceeds, is_open, parts
+from ..ir.room import exceeds, has_built_strings, is_open, parts
 from ..ir.rounds import is_key_of
 from ..ir.traps import TIE
 from ..ir.types import INT, DictType, IntType, MapType, OptionType, Type, cardinality, is_subtype
@@ -177,7 +177,7 @@ def merged(body: Body, left: Expr, right: Expr, node: ast.expr) -> Expr:
 
 def each(body: Body, value: Expr, kind: DictType, node: ast.expr) -> Expr:
     """`each(value)`: a dict with every key."""
-    if is_open(kind.key) or cardinality(kind.key) > tables.LARGEST:
+    if is_open(kind.key) or has_built_strings(kind.key) or cardinality(kind.key) > tables.LARGEST:
         advice = "name the keys: `{key: ... for key in range(3)}`"
         message = f"each(...) needs every key, and {describe(kind.key)} has too many values"
         body.fail(Code.TYPE, message, node, advice)

@@ -147,6 +147,10 @@ def method(body: Body, whole: Expr, node: ast.Call) -> Expr:
             template = "{_item for _item in D.items()}"
         case "total", 0, [] if counter:
             template = "sum(D.values())"
+        case "most_common", 1, [] if counter and ast.unparse(node.args[0]) == "1":
+            template = "[max(D.items(), key=lambda item: item[1])] if D else []"
+        case "most_common", 0, [] if counter:
+            template = "sorted(D.items(), key=lambda item: -item[1])"
         case (("popitem" | "most_common" | "elements"), _, _):
             d = ast.unparse(receiver)
             best = f"k for k in {d} if {d}[k] == max({d}.values())"
@@ -158,6 +162,22 @@ def method(body: Body, whole: Expr, node: ast.Call) -> Expr:
             message = f"{describe(whole.type)} has no such method {name!r} with a value"
             body.fail(Code.CALL, message, node, advice)
     return expressions.expression(body, written(template, node, D=receiver))
+
+
+def top_count(body: Body, node: ast.Subscript) -> Expr | None:
+    """`c.most_common(1)[0][1]`, to which a tie makes no difference. None for anything else."""
+    match node:
+        case ast.Subscript(
+            ast.Subscript(
+                ast.Call(ast.Attribute(whole, "most_common"), [] | [ast.Constant(1)], []),
+                ast.Constant(0),
+            ),
+            ast.Constant(1),
+        ) if getattr(expressions.expression(body, whole).type, "family", "") == "Counter":
+            return expressions.expression(
+                body, written("([max(D.values())] if D else [])[0]", node, D=whole)
+            )
+    return None
 
 
 def _get(body: Body, whole: Expr, node: ast.Call) -> Expr:

@@ -7,6 +7,7 @@ as a value.
 from __future__ import annotations
 
 import ast
+import bisect
 import builtins
 import contextlib
 import inspect
@@ -136,6 +137,9 @@ def _of_call(
     for one in (getattr(one, "__func__", one) for one in called):
         if any(one is steering for steering in _STEERING):
             yield CHOICE if one is declarations.choose else Effect("")
+        elif (one is bisect.insort_left or one is bisect.insort_right) and node.args:
+            root, depth = position_of(node.args[0])
+            yield Effect(root, depth + 1)
         elif is_helper(one):
             try:
                 source, _ = body.sources.function(one)

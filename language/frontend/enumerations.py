@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import operator
 from collections.abc import Callable, Sequence
-from enum import Enum
+from enum import Enum, IntEnum
 from functools import lru_cache
 from itertools import pairwise, product
 from typing import Any
@@ -14,8 +14,9 @@ from ..annotations import AnnotationError
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Span
 from ..ir.types import BOOL, EnumType, IntType, SeqType, Type, UnionType, is_string
-from . import construct, texts
+from . import construct, eager, texts
 from .context import Body
+from .effects import is_helper
 
 _PYTHON: dict[Op, tuple[Callable[[Any, Any], Any], ...]] = {
     Op.LT: (operator.lt, operator.gt),
@@ -113,6 +114,33 @@ def value_of(body: Body, member: Expr, node: ast.Attribute) -> Expr:
         message = f"a value of {member.type.name} is beyond -2**62 .. 2**62"
         body.fail(Code.RANGE, message, node, "give its members smaller values")
     return _number(member, values, body.span(node))
+
+
+def as_number(body: Body, value: Expr) -> Expr:
+    """A member of an IntEnum as its int. Any other value stays as it is."""
+    if not isinstance(value.type, EnumType) or is_string(value.type):
+        return value
+    members = body.shape.resolver.enums[value.type.name]
+    own = [
+        one
+        for base in members.__mro__
+        if base not in IntEnum.__mro__
+        for name, one in vars(base).items()
+        if name.startswith("__")
+    ]
+    if not issubclass(members, int) or any(map(is_helper, own)):  # It may define operators.
+        return value
+    numbers = _integers(body, value.type)
+    if numbers is None or max(map(abs, numbers)) > construct.LIMIT:
+        return value
+    return eager.after(body, [value], _number(value, numbers, value.span))
+
+
+def beside_int(body: Body, left: Expr, right: Expr) -> tuple[Expr, Expr]:
+    """The operands of a comparison; a member of an IntEnum that meets an int is its number."""
+    if isinstance(left.type, IntType) or isinstance(right.type, IntType):
+        return as_number(body, left), as_number(body, right)
+    return left, right
 
 
 def _integers(body: Body, kind: EnumType) -> list[int] | None:

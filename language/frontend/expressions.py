@@ -20,7 +20,6 @@ from ..ir.types import (
     EnumType,
     IntType,
     MapType,
-    NodeType,
     OptionType,
     RecordType,
     SeqType,
@@ -271,7 +270,16 @@ def _sized() -> Callable[[Body, Expr], Expr]:
 
 @cache
 def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
-    from . import calls, comprehensions, dict_making, functions, generators, operators, truths
+    from . import (
+        calls,
+        comprehensions,
+        dict_making,
+        functions,
+        generators,
+        operators,
+        text_operations,
+        truths,
+    )
 
     return {
         generators.Wanted: generators.wanted,
@@ -287,7 +295,7 @@ def _translators() -> dict[type, Callable[[Body, Any, Type | None], Expr]]:
         ast.Call: calls.call,
         ast.Set: operators.set_display,
         ast.Tuple: tuples.display,
-        ast.JoinedStr: texts.refuse_building,
+        ast.JoinedStr: text_operations.formatted,
         ast.List: operators.list_display,
         ast.ListComp: functions.list_comprehension,
         ast.GeneratorExp: functions.iterator,
@@ -333,7 +341,9 @@ def constant(body: Body, value: Any, node: ast.expr, expected: Type | None = Non
         case float():
             refusals.refuse_float(body, node)
         case Nodes():
-            return construct.domain(NodeType(value.sort), span)
+            from .ranks import members
+
+            return members(body, value, node)
         case _ if tables.is_table(value):
             return tables.table(body, value, node, expected)
     if value is None:
@@ -460,6 +470,10 @@ def field_of(body: Body, base: Expr, node: ast.Attribute) -> Expr:
 
     if (found := members.use(body, base, node)) is not None:
         return found
+    if isinstance(base.type, NodeType) and node.attr in ("index", "name"):
+        from .text_operations import applied
+
+        return applied(body, node, lambda one: getattr(one, node.attr), base)
     if isinstance(base.type, UnionType):
         return _union_field(body, base, base.type, node)
     if (
@@ -500,6 +514,11 @@ def _union_field(body: Body, base: Expr, union: UnionType, node: ast.Attribute) 
 def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
     if (entry := tables.subscript(body, node)) is not None:
         return entry
+    if isinstance(node.value, ast.Subscript) and isinstance(node.value.value, ast.Call):
+        from .dict_reads import top_count
+
+        if (entry := top_count(body, node)) is not None:
+            return entry
     base = expression(body, node.value)
     span = body.span(node)
     match base.type:
@@ -516,7 +535,9 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
         case SeqType(element, capacity):
             if isinstance(node.slice, ast.Slice):
                 return _slice(body, base, node.slice, capacity, node)
-            index = int_expression(body, node.slice)
+            index = require_int(
+                body, enumerations.as_number(body, expression(body, node.slice)), node.slice
+            )
             return Apply(element, Op.AT, (base, index), label=label_of(base), span=span)
         case RecordType(spelled="TypedDict"):
             return fields.entry(body, base, node)
@@ -524,7 +545,10 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
             return tuples.subscript(body, base, node)
         case OptionType():
             body.fail(Code.NONE, "this may be None here", node.value)
-    texts.require_no_string(body, node, base)
+        case EnumType("str"):
+            from .text_operations import subscript
+
+            return subscript(body, base, node)
     body.fail(Code.TYPE, f"{describe(base.type)} has no elements by key or index", node)
 
 

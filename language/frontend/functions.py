@@ -26,6 +26,7 @@ from . import (
     sequencing,
     statements,
     streams,
+    tables,
     tuples,
 )
 from .context import Body, Constant
@@ -191,6 +192,8 @@ def _called(body: Body, function: ast.expr, args: list[ast.expr]) -> ast.expr:
     parts: list[ast.expr] = []
     match function, maker:
         case ast.Attribute(value=mapping, attr="__getitem__"), _:
+            return ast.Subscript(mapping, args[0], ast.Load())
+        case ast.Attribute(value=mapping, attr="get"), _ if tables.covers(body, mapping, args):
             return ast.Subscript(mapping, args[0], ast.Load())
         case ast.Call(args=keys), Constant(operator.itemgetter):
             parts = [ast.Subscript(args[0], key, ast.Load()) for key in keys]

@@ -83,7 +83,9 @@ def _collection(
         body.fail(Code.DECLARATION, f"{value!r} is not a collection", node, "write empty()")
     if isinstance(items, deque) and items.maxlen is not None:
         advice = f"write `deque()`, and after an append `if len(q) > {items.maxlen}: q.popleft()`"
-        body.fail(Code.DECLARATION, "`maxlen` is outside the language", node, advice)
+        body.fail(
+            Code.DECLARATION, "`maxlen` is only for a variable that is itself a deque", node, advice
+        )
     if isinstance(items, Iterator):
         body.fail(Code.DECLARATION, "an iterator can be read only once", node, "write `list(...)`")
     if isinstance(items, set | frozenset):

@@ -174,7 +174,7 @@ def _argument(
     if argument is None or is_none(argument):
         from . import optionals
 
-        said = None if annotation is None else child.annotation(annotation)
+        said = None if annotation is None else child.hint(annotation)
         if rebound or not isinstance(said, OptionType) or said.inner == ANY_INT:
             return optionals.parameter(child, name, binds)
         if argument is None:
@@ -182,15 +182,21 @@ def _argument(
     if not isinstance(argument, ast.AST):
         if not rebound:
             return Constant(argument)
-        hint = None if annotation is None else child.annotation(annotation)
+        hint = None if annotation is None else child.hint(annotation)
         return bind_local(child, name, constant(body, argument, node, hint), binds, node)
     assert isinstance(argument, ast.expr)
+    from .lambdas import Closure
+
+    if isinstance(argument, ast.Lambda) and not rebound and not argument.args.defaults:
+        return Constant(Closure(argument, body))
     found = meaning(body, argument)
     if isinstance(found, SpecObject):
         return found
-    if isinstance(found, Constant) and isinstance(found.value, type | types.FunctionType):
+    if isinstance(found, Constant) and isinstance(
+        found.value, type | types.FunctionType | types.BuiltinFunctionType | Closure
+    ):
         return found
-    kind = None if annotation is None else child.annotation(annotation)
+    kind = None if annotation is None else child.hint(annotation)
     expr = _fitted(body, argument, kind)
     # A parameter stays one, so that a guard in the helper can say what its values are drawn from.
     simple = isinstance(expr, Const) or parameter_of(expr) is not None or _is_domain(expr)
@@ -290,7 +296,7 @@ def _return_type(child: Body) -> Type | None:
         name = child.node.name
         advice = "it is a statement of its own"
         child.fail(Code.EFFECT, f"{name}() has no value", child.node.returns, advice)
-    kind = child.annotation(child.node.returns)
+    kind = child.hint(child.node.returns)
     return None if ANY_INT in (kind, getattr(kind, "inner", None)) else kind
 
 

@@ -102,16 +102,21 @@ def binary_operator(body: Body, node: ast.BinOp, expected: Type | None) -> Expr:
 
 def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """A binary operator on translated operands."""
-    from . import collection_methods, slices
+    from . import collection_methods, counters, slices, text_operations
 
     kind = type(operator)
     if kind is ast.Div:
         refusals.refuse_division(body, node)
     span = body.span(node)
+    if (is_string(left.type) or is_string(right.type)) and kind in text_operations.OPERATORS:
+        return text_operations.applied(body, node, text_operations.OPERATORS[kind], left, right)
     if kind is ast.BitOr and isinstance(left.type, DictType | MapType):
         return dict_making.merged(body, left, right, node)
     if kind is ast.Add and tuples.is_positional(left.type) and tuples.is_positional(right.type):
         return tuples.joined(left, right, span)
+    if kind in (ast.Add, ast.Sub) and counters.is_counter(left) and counters.is_counter(right):
+        return counters.combined(body, operator, left, right, node)
+    left, right = enumerations.as_number(body, left), enumerations.as_number(body, right)
     left, right = tuples.alike(body, left, right, node)
     if arithmetic.is_number(left) and arithmetic.is_number(right):
         return arithmetic.binary(body, operator, left, right, node)
@@ -132,7 +137,6 @@ def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: as
             args = coerce(body, left, kinds[0], node), coerce(body, right, kinds[1], node)
             total = SeqType(element, kinds[0].capacity + kinds[1].capacity)
             return Apply(total, Op.CONCAT, args, span=span)
-    texts.require_no_string(body, node, left, right)
     message = f"no such operator between {describe(left.type)} and {describe(right.type)}"
     body.fail(Code.TYPE, message, node, enumerations.apart(body, left.type, right.type))
 
@@ -197,6 +201,7 @@ def _equality(
     if "dict" in body.shape.resolver.features:
         a, b = dict_reads.comparable(body, a, b, node)
     tuples.require_same_class(body, (a, left), (b, right), node)
+    a, b = (a, b) if identity else enumerations.beside_int(body, a, b)
     if not identity and BOOL in (a.type, b.type) and a.type != b.type:
         a, b = arithmetic.compared(body, a, b, node)
     a, b = unify(body, texts.comparable(body, a, b), texts.comparable(body, b, a), node)
@@ -234,7 +239,7 @@ def _needs_hint(node: ast.expr) -> bool:
 
 
 def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr:
-    from . import streams
+    from . import streams, text_operations
 
     span = body.span(node)
     if isinstance(right, ast.Tuple | ast.Set | ast.List):
@@ -258,7 +263,8 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
     match collection.type:
         case SetType(element) | SeqType(element) | BagType(element):
             return contains(body, collection, element, value, left, node)
-    texts.require_no_string(body, node, collection)
+    if is_string(collection.type):
+        return text_operations.applied(body, node, lambda a, b: a in b, value, collection)
     body.fail(Code.TYPE, f"{describe(collection.type)} is not a collection", right)
 
 
@@ -301,7 +307,9 @@ def _found(body: Body, collection: Expr, value: Expr, left: ast.expr, node: ast.
 def _order(
     body: Body, operator: ast.cmpop, left: ast.expr, right: ast.expr, node: ast.expr
 ) -> Expr:
-    a, b = expression(body, left), expression(body, right)
+    from . import library
+
+    a, b = enumerations.beside_int(body, *library.compared(body, operator, left, right))
     swapped = isinstance(operator, ast.Gt | ast.GtE)
     if swapped:
         a, b = b, a
@@ -310,17 +318,15 @@ def _order(
 
 def ordered(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`left < right` or `left <= right`, of whatever has an order."""
-    from . import slices
+    from . import ranks, slices
 
     a, b = unify(body, *arithmetic.compared(body, left, right, node), node)
     span = body.span(node)
     match a.type:
         case IntType():
             return construct.comparison(op, a, b, span)
-        case NodeType(sort) if not sort.ordered:
-            advice = "declare the nodes as OrderedNodes if they have ranks"
-            body.fail(Code.ORDER, f"the nodes of {sort.name} have no order", node, advice)
-        case NodeType():
+        case NodeType(sort):
+            ranks.require_order(body, sort)
             return Apply(BOOL, op, (a, b), span=span)
         case RecordType() if not isinstance(a.type, DictType):
             if not tuples.is_positional(a.type):

@@ -173,6 +173,12 @@ def change_statement(body: Body, node: ast.Call) -> list[Stmt]:
     if isinstance(found, Constant) and found.value is declarations.within:
         return _within(body, node)
     if isinstance(found, Constant):
+        from .library import as_method
+
+        if method := as_method(body, found.value, node):
+            from .statements import block
+
+            return list(block(body, [ast.copy_location(ast.Expr(method), node)], None)[0])
         refusals.refuse_call(body, found.value, node)
         message = f"{ast.unparse(node.func)}() is outside the language as a statement"
         body.fail(

@@ -34,18 +34,29 @@ def refuse_call(body: Body, function: Any, node: ast.Call) -> None:
     owner = getattr(function, "__self__", None)
     module = getattr(function, "__module__", None) or getattr(owner, "__module__", None)
     module = (module or type(owner).__module__).partition(".")[0].lstrip("_")
-    if module not in (*_MODULES, "random", "secrets", "builtins", "math"):
+    if module not in (*_MODULES, "random", "secrets", "builtins", "math", "heapq"):
         return
+    node = _as_written(body, node)
     found = _MODULES.get(module) or _replacement(module, getattr(function, "__name__", ""), node)
     if found is not None:
         message = f"{ast.unparse(node.func)}() is outside the language: {found[0]}"
         body.fail(Code.SUBSET, message, node, found[1])
 
 
+def _as_written(body: Body, node: ast.Call) -> ast.Call:
+    """A call as it was before its operands were moved into locals."""
+    calls = (one for one in ast.walk(body.node) if isinstance(one, ast.Call))
+    return next((one for one in calls if body.span(one) == body.span(node)), node)
+
+
 def _replacement(module: str, name: str, node: ast.Call) -> tuple[str, str] | None:
     match module, name:
         case (("random" | "secrets"), _):
             return _CHANCE, _choice(name, [ast.unparse(one) for one in node.args])
+        case "heapq", _:
+            return "equal heaps differ in their layout", _sorted_list(
+                name, [ast.unparse(one) for one in node.args]
+            )
         case "builtins", ("id" | "hash"):
             value = ast.unparse(node.args[0]) if node.args else "x"
             return "its result differs from run to run", f"use the value itself: `{value}`"
@@ -54,6 +65,17 @@ def _replacement(module: str, name: str, node: ast.Call) -> tuple[str, str] | No
         case ("builtins", "float") | ("math", "sqrt" | "log" | "log2" | "exp"):
             return _FLOATS, "use ints in a smaller unit; for infinity, `None` or a large int"
     return None
+
+
+def _sorted_list(name: str, args: list[str]) -> str:
+    match name, args:
+        case "heappush", [heap, item]:
+            return f"keep the list sorted: `bisect.insort({heap}, {item})`"
+        case "heappop", [heap]:
+            return f"keep the list sorted, and write `{heap}.pop(0)`"
+        case (("nsmallest" | "nlargest"), [count, items]):
+            return f"write `sorted({items}, reverse={name == 'nlargest'})[:{count}]`"
+    return "keep the list sorted, with `sort()`, `bisect.insort(...)` and `pop(0)`"
 
 
 def _choice(name: str, args: list[str]) -> str:

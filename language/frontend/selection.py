@@ -177,7 +177,8 @@ def first(body: Body, node: ast.Call) -> Expr:
             plain = isinstance(source, ast.Call) and ast.unparse(source.func) == "iter"
             text = ast.unparse(source.args[0] if isinstance(source, ast.Call) and plain else source)
             advice = f"take any element, `choose({text})`, or the least: `min({text})`"
-            body.fail(Code.ORDER, "a set has no first element", node, advice)
+            if f"len({text})" not in ast.unparse(body.node):  # Else it may have only one.
+                body.fail(Code.ORDER, "a set has no first element", node, advice)
         return _result(block, _only(block, block.gathered(*elements), "next"), elements, default)
     found = block.empty(elements.value.type, 1)
     waiting = [

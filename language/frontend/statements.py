@@ -38,6 +38,7 @@ from . import (
     edits,
     fields,
     iteration,
+    lambdas,
     loops,
     lowering,
     optionals,
@@ -46,6 +47,7 @@ from . import (
     returns,
     retyping,
     sequencing,
+    sliding,
     streams,
     targets,
     tuples,
@@ -139,6 +141,11 @@ def _branch(
 
 def statement(body: Body, node: ast.stmt) -> list[Stmt]:
     """Translate one statement that does not jump."""
+    if "maxlen" in body.shape.resolver.features and (parts := sliding.appended(body, node)):
+        return block(body, parts, None)[0]
+    match node:
+        case ast.Assign([ast.Name(name)], ast.Lambda() as made) if lambdas.define(body, name, made):
+            return []
     return edits.statement(body, node, _plain)
 
 
@@ -157,7 +164,7 @@ def _plain(body: Body, node: ast.stmt) -> list[Stmt]:
         case ast.Assign(targets=[target], value=value):
             return _assign(body, target, value, None)
         case ast.AnnAssign(target=target, value=ast.expr() as value, annotation=annotation):
-            return _assign(body, target, value, body.annotation(annotation))
+            return _assign(body, target, value, body.hint(annotation))
         case ast.AugAssign():
             return _augmented(body, node)
         case ast.If():

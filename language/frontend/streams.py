@@ -21,6 +21,7 @@ from . import (
     aliases,
     comprehensions,
     construct,
+    counters,
     expressions,
     functions,
     idioms,
@@ -28,6 +29,7 @@ from . import (
     ordering,
     sequencing,
     tuples,
+    windows,
 )
 from .construct import integer, size
 from .context import Body, Constant
@@ -47,8 +49,8 @@ class Stream(NamedTuple):
 def _maker(body: Body, node: ast.expr) -> Callable[[lowering.Block, ast.Call], Stream] | None:
     found = expressions.meaning(body, node.func) if isinstance(node, ast.Call) else None
     if isinstance(found, Constant) and isinstance(found.value, type | type(iter)):
-        return _MAKERS.get(found.value)
-    return None
+        return _MAKERS.get(found.value) or windows.MAKERS.get(found.value)
+    return counters.elements if counters.is_elements(body, node) else None
 
 
 def is_lazy(body: Body, node: ast.expr) -> bool:
@@ -171,7 +173,7 @@ def stepped(body: Body, node: ast.Call) -> Expr:
     return aliases.copy_of(body, block.done(made), node, frozenset({aliases.FROZEN}))
 
 
-def _once(block: lowering.Block, value: Expr, binders: list[Binder]) -> Expr:
+def once(block: lowering.Block, value: Expr, binders: list[Binder]) -> Expr:
     """Evaluate a value before the binders that follow."""
     root = value
     while isinstance(root, Apply) and root.op in (Op.GET, Op.FIELD, Op.TAKE, Op.DROP):
@@ -188,18 +190,18 @@ def _once(block: lowering.Block, value: Expr, binders: list[Binder]) -> Expr:
 def _enumerate(block: lowering.Block, node: ast.Call) -> Stream:
     given = functions.given(block.body, node, "iterable", "start=")
     binders: list[Binder] = []
-    items = _once(block, sequence(block.body, given["iterable"]), binders)
+    items = once(block, sequence(block.body, given["iterable"]), binders)
     binder, at = block.below(size(items))
     number: Expr = at
     if "start" in given:
-        start = _once(block, expressions.int_expression(block.body, given["start"]), binders)
+        start = once(block, expressions.int_expression(block.body, given["start"]), binders)
         number = lowering.calculated(Op.ADD, at, start)
     return Stream((*binders, binder), tuples.make([number, block.at(items, at)]))
 
 
 def _zipped(block: lowering.Block, sources: list[Expr], strict: Expr | None = None) -> Stream:
     binders: list[Binder] = []
-    sources = [_once(block, one, binders) for one in sources]
+    sources = [once(block, one, binders) for one in sources]
     # The first index that only some of the sequences have is the error of a strict zip.
     least = most = size(sources[0])
     for one in sources[1:]:
@@ -211,6 +213,9 @@ def _zipped(block: lowering.Block, sources: list[Expr], strict: Expr | None = No
 
 def _zip(block: lowering.Block, node: ast.Call) -> Stream:
     body = block.body
+    match node:
+        case ast.Call(args=[ast.Starred(value=rows)], keywords=[]):
+            return windows.transposed(block, rows)
     given = functions.given(body, node, "iterable", "...", "strict=")
     strict = expressions.condition(body, given["strict"]) if "strict" in given else None
     return _zipped(block, [sequence(body, one) for one in node.args], strict)
@@ -227,7 +232,7 @@ def _reversed(block: lowering.Block, node: ast.Call) -> Stream:
     if is_lazy(body, given):
         advice = f"write `reversed(list({ast.unparse(given)}))`"
         body.fail(Code.TYPE, "an iterator cannot be reversed", given, advice)
-    items = _once(block, sequence(body, given), binders)
+    items = once(block, sequence(body, given), binders)
     binder, at = block.below(size(items))
     return Stream((*binders, binder), block.at(items, lowering.calculated(Op.SUB, -1, at)))
 
@@ -266,7 +271,7 @@ def _product(block: lowering.Block, node: ast.Call) -> Stream:
     if not (isinstance(times, Const) and isinstance(times.value, int) and times.value > 0):
         advice = "use a number or a parameter"
         body.fail(Code.CALL, "`repeat` must be a positive constant", given["repeat"], advice)
-    sources = [_once(block, comprehensions.source_of(body, one), binders) for one in node.args]
+    sources = [once(block, comprehensions.source_of(body, one), binders) for one in node.args]
     each = [block.each(one) for one in sources * times.value]
     return Stream((*binders, *(one for one, _ in each)), tuples.make([one for _, one in each]))
 
@@ -327,7 +332,7 @@ def _arranged(block: lowering.Block, items: Expr, count: Expr | None, *, rising:
 def _selections(block: lowering.Block, items: Expr, count: Expr | None, *, rising: bool) -> Stream:
     """Selections of `count` elements at different positions, which may have to rise."""
     binders: list[Binder] = []
-    items = _once(block, items, binders)
+    items = once(block, items, binders)
     if not _length(count):
         return _tabled(block, binders, items, count or size(items), rising)
     indexed = isinstance(items.type, SeqType)
@@ -365,7 +370,7 @@ def _tabled(
     )
     if lowering.bounds(count).low < 0:
         block.require(lowering.calculated(Op.LE, 0, count), "a negative length")
-        count = _once(block, block.done(count), binders)
+        count = once(block, block.done(count), binders)
     table = Apply(SeqType(SeqType(index, most), len(rows)), Op.SEQ, rows, span=block.span)
     binder, row = block.each(table)
     inner = lowering.Block(block.body, block.node)

@@ -18,6 +18,7 @@ from ..ir.nodes import Apply, Expr, Op
 from ..ir.types import (
     BOOL,
     DictType,
+    EnumType,
     IntType,
     MapType,
     OptionType,
@@ -25,6 +26,8 @@ from ..ir.types import (
     SetType,
     Type,
     cardinality,
+    is_string,
+    strings,
     tuple_of,
 )
 from . import construct, expressions
@@ -78,6 +81,13 @@ def table(body: Body, value: Any, node: ast.expr, expected: Type | None = None) 
         kind = MapType(expected.key, _common(body, list(value.values()), node, expected.value))
         return plain_value(body, value, kind, node)
     return plain_value(body, value, _common(body, [value], node, expected), node)
+
+
+def type_of(body: Body, values: Sequence[Any], node: ast.expr) -> Type:
+    """The least type of some constants."""
+    if all(isinstance(value, str) for value in values):
+        return strings(values)
+    return _common(body, values, node, SeqType(strings([""]), 0) if [] in values else None)
 
 
 def _common(body: Body, values: Sequence[Any], node: ast.expr, hint: Type | None) -> Type:
@@ -148,6 +158,14 @@ def subscript(body: Body, node: ast.Subscript) -> Expr | None:
     if isinstance(whole, Mapping) and whole.get(node.slice.value) is not None:
         return expressions.constant(body, whole[node.slice.value], node)
     return None
+
+
+def covers(body: Body, node: ast.expr, keys: Sequence[ast.expr]) -> bool:
+    """True for a constant dict that has every string which a single key can be."""
+    if not isinstance(whole := named(body, node), Mapping) or len(keys) != 1:
+        return False
+    kind = expressions.expression(body, keys[0]).type
+    return isinstance(kind, EnumType) and is_string(kind) and set(kind.members) <= set(whole)
 
 
 def in_order(body: Body, node: ast.expr) -> Expr | None:

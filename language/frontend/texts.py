@@ -1,11 +1,9 @@
-"""Strings are names: they are stored and compared, but never built or taken apart."""
+"""Strings as members of an enumeration. `text_operations.py` builds them and takes them apart."""
 
 from __future__ import annotations
 
 import ast
 from collections.abc import Sequence
-from types import BuiltinMethodType
-from typing import NoReturn
 
 from ..diagnostics import Code
 from ..ir.nodes import Const, Expr, Op, Span
@@ -17,25 +15,6 @@ from .context import Body
 def literal(text: str, span: Span | None) -> Const:
     """A string literal."""
     return Const(strings([str(text)]), str(text), span)
-
-
-def builds(function: object) -> bool:
-    """True for `str` and its like, and for a method of a constant string."""
-    bound = isinstance(function, BuiltinMethodType) and isinstance(function.__self__, str)
-    return bound or function in (str, repr, format, chr)
-
-
-def refuse_building(body: Body, node: ast.expr, *_: object) -> NoReturn:
-    """Refuse an operation that makes a new string, or looks inside one."""
-    message = "strings cannot be built or taken apart: a str is one that the program names"
-    advice = 'keep the parts in a tuple, `("w", n)`, or pick from a table: `("w0", "w1")[n]`'
-    body.fail(Code.SUBSET, message, node, advice)
-
-
-def require_no_string(body: Body, node: ast.expr, *operands: Expr) -> None:
-    """Refuse an operation if one of its operands is a string."""
-    if any(is_string(operand.type) for operand in operands):
-        refuse_building(body, node)
 
 
 def retyped(body: Body, text: Const, target: Type, node: ast.expr) -> Expr:

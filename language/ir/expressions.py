@@ -30,7 +30,7 @@ from .nodes import (
     TrapKind,
     Var,
 )
-from .room import OutOfRoom, exceeds
+from .room import OutOfRoom, admits, exceeds
 from .traps import trap_at
 from .types import (
     BagType,
@@ -248,7 +248,7 @@ class Expressions:
                 pairs = zip(value, paired(source, target), strict=True)
                 return Row(*(self.coerced(item, *pair) for item, pair in pairs))
             case (EnumType(), EnumType("str", members)):
-                return _fitting(value, value in members)
+                return _fitting(value, admits(members, value))
             case (OptionType(inner), OptionType(wanted)):
                 return None if value is None else self.coerced(value, inner, wanted)
             case (_, OptionType(wanted)):

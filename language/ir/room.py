@@ -43,6 +43,15 @@ MOST_CELLS = 2**14
 RANGE = "the range"
 """The key of the room of ranges."""
 
+ORDERED, BUILDS, STORED = "the order of ", "built strings", "the string "
+"""Keys, or their beginnings, of facts that a translation learns from earlier ones.
+
+The spec compares the nodes of a sort; it builds strings; it stores a string that it does not name.
+"""
+
+MOST_STRINGS = 256
+"""Strings that a spec may store without naming them, at most."""
+
 
 class Room(int):
     """A provisional capacity, or the provisional upper end of an `IntType`.
@@ -79,6 +88,8 @@ class OutOfRoom(BaseException):
         self.subject = subject
 
     def __str__(self) -> str:
+        if self.room.key.startswith(STORED):
+            return f"the spec builds a further string, {self.room.key.removeprefix(STORED)!r}"
         return f"{self.subject or 'a collection'} grows to {self.needed:,} elements"
 
 
@@ -101,6 +112,18 @@ class Rooms:
     sizes: Mapping[str, int] = field(default_factory=dict)
     least: int = FIRST
     used: set[str] = field(default_factory=set, compare=False)
+    # Strings that one expression builds. They are learnt together, which saves translations.
+    related: set[frozenset[str]] = field(default_factory=set, compare=False)
+
+    @property
+    def stored(self) -> set[str]:
+        """The strings that were learnt."""
+        return {key.removeprefix(STORED) for key in self.sizes if key.startswith(STORED)}
+
+    def learn(self, fact: str) -> None:
+        """Raise OutOfRoom unless a fact is known."""
+        if fact not in self.sizes:
+            raise OutOfRoom(Room(0, fact), 1)
 
     def of(self, key: str) -> Room:
         """The room for a key."""
@@ -110,6 +133,12 @@ class Rooms:
     def grown(self, short: OutOfRoom, *, followed: bool = False) -> Rooms:
         """More room for the key that ran out of it. Raises RoomLimitError."""
         key = short.room.key
+        if key.startswith(STORED):
+            if len(self.stored) >= MOST_STRINGS or len(key) > MOST or key in self.sizes:
+                raise RoomLimitError(short)
+            text = key.removeprefix(STORED)
+            texts = {text}.union(*(group for group in self.related if text in group))
+            return Rooms({**self.sizes, **{STORED + one: 1 for one in sorted(texts)}}, self.least)
         now = self.of(key)
         most = MOST_STEPPED if followed or key == RANGE else MOST
         if now >= most or short.needed > most:
@@ -121,6 +150,30 @@ class Rooms:
 
 UNLIMITED = Rooms(least=INT_MAX)
 """The room of a spec that only CPython runs."""
+
+
+class KnownStrings(tuple[str, ...]):
+    """The members of `str` so far, in a spec that builds strings."""
+
+    __slots__ = ()
+
+
+class AnyStrings(tuple[str, ...]):
+    """The named members of `str` in a spec that only CPython runs, which may store any other."""
+
+    __slots__ = ()
+
+
+def admits(members: tuple[str, ...], text: str) -> bool:
+    """True if a string is of a type. Raises OutOfRoom if the type must grow for it."""
+    if isinstance(members, KnownStrings) and text not in members:
+        raise OutOfRoom(Room(0, STORED + text), 1)
+    return text in members or isinstance(members, AnyStrings)
+
+
+def has_built_strings(kind: Type) -> bool:
+    """True if a type has a `str` in it that may grow."""
+    return any(isinstance(getattr(part, "members", ()), KnownStrings) for part in parts(kind))
 
 
 def exceeds(size: int, capacity: int | None, subject: str = "") -> bool:

@@ -47,6 +47,8 @@ class Sort:
     name: str
     size: int
     ordered: bool = False
+    # Node sets with members of one class share a sort. These are their names and sizes, in order.
+    groups: tuple[tuple[str, int], ...] = dataclasses.field(default=(), compare=False, repr=False)
 
 
 @dataclass(frozen=True)
@@ -126,6 +128,7 @@ class SeqType:
     element: Type
     capacity: int
     spelled: str = dataclasses.field(default="", compare=False, repr=False)
+    slides: bool = dataclasses.field(default=False, compare=False, repr=False)  # it has `maxlen`
 
 
 @dataclass(frozen=True)

@@ -17,7 +17,7 @@ from quorate.tests.generated.names import Below
 from quorate.tests.generated.sources import instance_of
 
 HEAD = """
-import copy
+import bisect, collections, copy, functools, itertools, math, operator
 from collections import deque
 from itertools import chain, combinations, pairwise, permutations, product
 from operator import attrgetter, itemgetter

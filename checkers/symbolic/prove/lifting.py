@@ -91,6 +91,9 @@ def lifted(instance: Instance, build: Build, properties: Sequence[str] | None = 
 
     Only the named properties are considered; None selects all.
     """
+    if any(sort.groups for sort in instance.ir.sorts):
+        advice = "give each its own: `class Acceptor(Node): ...`, `Nodes[Acceptor]`"
+        raise NotGeneric(f"two node sets have members of one class; {advice}")
     nodes = tuple(sort.name for sort in instance.ir.sorts)
     sizes = {name: value for name, value in instance.parameters.items() if type(value) is int}
     least = _declared_least(instance)

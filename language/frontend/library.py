@@ -1,0 +1,178 @@
+"""Functions of `operator`, `functools`, `bisect` and `math`, and exact uses of `/`."""
+
+from __future__ import annotations
+
+import ast
+import bisect
+import functools
+import math
+import operator
+from collections.abc import Callable
+from typing import Any
+
+from ..diagnostics import Code
+from ..ir.nodes import Expr, Op
+from ..ir.signatures import element_type
+from ..ir.types import BoolType, IntType, SetType, is_subtype
+from . import (
+    construct,
+    dict_reads,
+    expressions,
+    functions,
+    lowering,
+    operators,
+    ordering,
+    sequencing,
+    streams,
+)
+from .context import Body
+from .typing_rules import most_elements
+
+_OPERATORS: dict[Any, str] = {
+    operator.add: "A + B", operator.sub: "A - B", operator.mul: "A * B", operator.mod: "A % B",
+    operator.floordiv: "A // B", operator.and_: "A & B", operator.or_: "A | B",
+    operator.xor: "A ^ B", operator.lshift: "A << B", operator.rshift: "A >> B",
+    operator.lt: "A < B", operator.le: "A <= B", operator.eq: "A == B", operator.ne: "A != B",
+    operator.ge: "A >= B", operator.gt: "A > B", operator.getitem: "A[B]",
+    operator.neg: "-A", operator.not_: "not A", operator.invert: "~A",
+}  # fmt: skip
+_ORDERLESS = (operator.and_, operator.or_, operator.xor)
+_INSERTIONS: dict[Any, Any] = {
+    bisect.insort_left: bisect.bisect_left,
+    bisect.insort_right: bisect.bisect_right,
+}
+
+MOST_FOLDED = 128
+"""Elements, at most, of a `reduce`, which is written out for each."""
+
+_EXACT = IntType(-(2**52), 2**52)
+"""Ints that a float holds exactly, with a bit to spare."""
+
+
+def call(body: Body, function: Any, node: ast.Call) -> Expr | None:
+    """Translate a call of one of these functions; None for any other."""
+    if not isinstance(function, type(len)) and function is not int:
+        return None
+    if form := _OPERATORS.get(function):
+        given = functions.given(body, node, *(name for name in "AB" if name in form))
+        return expressions.expression(body, dict_reads.written(form, node, **given))
+    if function is functools.reduce:
+        return _reduced(body, node)
+    if function is math.prod:
+        block = lowering.Block(body, node)
+        items = streams.listed(body, functions.given(body, node, "iterable")["iterable"])
+        return _folded(
+            block,
+            block.let(items),
+            construct.integer(1),
+            lambda a, b: operators.binary(
+                body, ast.Mult(), a, expressions.require_int(body, b, node), node
+            ),
+        )
+    if function in _INSERTIONS.values():
+        return _bisected(body, node, left=function is bisect.bisect_left)
+    if function in (math.ceil, math.floor, int) and len(node.args) == 1 and not node.keywords:
+        return _rounded(body, function, node.args[0])
+    return None
+
+
+def _reduced(body: Body, node: ast.Call) -> Expr:
+    block = lowering.Block(body, node)
+    given = functions.given(body, node, "function", "iterable", "initial=")
+    items = block.let(streams.listed(body, given["iterable"]))
+    function = getattr(expressions.meaning(body, given["function"]), "value", None)
+    element = element_type(items.type)
+    numbers = isinstance(element, IntType) and function in (operator.add, operator.mul, min, max)
+    if not numbers and not (
+        function in _ORDERLESS and isinstance(element, IntType | BoolType | SetType)
+    ):
+        ordering.require_fixed(body, items, given["iterable"])
+    if "initial" in given:
+        first = expressions.expression(body, given["initial"])
+    else:
+        first = block.at(items, construct.integer(0))
+    step = functools.partial(functions.applied, body, given["function"])
+    return _folded(block, items, first, step, skipped="initial" not in given)
+
+
+def _folded(
+    block: lowering.Block,
+    items: Expr,
+    first: Expr,
+    step: Callable[[Expr, Expr], Expr],
+    skipped: int = 0,
+) -> Expr:
+    if (most := most_elements(items.type)) > MOST_FOLDED:
+        message = f"this folds up to {most:,} elements, and {MOST_FOLDED} is the limit"
+        block.body.fail(Code.SIZE, message, block.node, "write a `for` loop")
+    result = block.let(first)
+    for at in range(skipped, most):
+        present = lowering.calculated(Op.LT, at, construct.size(items))
+        further = step(result, block.at(items, construct.integer(at)))
+        result = block.let(block.either(present, further, result))
+    return block.done(result)
+
+
+def _bisected(body: Body, node: ast.Call, *, left: bool) -> Expr:
+    """A binary search with CPython's probes, so that it agrees on unsorted lists too."""
+    block, calculated = lowering.Block(body, node), lowering.calculated
+    given = functions.given(body, node, "a", "x", "*", "key=")
+    items = block.let(streams.sequence(body, given["a"]))
+    wanted = block.let(expressions.expression(body, given["x"]))
+    low: Expr = construct.integer(0)
+    high = block.let(construct.size(items))
+    for _ in range(most_elements(items.type).bit_length()):
+        middle = block.let(calculated(Op.FLOORDIV, calculated(Op.ADD, low, high), 2))
+        probe = block.at(items, middle)
+        probe = functions.applied(body, given["key"], probe) if "key" in given else probe
+        a, b = (probe, wanted) if left else (wanted, probe)
+        less = operators.ordered(body, Op.LT, a, b, node)
+        tests = [calculated(Op.LT, low, high), less if left else construct.negation(less)]
+        above = block.let(construct.junction(Op.AND, tests))
+        low = block.let(block.either(above, calculated(Op.ADD, middle, 1), low))
+        high = block.let(block.either(above, high, middle))
+    return block.done(low)
+
+
+def as_method(body: Body, function: Any, node: ast.Call) -> ast.Call | None:
+    """`bisect.insort(a, x)` as a call of `a.insert`; None for any other function."""
+    if not any(function is one for one in _INSERTIONS):
+        return None
+    given = functions.given(body, node, "a", "x")
+    index = lowering.named(body, _bisected(body, node, left=function is bisect.insort_left), node)
+    method = ast.Attribute(given["a"], "insert", ast.Load())
+    return sequencing.located(ast.Call(method, [index, given["x"]], []), node)
+
+
+def _quotient(body: Body, node: ast.expr) -> tuple[Expr, Expr] | None:
+    """The operands of `a / b` if b is known to be positive.
+
+    Within `_EXACT`, rounding moves no quotient onto or across an int.
+    """
+    if not (isinstance(node, ast.BinOp) and isinstance(node.op, ast.Div)):
+        return None
+    above, below = (expressions.int_expression(body, one) for one in (node.left, node.right))
+    if not (is_subtype(above.type, _EXACT) and lowering.bounds(below).low > 0):
+        return None
+    return above, below
+
+
+def _rounded(body: Body, function: Any, node: ast.expr) -> Expr | None:
+    if (found := _quotient(body, node)) is None:
+        return None
+    (above, below), calculated = found, lowering.calculated
+    if function is math.ceil:
+        return calculated(Op.NEG, calculated(Op.FLOORDIV, calculated(Op.NEG, above), below))
+    if function is int and lowering.bounds(above).low < 0:
+        return None
+    return calculated(Op.FLOORDIV, above, below)
+
+
+def compared(body: Body, op: ast.cmpop, left: ast.expr, right: ast.expr) -> tuple[Expr, Expr]:
+    """The operands of `<` and its relatives. `votes > n / 2` becomes `votes > n // 2`."""
+    down = isinstance(op, ast.Gt | ast.LtE)
+    if (first := _rounded(body, math.ceil if down else math.floor, left)) is not None:
+        return first, expressions.expression(body, right)
+    first = expressions.expression(body, left)
+    second = _rounded(body, math.floor if down else math.ceil, right)
+    return first, second or expressions.expression(body, right)

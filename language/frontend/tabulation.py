@@ -1,0 +1,143 @@
+"""Operations on strings. CPython computes each for all values of its operands, in advance.
+
+The result is a decision tree. An int without bounds gets provisional room, and a new string joins
+`str` when it is first stored (see `ir/room.py`).
+"""
+
+from __future__ import annotations
+
+import ast
+import itertools
+import math
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Const, Expr, If, Op
+from ..ir.room import BUILDS
+from ..ir.types import BOOL, BoolType, EnumType, IntType, NodeType, OptionType, Type, is_string
+from . import construct, expressions, initial, lowering, ranks, tables
+from .context import Body
+from .typing_rules import describe
+
+MOST = 4096
+"""Combinations of operands, at most."""
+
+FEW = 64
+"""Values, at most, of an int that needs no provisional room."""
+
+_FAILS = object()
+_ADVICE = 'keep the parts in a tuple, `("w", n)`, or declare them as `Literal["a", "b"]`'
+
+
+class _Operand(NamedTuple):
+    """The values of an operand, and the test that it is one of the first so many."""
+
+    values: Sequence[Any]
+    before: Callable[[int], Expr]
+
+
+def tabulated(body: Body, node: ast.expr, function: Callable[..., Any], *values: Expr) -> Expr:
+    """The result of a pure function of Python on scalars."""
+    block = lowering.Block(body, node)
+    operands = [_operand(block, block.let(value)) for value in values]
+    if (count := math.prod(len(one.values) for one in operands)) > MOST:
+        message = f"these operands have {count:,} combinations, and {MOST:,} is the limit"
+        body.fail(Code.SIZE, message, node, _ADVICE)
+    rows = list(itertools.product(*(one.values for one in operands)))
+    results = [_result(block, function, row) for row in rows]
+    good = [one for one in results if one is not _FAILS] or [0 if function is int else ""]
+    kind = tables.type_of(body, good, node)
+    if not isinstance(kind, IntType | BoolType):
+        resolver = body.shape.resolver
+        resolver.rooms.learn(BUILDS)
+        texts = [set(one.values) for one in operands if isinstance(one.values[-1], str)]
+        if is_string(kind) and not any(one >= resolver.texts() for one in texts):
+            usual = (all(type(one) is not int or one >= 0 for one in row) for row in rows)
+            if len(made := set(itertools.compress(results, usual)) - {_FAILS}) <= FEW:
+                resolver.rooms.related.add(frozenset(made))
+    return block.done(_Tree(block, kind, good[0]).of(operands, results))
+
+
+def _result(block: lowering.Block, function: Callable[..., Any], row: Sequence[Any]) -> Any:
+    try:
+        return function(*row)
+    except (TypeError, LookupError, ValueError, AttributeError, OverflowError) as error:
+        if isinstance(error, IndexError) or str(error).startswith(("invalid literal", "substring")):
+            return _FAILS
+        message = f"for {', '.join(map(repr, row))} this raises {type(error).__name__}: {error}"
+        block.body.fail(Code.TYPE, message, block.node)
+
+
+def _operand(block: lowering.Block, value: Expr) -> _Operand:
+    universe, kind = block.body.shape.universe, value.type
+    match kind:
+        case BoolType():
+            return _Operand([False, True], lambda _: construct.negation(value))
+        case IntType(low, high):
+            if high - low >= FEW:
+                room = block.body.shape.resolver.rooms.of("a tabulated int")
+                size = lowering.calculated(
+                    Op.MAX,
+                    value,
+                    lowering.calculated(Op.NEG, value),
+                )
+                block.local(
+                    expressions.coerce(
+                        block.body,
+                        size,
+                        IntType(0, room),
+                        block.node,
+                        "the table of an operation on an int",
+                    )
+                )
+                low, high = max(low, -room), min(high, +room)
+            numbers = range(low, max(low, high) + 1)
+            return _Operand(numbers, lambda at: lowering.calculated(Op.LT, value, numbers[at]))
+        case EnumType(name, names):
+            found = names if is_string(kind) else [universe.member(name, one) for one in names]
+            return _Operand(found, lambda at: Apply(BOOL, Op.LT, (value, Const(kind, names[at]))))
+        case NodeType(sort):
+            nodes = universe.nodes[sort.name]
+            return _Operand(
+                nodes, lambda at: lowering.calculated(Op.LT, ranks.rank(block, value), at)
+            )
+        case OptionType(inner):
+            absent = Apply(BOOL, Op.IS_NONE, (value,))
+            guarded = lowering.Block(block.body, block.node)
+            rest = _operand(guarded, Apply(inner, Op.NARROW, (value,), span=block.span))
+            if guarded.out:
+                block.out.append(If(construct.negation(absent), tuple(guarded.out)))
+            return _Operand(
+                [None, *rest.values],
+                lambda at: (
+                    absent if at == 1 else construct.junction(Op.OR, [absent, rest.before(at - 1)])
+                ),
+            )
+    message = f"{describe(kind)} cannot be part of a string"
+    block.body.fail(Code.SUBSET, message, block.node, 'keep the parts in a tuple: `("w", n)`')
+
+
+class _Tree(NamedTuple):
+    """Builds the decisions. `sample` is any value of the type `kind`."""
+
+    block: lowering.Block
+    kind: Type
+    sample: Any
+
+    def of(self, operands: Sequence[_Operand], results: list[Any], first: int = 0) -> Expr:
+        """Select among the results for the values of the first operand from `first` on."""
+        if all(one == results[0] for one in results):
+            return self._leaf(results[0])
+        stride = math.prod(len(one.values) for one in operands[1:])
+        if not (half := len(results) // stride // 2):
+            return self.of(operands[1:], results)
+        low = self.of(operands, results[: half * stride], first)
+        high = self.of(operands, results[half * stride :], first + half)
+        return construct.conditional(operands[0].before(first + half), low, high, self.block.span)
+
+    def _leaf(self, value: Any) -> Expr:
+        block = self.block
+        if value is _FAILS:
+            return block.at(block.listed(self._leaf(self.sample)), construct.integer(1), "string")
+        return initial.plain_value(block.body, value, self.kind, block.node)
