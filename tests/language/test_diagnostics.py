@@ -66,9 +66,9 @@ def test_every_error_is_found_at_its_place(source: Path, tmp_path: Path) -> None
 def test_an_error_is_shown_with_file_line_caret_and_help(tmp_path: Path) -> None:
     """The caret is under the text even after characters of several bytes."""
     shown = str(errors_of(Path(__file__).parent / "bad" / "subset.txt", tmp_path))
-    block = next(part for part in shown.split("\n\n") if '"ü"' in part).splitlines()
+    block = next(part for part in shown.split("\n\n") if "größe" in part).splitlines()
     assert block[0].startswith("error[Q201]: ")
     assert block[1].endswith("subset_spec.py:48:26")
-    assert block[3] == '48 |         self.up[größe] = f"ü" == größe  #! Q201 f"ü"'
+    assert block[3] == '48 |         self.up[größe] = b"u" == größe  #! Q201 b"u"'
     assert block[4] == "   | " + " " * 25 + "^^^^"
     assert block[5].startswith("  = help: ")
