@@ -20,6 +20,7 @@ from ..ir.types import (
     EnumType,
     IntType,
     MapType,
+    NodeType,
     OptionType,
     RecordType,
     SeqType,

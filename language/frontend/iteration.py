@@ -132,7 +132,9 @@ class Watch:
         name = ast.unparse(node.func).rpartition(".")[2] if isinstance(node, ast.Call) else ""
         if not streams.is_lazy(body, node):
             yield peek(body, node.value if isinstance(node, ast.Starred) else node)
-        elif name in ("zip", "enumerate", "reversed", "iter", "pairwise", "chain"):
+        elif name in ("zip", "enumerate", "reversed", "iter", "pairwise", "chain") and not any(
+            isinstance(one, ast.Starred) for one in getattr(node, "args", ())
+        ):
             for argument in getattr(node, "args", ()):
                 yield from self._operands(argument, source)
         elif name not in ("product", "combinations", "permutations"):  # These take a snapshot.

@@ -129,3 +129,8 @@ def test_a_full_deque_drops_the_element_at_its_other_end() -> None:
     assert reached(spec(window, step)) == {"0", "32"}
     with pytest.raises(SpecErrors, match="maxlen"):
         spec(window, "self.q = deque()")
+
+
+def test_a_loop_over_columns_cannot_change_the_rows() -> None:
+    with pytest.raises(SpecErrors, match="changes what it runs over"):
+        instance(["for column in zip(*self.rows): self.rows[0][0] = i"])
