@@ -135,7 +135,9 @@ language.adopt:Place = language.adopt:Destination
 language.frontend.build:MAX_BINDINGS = language.frontend.parameters:MOST_TRIED
 language.frontend.calls:LONGEST = language.frontend.ranges:LONGEST
 language.frontend.operators:ARITHMETIC = language.frontend.arithmetic:ARITHMETIC
+language.frontend.operators:bool_operator = language.frontend.truths:bool_operator
 language.frontend.scopes:written_variables = language.ir.walk:state_written
+language.frontend.statements:returning = language.frontend.returns:returning
 language.frontend.typing_rules:within = language.ir.types:is_subtype
 language.ir.body_rules:Report = language.ir.body_rules:ProblemSink
 language.ir.definedness > language.ir.walk
