@@ -29,6 +29,7 @@ from types import (
 )
 from typing import Any
 
+from ..language.patches import HOOKS, original_vars
 from .outside import (
     annotation_reads_outside,
     code_of,
@@ -48,7 +49,7 @@ _GROUPS = (tuple, list, collections.deque, set, frozenset)
 _HOLDERS = frozenset((*_GROUPS, *_DICTS))
 _OF_MODULES = (
     *("__name__", "__doc__", "__package__", "__loader__", "__spec__", "__file__", "__cached__"),
-    *("__path__", "__builtins__", "__warningregistry__"),
+    *("__path__", "__builtins__", "__warningregistry__", HOOKS),
 )
 _OF_CLASSES = (
     *("__module__", "__qualname__", "__doc__", "__dict__", "__weakref__", "__abstractmethods__"),
@@ -297,7 +298,7 @@ def _class(item: type) -> Iterator[Any]:
     if issubclass(item, enum.Enum):
         yield [vars(member) for member in item]
     fields = getattr(item, "_fields", ()) if issubclass(item, tuple) else ()
-    for name, value in vars(item).items():
+    for name, value in original_vars(item).items():
         function = getattr(value, "__func__", value)
         function = getattr(function, "__wrapped__", function)
         code = function.__code__ if isinstance(function, FunctionType) else None

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import threading
 import types
 from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Any, TypeVar, dataclass_transform
@@ -253,27 +254,33 @@ class Run:
         self.records = records
 
 
-_runs: list[Run] = []
+class _Thread(threading.local):
+    """The run of each thread. Code under test may use the spec's records in other threads."""
+
+    run: Run | None = None
+
+
+_thread = _Thread()
 
 
 @contextlib.contextmanager
 def running(run: Run) -> Iterator[None]:
     """Within it, `require`, `choose` and the bounds of records belong to this run."""
-    _runs.append(run)
+    outer, _thread.run = _thread.run, run
     try:
         yield
     finally:
-        _runs.pop()
+        _thread.run = outer
 
 
 def record_place(name: str) -> Destination | None:
     """The type of a record in the spec that is running, if there is one."""
-    return _runs[-1].records(name) if _runs else None
+    return run.records(name) if (run := _thread.run) else None
 
 
 def current_run() -> Run | None:
     """The run of the reference interpreter; None when a spec is stepped by hand."""
-    return _runs[-1] if _runs and _runs[-1].while_limits is not None else None
+    return run if (run := _thread.run) and run.while_limits is not None else None
 
 
 def require(condition: object) -> None:
@@ -311,7 +318,7 @@ def choose(options: Iterable[T]) -> T:
         )
     if not choices:
         raise Disabled
-    chosen: T = _runs[-1].choose(choices) if _runs else choices[0]
+    chosen: T = run.choose(choices) if (run := _thread.run) else choices[0]
     return chosen
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import copy
 import io
 import sys
 import traceback
@@ -25,12 +26,12 @@ from .failures import Disabled, abridged
 from .ir.nodes import TrapKind
 from .ir.traps import CALLS, failed_check
 from .labels import Trapped
+from .patches import HOOKS, patch_code
 from .plain import plain
 
 printing: WeakSet[type] = WeakSet()
 """The specs in which the front end has met a `print`."""
 
-_HOOKS = "__quorate__"
 _handlers: list[Any] = []  # the classes that the `try` statements under way catch
 _listeners: list[io.StringIO] = []
 
@@ -43,8 +44,8 @@ def text_of(node: ast.Assert | ast.Raise) -> str:
 def instrument(function: Any, source: str) -> None:
     """Replace the code of a function, given the text of its file."""
     old = function.__code__
-    function.__globals__[_HOOKS] = sys.modules[__name__]
-    function.__code__ = _compiled(source, old.co_filename)[old.co_firstlineno, old.co_name]
+    function.__globals__[HOOKS] = sys.modules[__name__]
+    patch_code(function, _compiled(source, old.co_filename)[old.co_firstlineno, old.co_name])
 
 
 @lru_cache(maxsize=16)
@@ -58,7 +59,7 @@ def _compiled(source: str, path: str) -> dict[tuple[int, str], CodeType]:
 
 
 def _hook(function: Callable[..., Any], *args: ast.expr | str | int) -> ast.expr:
-    called = ast.Attribute(ast.Name(_HOOKS, ast.Load()), function.__name__, ast.Load())
+    called = ast.Attribute(ast.Name(HOOKS, ast.Load()), function.__name__, ast.Load())
     return ast.Call(called, [a if isinstance(a, ast.expr) else ast.Constant(a) for a in args], [])
 
 
@@ -75,6 +76,16 @@ def _deferred(value: ast.expr | None) -> ast.expr:
 class _Rewriter(ast.NodeTransformer):
     def __init__(self, path: str) -> None:
         self.path = path
+
+    def visit(self, node: ast.AST) -> Any:
+        if not isinstance(node, ast.Assert | ast.Raise | ast.Expr):
+            return super().visit(node)
+        checked = super().visit(copy.copy(node))
+        if vars(checked) == vars(node):
+            return node
+        skipped = sys.flags.optimize and isinstance(node, ast.Assert)
+        either = ast.If(_hook(current_run), [checked], [] if skipped else [node])
+        return ast.copy_location(either, node)
 
     def visit_Assert(self, node: ast.Assert) -> ast.stmt:
         claim = text_of(ast.Assert(node.test))
@@ -119,9 +130,7 @@ class _Rewriter(ast.NodeTransformer):
 def _fail(
     text: str, claim: str, line: int, message: Callable[[], object], raised: bool = False
 ) -> object:
-    """End a checked step with a trap. Outside a check, return the message or the exception."""
-    if current_run() is None:
-        return claim if (given := message()) is None else given
+    """End a checked step with a trap. Returns an exception that a `try` will catch."""
     try:
         given = message()
         if raised and issubclass(given if isinstance(given, type) else type(given), (*_handlers,)):
@@ -140,6 +149,9 @@ def _handled() -> BaseException | None:
 
 @contextlib.contextmanager
 def _catching(classes: Any) -> Iterator[None]:
+    if current_run() is None:
+        yield
+        return
     _handlers.append(classes)
     try:
         yield
@@ -172,7 +184,7 @@ def _next_round(done: int, path: str, line: int) -> int:
 
 
 def _say(function: object, call: Callable[[], object]) -> None:
-    if function is not print or current_run() is None:
+    if function is not print:
         call()
     elif _listeners:
         with contextlib.redirect_stdout(_listeners[-1]), contextlib.redirect_stderr(_listeners[-1]):

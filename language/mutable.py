@@ -12,6 +12,7 @@ from typing import Any, is_typeddict
 
 from .adopt import Destination, Live, adopt, check, freeze
 from .ir.types import RecordType
+from .patches import patch_class
 from .rows import assembled, field_names
 from .values import FrozenMap, Value
 
@@ -19,7 +20,7 @@ from .values import FrozenMap, Value
 def twin(cls: Any) -> Any:
     """The class of the frozen values of a class."""
     if "__quorate_twin__" not in vars(cls):
-        cls.__quorate_twin__ = _twin(cls)
+        patch_class(cls, "__quorate_twin__", _twin(cls))
     return cls.__quorate_twin__
 
 
@@ -56,7 +57,16 @@ def _twin(cls: Any) -> type:
         "__hash__": lambda self: hash(values(self)),
         "__class__": property(lambda self: cls),  # A dataclass compares only to its own class.
     }
-    return type(cls.__name__, (cls,), shared | own)
+    return type(cls.__name__, (_Unannounced, cls), shared | own)
+
+
+class _Unannounced:
+    """Keeps a twin from the author's `__init_subclass__`, which may register classes by name."""
+
+    __slots__ = ()
+
+    def __init_subclass__(cls) -> None:
+        pass
 
 
 def _restored(cls: type, values: tuple[Value, ...]) -> Value:

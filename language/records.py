@@ -11,6 +11,7 @@ from . import mutable
 from .adopt import adopt, check
 from .declarations import is_record, record_place
 from .ir.types import BoolType, EnumType, IntType, NodeType, RecordType
+from .patches import patch_class
 from .rows import field_names, is_record_class
 
 _FIXED = (
@@ -114,12 +115,12 @@ def keep_to_bounds(cls: Any) -> None:
     """Have a class check its fields as a @record does, but only under the interpreter."""
     if is_record(cls) or is_typeddict(cls) or "__quorate_checked__" in vars(cls):
         return
-    cls.__quorate_checked__ = True
+    patch_class(cls, "__quorate_checked__", True)
     if issubclass(cls, tuple):
         _check_tuples(cls)
         return
     if spelling(cls) == "mutable":
-        cls.__setattr__ = _store
+        _check_stores(cls)
         return
     init = cls.__init__
 
@@ -130,19 +131,25 @@ def keep_to_bounds(cls: Any) -> None:
             for name in field_names(self):
                 object.__setattr__(self, name, getattr(made, name))
 
-    cls.__init__ = checking
+    patch_class(cls, "__init__", checking)
 
 
-def _store(self: Any, name: str, value: Any) -> None:
-    if (place := record_place(type(self).__name__)) is not None:
-        value = adopt(value, mutable.field_place(place, name))
-    object.__setattr__(self, name, value)
+def _check_stores(cls: Any) -> None:
+    def store(self: Any, name: str, value: Any) -> None:
+        if (place := record_place(type(self).__name__)) is None:
+            # Outside the spec, a subclass may mix in a `__setattr__` of its own.
+            super(cls, self).__setattr__(name, value)
+        else:
+            object.__setattr__(self, name, adopt(value, mutable.field_place(place, name)))
+
+    patch_class(cls, "__setattr__", store)
 
 
 def _check_tuples(cls: Any) -> None:
     new, make = cls.__new__, cls._make.__func__
-    cls.__new__ = functools.wraps(new)(lambda *args, **fields: _checked(new(*args, **fields)))
-    cls._make = classmethod(lambda own, items: _checked(make(own, items)))
+    checking = functools.wraps(new)(lambda *args, **fields: _checked(new(*args, **fields)))
+    patch_class(cls, "__new__", staticmethod(checking))
+    patch_class(cls, "_make", classmethod(lambda own, items: _checked(make(own, items))))
 
 
 def _checked(value: Any) -> Any:
