@@ -322,10 +322,11 @@ def note_change(
     A `shallow` change adds, moves or removes elements, but leaves each of them as it is.
     """
     root, whole = at[0], at[:-1] if at[-1] in (GROWS, RESIZES) else at
+    concerned = {root, *unit.linked.get(root, ())}
     for local, facts in unit.aliases.items():
-        linked = [unit.links[int(f[1:])] for f in facts if f[0] == LINK and f != LINK]
-        if not linked and root not in facts:
+        if concerned.isdisjoint(facts):
             continue
+        linked = [unit.links[int(f[1:])] for f in facts if f[0] == LINK and f != LINK]
         ways = [way for path in linked for way in positions(path)]
         below = [way for way in ways if way[: len(whole)] == whole and len(way) >= len(at)]
         moved = below and (at[-1] != GROWS or any(map(_counts_from_end, linked)))
@@ -338,11 +339,13 @@ def note_change(
 
 def note_rebound(unit: Unit, local: str) -> None:
     """Record that a local gets another value, or goes out of scope."""
-    if local in unit.linked or local in unit.aliases:
+    if LOCAL + local in unit.linked:
         note_change(unit, (LOCAL + local,), None)
     if unit.aliases.pop(local, None) is not None:
+        own = itself(local)
         for other, facts in unit.aliases.items():
-            unit.aliases[other] = _renamed(facts, local)
+            if not own.isdisjoint(facts):
+                unit.aliases[other] = _renamed(facts, local)
     unit.stale.pop(local, None)
 
 
@@ -360,8 +363,9 @@ def note_alias(unit: Unit, local: str, value: Expr) -> None:
     if path is not None and local not in (read := locals_read(path)):
         if path not in unit.links:
             unit.links.append(path)
-        unit.linked |= read
         link += str(unit.links.index(path))
+        for root in (*state_read(path), *(LOCAL + name for name in read)):
+            unit.linked.setdefault(root, set()).add(link)
     facts = facts - {CHANGEABLE} if is_value(unit, value) else facts | {CHANGEABLE}
     ordering.note_local(unit, local, value)
     note_rebound(unit, local)
@@ -419,7 +423,7 @@ def is_range(body: Body, node: ast.expr) -> bool:
 def require_hashable(body: Body, node: ast.expr) -> None:
     """Refuse an element of a display that is a set or list of Python's, which no set can hold."""
     if _builtin(body, node, (ast.Set, ast.SetComp, ast.List, ast.Dict, ast.DictComp), frozenset()):
-        advice = "write `Set(...)`, or `Seq(...)` of a list"
+        advice = "write `frozenset(...)`, or `tuple(...)` of a list"
         message = "CPython cannot hold this in a set"
         body.fail(Code.TYPE, message, node, advice)
 

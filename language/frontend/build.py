@@ -294,7 +294,7 @@ class _Declared(Body):
     def __init__(self, builder: Builder, unit: Unit, sink: Diagnostics, span: Any) -> None:
         self.shape, self.sources, self.sink = builder.shape, builder.sources, sink
         self.unit, self.names, self.narrowed = unit, {}, {}
-        self._place, self.failed = span, set()
+        self._place, self.failed, self.interim = span, set(), {}
 
     def span(self, node: ast.AST) -> Any:
         """The declaration, whatever the node."""

@@ -7,6 +7,7 @@ import builtins
 import contextlib
 import dataclasses
 import inspect
+import re
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any, NoReturn
 
@@ -104,7 +105,7 @@ class Unit:
         self.stale: dict[str, Span | None] = {}
         self.walked: dict[Span | None, list[Walked]] = {}  # by the place of the loop
         self.links: list[Expr] = []  # from here to `outside`, see `aliases.py`
-        self.linked: set[str] = set()  # the locals that links read
+        self.linked: dict[str, set[str]] = {}  # the links that read each root
         self.marks: dict[int, tuple[Expr, frozenset[str]]] = {}
         self.writing: tuple[str, ...] = ()  # the position that the statement at hand changes
         self.changes: list[tuple[tuple[str, ...], tuple[Span, ...]]] = []  # all, with their sites
@@ -228,8 +229,16 @@ class Body:
         named = (ast.unparse(part) for part in ast.walk(node) if isinstance(part, ast.expr))
         follows = code in (Code.NAME, Code.NONE, Code.TYPE, Code.CALL) and self.sink.all()
         if not (follows and not self.failed.isdisjoint(named)):
-            self.sink.error(code, message, self.span(node), advice)
+            self.sink.error(code, self.in_source(message), self.span(node), self.in_source(advice))
         raise Skip
+
+    def in_source(self, text: str) -> str:
+        """Replace the locals that the front end has introduced by the author's expressions."""
+        for name, node in reversed(self.interim.items()):
+            if name.startswith(("value", getattr(node, "id", "value"))):
+                operand = ast.unparse(ast.Subscript(node, ast.Constant(0))).removesuffix("[0]")
+                text = operand.join(re.split(rf"(?<![.\w]){name}\b", text))
+        return re.sub(r"\b_given_+\b", "item", text)
 
     def global_value(self, name: str) -> Constant | None:
         """Look a name up in the closure, the module and the builtins."""
