@@ -236,21 +236,17 @@ class Resolver:
                 return NodeType(self._sort(annotation))
             if found := [self.record(cls) for cls in records.family(annotation)]:
                 return _one_of(found)
-        if any(annotation is bare for bare in (Set, Map, Seq, Bag)):
-            raise AnnotationError(
-                f"{annotation.__name__} needs the type of its elements", "write Set[Node], say"
-            )
         if instead := _INSTEAD.get(getattr(annotation, "__name__", "")):
             raise AnnotationError(
                 f"{_show(annotation)} is not a type of the spec language", instead
             )
-        for own, ours in _OURS:
-            if own is (typing.get_origin(annotation) or annotation):
-                raise AnnotationError(f"{_show(annotation)} is Python's own", f"write {ours}")
+        if annotation is Map or annotation is Bag:
+            advice = f"write {'Map[Node, int]' if annotation is Map else 'Bag[Node]'}, say"
+            raise AnnotationError(f"{annotation.__name__} needs the type of its elements", advice)
         raise AnnotationError(
             f"{_show(annotation)} is not a type of the spec language",
-            "use bool, an Enum, Annotated[int, between(...)], Node, Set, Map, Seq, Bag, a @record, "
-            "a union of records, or any of these with `| None`",
+            "use bool, int, str, an Enum, Node, list, set, dict, tuple, a dataclass, "
+            "a union of dataclasses, or any of these with `| None`",
         )
 
     def _bound(self, variable: Any) -> Any:
@@ -538,15 +534,6 @@ _INSTEAD = {
     "Queue": "write `deque[...] = deque()`, with `append(x)` for put and `popleft()` for get",
 }
 """Advice for types that have no translation."""
-
-_OURS = (
-    (set, "Set[...]"),
-    (frozenset, "Set[...]"),
-    (dict, "Map[..., ...]"),
-    (list, "Annotated[Seq[...], at_most(3)]"),
-    (tuple, "Annotated[Seq[...], at_most(3)], or a @record"),
-)
-"""Our replacements for Python's collections."""
 
 
 def _are_apart(enumeration: type[Enum]) -> bool:

@@ -35,7 +35,7 @@ def explained(found: Dependence) -> Diagnostic:
     message = f"{written.place} gets one of the {nodes} by their order, and they have none"
     if written.appended:
         message = f"{written.place} gets the {nodes} in an order that they do not have"
-        return Diagnostic(Code.ORDER, message, found.span, "keep them in a set: `Set[...]`")
+        return Diagnostic(Code.ORDER, message, found.span, "keep them in a set: `set[...]`")
     return Diagnostic(Code.ORDER, message, found.span, _instead(written, found.of_step))
 
 

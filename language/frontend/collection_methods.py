@@ -42,6 +42,7 @@ _OF_SETS = {
 }
 """The changes, with their numbers of arguments."""
 
+CHANGES: dict[type, dict[str, range]] = {SeqType: _OF_LISTS, SetType: _OF_SETS}
 _OF_DEQUES = ("appendleft", "extendleft", "popleft", "rotate")
 _OPERATORS: dict[str, ast.operator] = {
     "union": ast.BitOr(),
@@ -88,7 +89,7 @@ def change(body: Body, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], Exp
     if not isinstance(old.type, SeqType | SetType):
         body.unit.names = names
         return None
-    known = _OF_LISTS if isinstance(old.type, SeqType) else _OF_SETS
+    known = CHANGES[type(old.type)]
     if name not in known:
         message = f"{describe(old.type)} has no change {name!r}"
         body.fail(Code.CALL, message, node, f"changes: {', '.join(sorted(known))}")

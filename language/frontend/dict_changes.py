@@ -8,7 +8,7 @@ from ..diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Expr, Stmt
 from ..ir.types import DictType, MapType
-from . import aliases, counters, dict_making, eager, edits, lowering, statements
+from . import aliases, counters, dict_making, eager, edits, iteration, lowering, statements
 from .context import Body
 from .dict_reads import VIEWS, as_dict, is_blank, key_for, of_family, written
 from .effects import effects_of, position_of
@@ -22,9 +22,7 @@ def peek(body: Body, node: ast.expr) -> Expr | None:
         return None
     if not isinstance(meaning(body, node), Expr | None):
         return None
-    names = dict(body.unit.names)
-    found = expression(body, node)
-    body.unit.names = names
+    found = iteration.peek(body, node)
     return found if isinstance(found.type, DictType | MapType) else None
 
 

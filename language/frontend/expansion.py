@@ -71,7 +71,7 @@ def _renamed(body: Body, written: Comprehension) -> Comprehension:
     bound = [
         n for part in node.generators for n in ast.walk(part.target) if isinstance(n, ast.Name)
     ]
-    names = {one.id: sequencing.new_name(body, one, one.id).id for one in bound}
+    names = {one.id: sequencing.new_name(body, copy.copy(one), one.id).id for one in bound}
     for part in ast.walk(node):
         if isinstance(part, ast.Name):
             part.id = names.get(part.id, part.id)

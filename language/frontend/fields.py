@@ -153,6 +153,8 @@ def advice_on_change(name: str, kind: Type) -> str:
         return f"keep its key, and take it from the state: `{name} = self.records[key]`, say"
     if type(kind) is not RecordType:
         return ""
+    if not name.isidentifier():
+        return "give it a name, and build another value from that"
     made = {"NamedTuple": f"{name}._replace(field=...)"}.get(
         kind.spelled, f"replace({name}, field=...)"
     )

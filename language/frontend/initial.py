@@ -80,7 +80,7 @@ def _collection(
 ) -> Expr:
     items = () if isinstance(value, Empty) else value
     if isinstance(items, str) or not hasattr(items, "__iter__"):
-        body.fail(Code.DECLARATION, f"{value!r} is not a collection", node, "write empty()")
+        body.fail(Code.DECLARATION, f"{value!r} is not a collection", node, "write `[]` or `set()`")
     if isinstance(items, deque) and items.maxlen is not None:
         advice = f"write `deque()`, and after an append `if len(q) > {items.maxlen}: q.popleft()`"
         body.fail(

@@ -166,7 +166,7 @@ def _comparison(
     identity = isinstance(operator, ast.Is | ast.IsNot)
     for operand in () if isinstance(operator, ast.In | ast.NotIn) else (left, right):
         if is_range(body, operand) or isinstance(tables.named(body, operand), range):
-            body.fail(Code.TYPE, "a range does not compare as a set", operand, "write `Set(...)`")
+            body.fail(Code.TYPE, "a range does not compare as a set", operand, "write `set(...)`")
     match operator:
         case ast.Is() | ast.Eq():
             return _equality(body, left, right, node, identity=identity)

@@ -231,7 +231,10 @@ def mutate(body: Body, where: Path, method: str, node: ast.expr) -> Mutate:
     """A change by method name; for "update" of an augmented assignment, `node` is the operand."""
     known = CHANGES.get(type(where.type), {})
     if method not in known:
-        allowed = ", ".join(known) or "none: assign a new value"
+        from . import collection_methods
+
+        every = collection_methods.CHANGES.get(type(where.type), known)
+        allowed = ", ".join(sorted(every)) or "none: assign a new value"
         message = f"{describe(where.type)} has no change {method!r}"
         body.fail(Code.CALL, message, node, f"changes: {allowed}")
     change = known[method]

@@ -303,9 +303,13 @@ def _bind(body: Body, name: str, value: Expr, node: ast.expr) -> Stmt:
     kind = unit.store(name, value.type)
     if kind is None:
         known = unit.types.get(name, value.type)
-        message = f"{name} was {describe(known)} before; this is {describe(value.type)}"
+        written = getattr(node, "id", name)
+        message = f"{written} was {describe(known)} before; this is {describe(value.type)}"
         advice = "use another name"
-        if isinstance(known, OptionType) or isinstance(value.type, OptionType):
+        if written in body.interim:
+            message = f"this is either {describe(known)} or {describe(value.type)}"
+            advice = "write an `if` statement"
+        elif isinstance(known, OptionType) or isinstance(value.type, OptionType):
             advice = "say its type where it is first set: `x: Node | None = None`"
         body.fail(Code.TYPE, message, node, advice)
     unit.defined.add(name)

@@ -200,9 +200,10 @@ def describe(kind: Type) -> str:
         case UnionType(variants):
             return " | ".join(variant.name for variant in variants)
         case SetType(element, _):
-            return f"Set[{describe(element)}]"
+            return f"{kind.spelled or 'set'}[{describe(element)}]"
         case SeqType(element, _):
-            return f"Seq[{describe(element)}]"
+            more = ", ..." if kind.spelled == "tuple" else ""
+            return f"{kind.spelled or 'list'}[{describe(element)}{more}]"
         case BagType(element, _, _):
             return f"Bag[{describe(element)}]"
         case MapType(key, value):

@@ -223,6 +223,7 @@ def test_a_step_does_what_it_does_to_a_plain_object(body: str) -> None:
         ("self.out = self.n and choose(self.e)", {0}),
         ("while self.n < 3:\n self.n += choose({1, 2})\n self.out += 1", {1, 2}),
         ("d = {n: choose({1, 2}) for n in self.nodes}\nself.out = sum(d.values())", {1, 2}),
+        ("x = None\nself.out = self.pick() if x else 2", {2}),
         ("self.out = 0 * choose(self.e)", set()),
     ],
 )
@@ -292,6 +293,10 @@ def test_a_parameter_that_is_stored_to_keeps_its_value_in_the_label() -> None:
         ("try: self.n = self.head\nexcept IndexError: pass", "in this position"),
         ("try: return\nfinally: self.n = 1", "cannot pass"),
         ("def f():\n nonlocal k\n k = 1\nfor k in self.q: f()", "assignments alone"),
+        ("self.out = self.tick() / 2", r"write `self.tick\(\) // 2`"),
+        ("self.out = self.tick() if self.n else self.q", r"either int.* or list\["),
+        ("self.out = sum(map(hash, self.q))", "`item`"),
+        ("self.q.push(1)", "insert"),
         ("print(self.tick())", "cannot have effects"),
         ("self.out = self.q and self.n", "write `bool"),
         ("require(x > 0 for x in self.q)", "always true"),
