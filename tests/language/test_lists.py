@@ -41,13 +41,16 @@ def test_locals_and_loops_do_what_plain_python_does(body: str) -> None:
     assert_as_python([body])
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("QUORATE_SPECS", "12"))))
-def test_generated_sharing_is_followed_or_refused(seed: int) -> None:
-    try:
-        made = instance([sharing_body(random.Random(seed).randrange)])
-    except SpecErrors:
-        return
-    assert first_steps(made.evaluator()) == first_steps(made.reference())
+def test_generated_sharing_is_followed_or_refused() -> None:
+    followed, tried = 0, int(os.environ.get("QUORATE_SPECS", "12"))
+    for seed in range(tried):
+        try:
+            made = instance([sharing_body(random.Random(seed).randrange)])
+        except SpecErrors:
+            continue
+        assert first_steps(made.evaluator()) == first_steps(made.reference()), seed
+        followed += 1
+    assert followed >= tried // 4
 
 
 TIES = [
