@@ -13,11 +13,12 @@ from operator import eq
 
 from ..language.instance import Instance
 from ..language.ir.nodes import Property, PropertyKind, Refinement, TrapKind
+from ..language.ir.room import LimitError
 from ..language.ir.traps import ASSERTIONS
 from ..language.labels import Label, Transition, Trap, Trapped
 from ..language.semantics import Semantics
 from ..language.values import State
-from ..traces.shows import valueless
+from ..traces.shows import shows, valueless
 from ..traces.trace import Trace, TraceMeta, TrapStep, stored
 from .errors import InternalDisagreement
 
@@ -117,6 +118,15 @@ class Confirmation:
         if self.holds(item.name, run.states[-2], run.last) is not holds:
             raise self.disagreement(f"{item.name} is {holds} on a step", run.states[-2])
         return self.trace(run, item.name, item.kind.value)
+
+    def shown(self, trace: Trace) -> Trace:
+        """Confirm the claim of a trace. Raises LimitError if the reference cannot decide it."""
+        found = shows(trace, self.reference, self.instance.ir, self.instance.universe)
+        if found.answer is None:
+            raise LimitError(found.reason)
+        if not found.answer:
+            raise self.disagreement(trace.claim, trace.states[-1])
+        return trace
 
     def trap(self, run: Run) -> tuple[Trace, Trap]:
         """Confirm a run that ends in a state where an action traps."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import time
 from collections.abc import Callable
 from dataclasses import replace
@@ -21,33 +22,51 @@ def roomy(name: str) -> Callable[[Engine], Engine]:
     def decorate(engine: Engine) -> Engine:
         @functools.wraps(engine)
         def run(instance: Instance, *args: Any, **options: Any) -> CheckResult:
-            return _answer(name, instance, lambda: engine(instance, *args, **options), options)
+            return _answer(name, instance, functools.partial(engine, instance, *args), options)
 
         return cast(Engine, run)
 
     return decorate
 
 
+def _in_time(
+    check: Callable[..., CheckResult], options: dict[str, Any], seconds: float, spent: float
+) -> CheckResult:
+    """Run a check in the rest of a time limit. Its result names the whole limit."""
+    from ..language.counting import counted
+
+    left = max(seconds - spent, 0.01)
+    shorter: dict[str, Any] = {"time_limit": left}
+    if "budget" in options:
+        shorter = {"budget": replace(options["budget"], **shorter)}
+    result = check(**options | shorter)
+    reason = result.reason.replace(counted(left, "second"), counted(seconds, "second"))
+    return replace(result, reason=reason)
+
+
 def _answer(
-    name: str, instance: Instance, check: Callable[[], CheckResult], options: dict[str, Any]
+    name: str, instance: Instance, check: Callable[..., CheckResult], options: dict[str, Any]
 ) -> CheckResult:
     # Processes that only compile import the explorer's package, and need none of these.
     from ..language.growing import with_room
-    from ..language.ir.room import RoomLimitError
+    from ..language.ir.room import LimitError
     from .memory import peak_memory
     from .result import CheckResult, PropertyVerdict, Verdict
 
     def confirmed() -> CheckResult:
-        result = check()
+        if next(attempts) and seconds:
+            result = _in_time(check, options, seconds, time.perf_counter() - begun)
+        else:
+            result = check(**options)
         if any(one.kind == "bounds" and one.trace is None for one in result.violations):
             instance.evaluator().initial_states()  # no trace has shown that the trap is real
         return result
 
-    begun = time.perf_counter()
+    begun, attempts = time.perf_counter(), itertools.count()
     seconds = getattr(options.get("budget"), "time_limit", options.get("time_limit"))
     try:
         return with_room(instance, confirmed, seconds)
-    except RoomLimitError as limit:
+    except LimitError as limit:
         if isinstance(so_far := limit.so_far, CheckResult) and so_far.engine == name:
             return so_far if so_far.violations else replace(so_far, reason=str(limit))
         asked = options.get("properties")

@@ -15,7 +15,7 @@ from typing import NoReturn, ParamSpec
 from ..checkers.errors import SpecProblem
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
-from ..language.ir.room import OutOfRoom, RoomLimitError
+from ..language.ir.room import LimitError, OutOfRoom
 from ..language.plain import plain
 from .doing import begin, end, seen
 from .interrupts import answered, began, ours, release
@@ -167,7 +167,7 @@ def outcome(command: Callable[[], Status]) -> Status:
     except KeyboardInterrupt:
         say("interrupted: inconclusive")
         return Status.INCONCLUSIVE
-    except (RoomLimitError, OutOfRoom) as limit:
+    except (LimitError, OutOfRoom) as limit:
         say(f"inconclusive: {limit}")
         return Status.INCONCLUSIVE
     except BrokenPipeError:

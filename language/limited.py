@@ -2,6 +2,7 @@
 
 CPython computes `x * x % 7` for any x, and `range(n)` for any n. Engines stop at 64 bits and at
 provisional room. They also have no floats for `2 ** -1`, and resolve no tie by the order of a set.
+They keep a local TypedDict, which is a plain dict to CPython, within the bounds of its fields.
 The evaluator finds these cases here; CPython decides all others.
 """
 
@@ -13,11 +14,12 @@ from typing import TypeVar
 
 from .interpreter import Reference
 from .ir.evaluator import Evaluator
-from .ir.nodes import Apply, Op
+from .ir.nodes import Apply, Op, TrapKind
 from .ir.room import has_built_strings, has_room
 from .ir.traps import LIMITS, may_overflow
 from .ir.walk import find
 from .labels import Label, Transition, Trap, Trapped
+from .mutable import FrozenEntries
 from .semantics import Semantics
 from .values import State
 
@@ -39,7 +41,21 @@ class Limited:
         kinds = {id(one.type): one.type for one in checks}
         limited = any(may_overflow(one.args[0]) or one.label in LIMITS for one in checks)
         limited = limited or any(map(has_built_strings, kinds.values()))
+        limited = limited or bool(self._typed_dicts)
         return self if limited or any(map(has_room, kinds.values())) else self._reference
+
+    @cached_property
+    def _typed_dicts(self) -> tuple[str, ...]:
+        """The prefixes of the subjects of traps in fields of TypedDicts."""
+        records = self._evaluator.universe.records
+        return tuple(f"{name}." for name, cls in records.items() if issubclass(cls, FrozenEntries))
+
+    def _in_typed_dict(self, trap: Trap | None) -> bool:
+        return (
+            trap is not None
+            and trap.kind is TrapKind.BOUND
+            and trap.subject.startswith(self._typed_dicts)
+        )
 
     @property
     def left_out(self) -> int:
@@ -78,14 +94,22 @@ class Limited:
         try:
             ask(self._evaluator)
         except Trapped as trapped:
-            if trapped.trap.subject in LIMITS:
+            if trapped.trap.subject in LIMITS or self._in_typed_dict(trapped.trap):
                 raise
         return ask(self._reference)
 
     def _outcomes(self, ask: Callable[[Semantics], Sequence[Outcome]]) -> Sequence[Outcome]:
         found = ask(self._evaluator)
         limited = any(trap and trap.subject in LIMITS for trap in map(_trap, found))
-        return found if limited else ask(self._reference)
+        if limited:
+            return found
+        own = ask(self._reference)
+        missed = any(map(self._in_typed_dict, map(_trap, found))) and _traps(own) < _traps(found)
+        return found if missed else own
+
+
+def _traps(outcomes: Sequence[Outcome]) -> int:
+    return sum(_trap(one) is not None for one in outcomes)
 
 
 def _trap(outcome: Transition | State | Trap) -> Trap | None:

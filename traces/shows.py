@@ -9,6 +9,7 @@ from functools import partial
 
 from ..language.ir.evaluator import Evaluator
 from ..language.ir.nodes import Property, Refinement, SpecIR, TrapKind
+from ..language.ir.traps import is_limit
 from ..language.ir.walk import state_read
 from ..language.labels import Trap, Trapped
 from ..language.semantics import Semantics
@@ -200,6 +201,8 @@ def _refinement(subject: _Subject) -> Shown:
     refinement = next(one for one in subject.ir.refinements if one.name == name)
     before = states[-2] if len(states) > 1 else None
     fit = fits(refinement, subject.semantics, subject.universe, before, states[-1])
+    if isinstance(fit, Trap):
+        return Shown(None, f"{name} cannot be decided: in the abstract spec, {fit.message}")
     if before is None:
         return Shown(not fit, f"the first state is {'' if fit else 'not '}initial in {name}")
     return Shown(not fit, f"the last step is {'a' if fit else 'no'} step of {name}")
@@ -211,17 +214,22 @@ def fits(
     universe: Universe,
     before: State | None,
     after: State,
-) -> bool:
+) -> bool | Trap:
     """Return True if a step maps to an abstract step or a stutter.
 
     Without `before`, check for an abstract initial state. Raises `Trapped` if the mapping traps.
+    A `Trap` is the limit that kept the abstract spec from showing all its steps.
     """
     target = Evaluator(refinement.abstract, universe)
     image = semantics.abstract(refinement.name, after)
     if before is None:
-        return image in target.initial_states()
-    start = semantics.abstract(refinement.name, before)
-    return start == image or any(one.target == image for one in target.successors(start))
+        ends = target.initial_states()
+    elif (start := semantics.abstract(refinement.name, before)) == image:
+        return True
+    else:
+        ends = [one.target for one in target.successors(start)]
+    limits = (end for end in ends if isinstance(end, Trap) and is_limit(end))
+    return image in ends or next(limits, False)
 
 
 def _always_possible(subject: _Subject) -> Shown:

@@ -38,7 +38,8 @@ def truths(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -
         for index, state in enumerate(states):
             before = states[index - 1] if index else None
             try:
-                values.append(fits(refinement, semantics, universe, before, state))
+                fit = fits(refinement, semantics, universe, before, state)
+                values.append(fit if isinstance(fit, bool) else None)
             except Trapped:
                 values.append(None)
         found.append(Truth(refinement.name, "refinement", tuple(values)))

@@ -32,6 +32,7 @@ from ..result import (
     Verdict,
     Violation,
 )
+from ..strings import untried_strings
 from .compiled import Compiled, names_of
 from .evidence import Witness
 from .lowering.context import NO_ROOM
@@ -443,6 +444,7 @@ class Check:
         for beyond, steps in self._left_out.items():
             told = counted(steps, "step was left out", "steps were left out")
             notes.append(f"{beyond}: {told}")
+        notes += untried_strings(self.compiled.instance)
         notes.append("liveness: that something happens in the end")
         return tuple(notes)
 

@@ -52,7 +52,7 @@ class Witness:
                 return False
             return all(step.target != second for step in abstract.successors(first))
 
-        return self._last_step(path, after, broken, name, "refinement")
+        return self._confirmed.shown(self._last_step(path, after, broken, name, "refinement"))
 
     def start(self, state: Words, name: str) -> Trace:
         """An initial state that is no initial state of the abstract spec."""
@@ -60,7 +60,7 @@ class Witness:
         run = self._follow([state])
         if confirmed.reference.abstract(name, run.last) in self._abstract(name).initial_states():
             raise confirmed.disagreement(f"{name} is violated at the start", run.last)
-        return confirmed.trace(run, name, "refinement")
+        return confirmed.shown(confirmed.trace(run, name, "refinement"))
 
     def deadlock(self, path: Sequence[Words]) -> Trace:
         """A run to a state without a step."""

@@ -13,7 +13,6 @@ from ...language.values import State
 from ...traces.adapter import AnyAdapter
 from ...traces.compared import Compared, unshown_lines
 from ...traces.replay import ReplayResult, follow
-from ...traces.shows import shows
 from ...traces.trace import Outcome
 from ..assertions import failure
 from ..confirmation import Confirmation, Run
@@ -78,11 +77,7 @@ class Findings:
             return failure(self._confirmed.trap(run)[0])
         if finding.name == BOUNDS:
             return failure(self._confirmed.property_trap(run)[0])
-        trace = self._confirmed.trace(run, finding.name, finding.kind)
-        instance = self._instance
-        shown = shows(trace, self._confirmed.reference, instance.ir, instance.universe)
-        if shown.answer is not True:
-            raise self._confirmed.disagreement(trace.claim, run.last)
+        trace = self._confirmed.shown(self._confirmed.trace(run, finding.name, finding.kind))
         return Violation(finding.name, finding.kind, trace, trace.claim)
 
     def followed(self, walk: Walk) -> ReplayResult:

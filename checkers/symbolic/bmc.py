@@ -33,6 +33,7 @@ from ..result import (
     Violation,
 )
 from ..room import roomy
+from ..strings import untried_strings
 from . import bits
 from .bits import Bit
 from .interrupts import held
@@ -400,5 +401,6 @@ class _Search:
 
     def _not_checked(self) -> Iterator[str]:
         yield from self.selection.not_checked("what one run cannot show")
+        yield from untried_strings(self.instance)
         if self.instance.ir.constraint is not None:
             yield BEYOND_CONSTRAINT

@@ -28,6 +28,7 @@ from ..result import (
     Violation,
 )
 from ..room import roomy
+from ..strings import untried_strings
 from . import bits, bmc
 from .conjuncts import Conjunct, conjuncts
 from .interrupts import held
@@ -228,6 +229,7 @@ class _Proof:
 
     def _not_checked(self) -> Iterator[str]:
         yield from self.selection.not_checked("properties other than invariants")
+        yield from untried_strings(self.instance)
         if self.instance.ir.constraint is not None:
             yield BEYOND_CONSTRAINT
         if self.open_bounds:

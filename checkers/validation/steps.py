@@ -22,6 +22,7 @@ from ...language.ir.nodes import (
     SpecIR,
     Stmt,
 )
+from ...language.ir.traps import is_limit
 from ...language.ir.walk import rewritten
 from ...language.labels import Label, Transition, Trap, Trapped
 from ...language.values import State, Universe, Value
@@ -39,6 +40,7 @@ class Steps:
         self.ir = ir
         self.universe = universe
         self.actions = {action.name: action for action in ir.actions}
+        self.limit = ""  # why a step that CPython may complete was given up
         self._functions: dict[str, Step] = {}
         self._plain: dict[int, tuple[Value, Value]] = {}
 
@@ -77,7 +79,11 @@ class Steps:
     ) -> Iterator[tuple[Way, State | Trap]]:
         """The outcomes of an action, each with a record of its choices and stores."""
         function = self._function(action)
-        return _ways(lambda way: function(state, way, *binding))
+        return _ways(lambda way: function(state, way, *binding), self._note)
+
+    def _note(self, trap: Trap) -> None:
+        if is_limit(trap):
+            self.limit = trap.message
 
     def _function(self, name: str) -> Step:
         if name not in self._functions:
@@ -126,7 +132,9 @@ class _NothingToChooseError(Exception):
     """A choice of nothing: a guard that is false."""
 
 
-def _ways(run: Callable[[Way], State | None]) -> Iterator[tuple[Way, State | Trap]]:
+def _ways(
+    run: Callable[[Way], State | None], note: Callable[[Trap], None]
+) -> Iterator[tuple[Way, State | Trap]]:
     """Run once for each sequence of choices; ways that a guard ends give nothing."""
     wanted: list[int] | None = []
     while wanted is not None:
@@ -136,6 +144,7 @@ def _ways(run: Callable[[Way], State | None]) -> Iterator[tuple[Way, State | Tra
             if target is not None:
                 yield way, target
         except Trapped as trapped:
+            note(trapped.trap)
             yield way, trapped.trap
         except _NothingToChooseError:
             pass

@@ -101,6 +101,8 @@ def validate(
     here = search.ways[-1]
     if limit:
         stuck = next((event for event, _ in runs.next(here.cut)), None)
+    elif stuck is not None:
+        limit = search.steps.limit  # the step that was given up may be the one that the log needs
     states = search.possible or here.states
     return Validation(
         Verdict.INCONCLUSIVE if limit else Verdict.VALID if stuck is None else Verdict.INVALID,

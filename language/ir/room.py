@@ -93,7 +93,13 @@ class OutOfRoom(BaseException):
         return f"{self.subject or 'a collection'} grows to {self.needed:,} elements"
 
 
-class RoomLimitError(Exception):
+class LimitError(Exception):
+    """A limit of the engines leaves the answer inconclusive."""
+
+    so_far: object = None
+
+
+class RoomLimitError(LimitError):
     """More room is needed than can be given: the answer is inconclusive."""
 
     def __init__(self, short: OutOfRoom, why: str = "") -> None:

@@ -62,6 +62,11 @@ LIMITS = (OVERFLOW, NEGATIVE, *(TIE + word for word in (*_TIES, "min", "max")))
 """The subjects of the traps that the reference leaves to the evaluator."""
 
 
+def is_limit(trap: Trap) -> bool:
+    """True if the engines give up on a step that CPython may complete."""
+    return trap.kind is TrapKind.LIMIT or trap.subject in LIMITS
+
+
 def may_overflow(expr: Expr) -> bool:
     """True if the exact result of an operation may be beyond `INT`."""
     return isinstance(expr.type, IntType) and not is_subtype(expr.type, INT)

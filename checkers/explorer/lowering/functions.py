@@ -31,8 +31,9 @@ from ....language.ir.nodes import (
     Require,
     SpecIR,
     Stmt,
+    TrapKind,
 )
-from ....language.ir.room import is_open
+from ....language.ir.room import MOST_STEPPED, is_open
 from ....language.ir.types import (
     BOOL,
     INT,
@@ -44,6 +45,7 @@ from ....language.ir.types import (
     cardinality,
 )
 from ....language.ir.walk import has_choice, locals_read, state_written
+from ....language.labels import Trap
 from ..control import LEAVE_OUT
 from ..layout import DENSE_LIMIT, Bits, LayoutError, StateLayout, layout_of
 from . import collections, shapes
@@ -52,12 +54,12 @@ from .context import Context, TrapTable, state_places
 from .expressions import (
     adapted,
     condition,
-    each_element,
     each_of_type,
     jump_if,
     lower,
     lower_as,
     narrowed,
+    word_of,
 )
 from .fusion import fused
 from .masks import Tables
@@ -407,10 +409,19 @@ class _Bindings:
         if source is None:
             each_of_type(self.cx, parameter.type, bound)
         elif isinstance(source, Apply) and source.op is Op.RANGE and source.type == SetType(INT):
-            each_element(self.cx, source, bound)
+            self._numbers(parameter, source, bound)
         else:
             self._members(parameter, source, unbound, bound)
         fn.jump(following)
+
+    def _numbers(self, parameter: Parameter, source: Apply, bound: Callable[[Value], None]) -> None:
+        """Run through a range, or trap if it is huge: nothing interrupts the steps of one state."""
+        cx, fn = self.cx, self.cx.fn
+        first, last = (word_of(cx, end) for end in source.args)
+        many = fn.compare("ugt", fn.sub(last, first), MOST_STEPPED)
+        trap = Trap(TrapKind.BOUND, parameter.name, f"{parameter.name} has too many values to try")
+        fn.when(fn.both(fn.compare("slt", first, last), many), cx.refuse_with(trap))
+        fn.count(first, last, lambda number, _: bound(Value(layout_of(INT), number)))
 
     def _ready(self, unbound: set[str]) -> list[Require]:
         """Take out the guards that can be evaluated when only these parameters are not bound."""

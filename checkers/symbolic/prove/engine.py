@@ -30,6 +30,7 @@ from ...result import (
     Verdict,
     Violation,
 )
+from ...strings import untried_strings
 from ..conjuncts import conjuncts, place_of
 from ..interrupts import held
 from ..queries import Answer, Clock, OutOfTime
@@ -293,6 +294,7 @@ class _Proof:
             not_checked=(
                 "deadlock",
                 *bounds(self.instance.ir),
+                *untried_strings(self.instance),
                 "liveness: that something happens in the end",
                 "that values stay in their bounds, and expressions are defined, in other sizes",
             ),
