@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import fields, is_dataclass, replace
 from typing import Any
 
+from ..language.frozen_dicts import FrozenDict
 from ..language.values import FrozenBag, Node, Value
 from .adapter import IGNORE, AnyOf
 
@@ -40,9 +41,12 @@ def seen(value: Value) -> Any:
     """A projected value to be judged, with `UNSEEN` where a sentinel stands.
 
     Maps of nodes become lists, by the index of the node; other maps, dicts; sequences may be lists.
+    The dicts of a spec keep their class.
     """
     if value is IGNORE or isinstance(value, AnyOf):
         return UNSEEN
+    if isinstance(value, FrozenDict):
+        return value.of({key: seen(one) for key, one in value.items()})
     if isinstance(value, Mapping) and not isinstance(value, FrozenBag):
         first = next(iter(value), None)
         if isinstance(first, Node):

@@ -10,32 +10,33 @@ from __future__ import annotations
 from ...language.domains import values_of
 from ...language.ir.nodes import (
     Apply,
-    Bind,
     Binder,
     Comprehension,
-    Do,
     Expr,
     Fold,
+    For,
     Local,
     Op,
+    Stmt,
     Var,
 )
 from ...language.ir.python import PythonWriter
 from ...language.ir.types import (
+    BagType,
     DictType,
     IntType,
     MapType,
     NodeType,
+    OptionType,
     RecordType,
+    SeqType,
     SetType,
     Type,
 )
 from ...language.ir.walk import find, locals_read, types_of
-from ...language.values import Universe
+from ...language.values import Universe, Value
 from ...traces.unseen import known
 from .sequences import Agreements, Kept, same
-
-_STATEMENTS = "it has a loop or a branch of statements"
 
 
 class NotPython(Exception):
@@ -52,7 +53,7 @@ class PredicateWriter(PythonWriter):
     def __init__(self, universe: Universe, *, steps: bool) -> None:
         super().__init__(universe)
         self._steps = steps
-        self.constants |= {"known": known, "same": same}
+        self.constants |= {"known": known, "same": same, "slots": _slots}
         self.nodes: dict[str, str] = {}
         """The constants that hold the nodes of a sort, with the sort's name."""
         self.agreements: dict[str, Agreements] = {}
@@ -75,6 +76,9 @@ class PredicateWriter(PythonWriter):
         kind = expr.type.element
         if any(isinstance(inner, IntType) for inner in types_of(kind)):
             raise NotPython("it runs over all values of a type with integers")
+        return self._values(kind)
+
+    def _values(self, kind: Type) -> str:
         name = self.constant(tuple(values_of(kind, self.universe)))
         if isinstance(kind, NodeType):
             self.nodes[name] = kind.sort.name
@@ -85,12 +89,26 @@ class PredicateWriter(PythonWriter):
         return f"list({text}.values())" if _of_nodes(kind) else text
 
     def in_order(self, source: Expr) -> str:
-        """Refuse: observed collections have no canonical order."""
-        raise NotPython(_STATEMENTS)
+        """Iterate over a sequence, or over a set in the canonical order."""
+        if isinstance(source.type, BagType):
+            raise NotPython("it has a loop over a bag")
+        text = self.expr(source)
+        return f"sorted({text}, key=order_key)" if isinstance(source.type, SetType) else text
+
+    def stmt(self, stmt: Stmt) -> None:
+        """Translate a binding, a branch or a loop."""
+        if isinstance(stmt, For) and _is_over_keys(stmt.binder, stmt):
+            binder = stmt.binder
+            with self.loop(binder, self._values(binder.type), self.local(binder.name)):
+                self.block(stmt.body)
+        else:
+            super().stmt(stmt)
 
     def iterated(self, binder: Binder, scope: object) -> str:
         """Iterate over a source; for all integers, over the keys of a map that they index."""
         match binder:
+            case _ if _is_over_keys(binder, scope):
+                return self._values(binder.type)
             case Binder(name, IntType(), Apply(op=Op.DOMAIN)):
                 for one in find(scope, Apply):
                     match one:
@@ -102,15 +120,13 @@ class PredicateWriter(PythonWriter):
     def expr(self, expr: Expr) -> str:
         """Translate an expression, with shortcuts for the usual invariants of logs."""
         match expr:
-            case _ if isinstance(expr.type, DictType):
-                raise NotPython("it uses a dict, where a Map is needed")
+            case Apply(_, Op.GET, (Apply(args=(whole,)) as held, key)) if _is_slots(held):
+                return f"slots({self.expr(whole)}, {self._keys(held.type)})[{self.expr(key)}]"
             case Apply(_, Op.LE, (least, Apply(_, Op.MIN, several))):  # cheaper than min()
                 tests = tuple(Apply(expr.type, Op.LE, (least, one)) for one in several)
                 return self.expr(Apply(expr.type, Op.AND, tests))
             case Comprehension() if text := self.comparison(expr):
                 return text
-            case Do(_, body) if not all(isinstance(stmt, Bind) for stmt in body):
-                raise NotPython(_STATEMENTS)
         return super().expr(expr)
 
     def operator(self, expr: Apply, args: list[str]) -> str:
@@ -124,13 +140,31 @@ class PredicateWriter(PythonWriter):
                 args = [args[0], f"{args[1]}.index"]
             case Op.AT:
                 return f"{args[0]}[{args[1]}]"
-            case Op.CONCAT:
-                return f"({args[0]} + {args[1]})"
+            case Op.EQ if isinstance(expr.args[0].type, SeqType):  # One may be a list.
+                args = [f"tuple({arg})" for arg in args]
+            case Op.FIELD if _is_slots(expr):
+                return self.collected(f"slots({args[0]}, {self._keys(expr.type)})", expr.type)
+            case Op.WITH if _of_nodes(expr.type):
+                old, at = self.held(args[0]), self.held(f"{args[1]}.index")
+                return f"[*{old}[:{at}], {args[2]}, *{old}[{at} + 1 :]]"
+            case Op.WITH:
+                return f"{{**{args[0]}, {args[1]}: {args[2]}}}"
+            case Op.RECORD if isinstance(expr.type, DictType) and _of_nodes(expr.args[0].type):
+                slots = f"dict(zip({self._keys(expr.args[0].type)}, {args[0]}))"
+                return f"{self._class(expr.type.name)}({slots})"
+            case Op.EACH if isinstance(expr.args[0].type, OptionType):  # the slots of `{}`
+                return self.collected(
+                    f"dict.fromkeys({self._keys(expr.type)}, {args[0]})", expr.type
+                )
             case Op.RECORD if isinstance(expr.type, RecordType):
                 return f"{self._class(expr.type.name)}({', '.join(args)})"
-            case Op.EACH | Op.WITH | Op.BAG | Op.COERCE:
+            case Op.EACH | Op.BAG | Op.COERCE:
                 raise NotPython(f"it uses {expr.op.value}")
         return super().operator(expr, args)
+
+    def _keys(self, kind: Type) -> str:
+        assert isinstance(kind, MapType)
+        return self._values(kind.key)
 
     def _size(self, expr: Expr) -> str:
         if isinstance(expr, Apply) and expr.op is Op.DOMAIN:
@@ -175,6 +209,31 @@ class PredicateWriter(PythonWriter):
                     far = f"far_{name}[{pair[0]}][{pair[1]}] >= (upto := {last})"
                     return f"({far} or agree_{name}({', '.join(pair)}, upto))"
         return f"same({self.expr(left)}, {self.expr(right)}, {first}, {last})"
+
+
+def _is_slots(expr: Expr) -> bool:
+    """True for the map that encodes a dict with few possible keys."""
+    match expr:
+        case Apply(MapType(), Op.FIELD, (whole,)):
+            return isinstance(whole.type, DictType)
+    return False
+
+
+def _is_over_keys(binder: Binder, scope: object) -> bool:
+    """True if a binder runs over the possible keys of a dict."""
+    own = Local(binder.type, binder.name)
+    reads = (one.args for one in find(scope, Apply) if one.op is Op.GET)
+    total = isinstance(binder.source, Apply) and binder.source.op is Op.DOMAIN
+    return total and any(_is_slots(whole) and key == own for whole, key in reads)
+
+
+def _slots(whole: Value, keys: tuple[Value, ...]) -> dict[Value, Value]:
+    """The slot of each possible key. Raises ValueError if the dict has another key."""
+    found = dict.fromkeys(keys)
+    found.update(whole.held.items())
+    if len(found) > len(keys):
+        raise ValueError("a key of a dict is beyond its declared bound")
+    return found
 
 
 def _of_nodes(kind: Type) -> bool:

@@ -140,7 +140,9 @@ class Translation:
         found = {}
         for variable, shape in self.shape.variables.items():
             match shape.type:
-                case SetType(NodeType(sort)) | MapType(NodeType(sort)):
+                case (
+                    SetType(NodeType(sort)) | MapType(NodeType(sort)) | DictType(key=NodeType(sort))
+                ):
                     found[variable] = self.names(sort.name)
         return found
 

@@ -12,7 +12,7 @@ from ...language.ir.types import BoolType, IntType, MapType, NodeType, Type
 from ...language.values import Universe, Value
 from ...traces.adapter import IGNORE
 from ...traces.raised import told
-from ...traces.unseen import UNSEEN, seen
+from ...traces.unseen import UNSEEN, UnseenError, seen
 from ..sessions import Translation, Written
 from ..sessions.taking import is_fixed
 from .hosted import Hosted
@@ -230,4 +230,7 @@ def _differ(new: Any, old: Any) -> bool:
         return new is not old
     if isinstance(new, tuple) and isinstance(old, list):
         return list(new) != old
-    return bool(new != old)
+    try:
+        return bool(new != old)
+    except UnseenError:  # An entry is hidden in only one of them.
+        return True
