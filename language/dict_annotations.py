@@ -75,6 +75,9 @@ def family_of(value: object) -> tuple[str, Any]:
     if default != again:
         message = "the default of this defaultdict differs from call to call"
         raise resolving.AnnotationError(message, "write `d.setdefault(key, value)` on a dict")
+    if default is again and isinstance(default, list | set | dict):
+        message = "all keys of this defaultdict would share one object"
+        raise resolving.AnnotationError(message, "make it anew: `defaultdict(lambda: [...])`")
     return "defaultdict", default
 
 

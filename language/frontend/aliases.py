@@ -49,6 +49,7 @@ Facts = frozenset[str]
 LOCAL, SAME, LINK = "$", "^", "@"
 UNKNOWN = "$?"  # a root that never changes: a constant, or another element of the same list
 FROZEN, STORED, DEQUE = "!frozen", "!stored", "!deque"
+VIEW = "!view"  # the keys, values or items of a dict among its roots
 CHANGEABLE = "!changeable"  # it is not known to be a tuple or a frozenset
 ITEM, GROWS, RESIZES = "[]", "+", "*"
 """Steps in the position of a change: a subscript, an append, any other method."""
@@ -97,6 +98,12 @@ def roots_in(facts: Facts) -> Facts:
 def as_element(facts: Facts) -> Facts:
     """The facts that a collection gets from one of its elements."""
     return roots_in(facts) | ({UNKNOWN} if FROZEN in facts else _NONE)
+
+
+def repeated(unit: Unit, element: Expr) -> Facts:
+    """The facts that a comprehension gets from its element, which may be one object each time."""
+    roots = as_element(facts_of(unit, element))
+    return roots and roots | {UNKNOWN}
 
 
 def elements_of(unit: Unit, collection: Expr) -> Facts:
@@ -181,7 +188,7 @@ def facts_of(unit: Unit, expr: Expr) -> Facts:
         case Do():
             return without(facts_of(unit, expr.result), locals_bound(expr.body))
         case Comprehension():
-            return as_element(facts_of(unit, expr.body))
+            return repeated(unit, expr.body)
         case Apply():
             return _of_operator(unit, expr)
     return _NONE
@@ -376,6 +383,7 @@ def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
     """Record the aliases of a local that iterates over a collection."""
     note_rebound(unit, local)
     if holds_live(kind):
+        ordering.note_element(unit, local, source)
         frozen = not isinstance(source.type, SeqType) or is_immutable(kind)
         stored = path_of(unit, source) and not variables_shared(unit, source) - state_read(source)
         inert = not may_be_live(kind) and (stored or not isinstance(source.type, SeqType))
@@ -386,10 +394,13 @@ def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
 
 def note_taken(unit: Unit, taken: Local, source: Expr) -> None:
     """Record that a local has an element which was removed from a list."""
+    from . import sharing
+
     path = path_of(unit, source)
     if path is not None and taken.name in unit.aliases:
         others = roots_in(facts_of(unit, path)) - {at[0] for at in positions(path)}
         unit.aliases[taken.name] = _declared(taken.type).union(others, [LINK], others and [SAME])
+        sharing.note_taken(unit, taken.name, taken.type, positions(path))
 
 
 def note_stored(unit: Unit, value: Expr) -> None:

@@ -377,7 +377,8 @@ def _sequence(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     if not node.args:
         return _empty(body, node, expected if isinstance(expected, SeqType) else BLANK_LIST)
     made = streams.listed(body, arguments(body, node, 1)[0])
-    return aliases.marked(body, made, node, frozenset({aliases.UNKNOWN}))  # It freezes elements.
+    facts = frozenset({aliases.UNKNOWN, ordering.CONVERTED})  # It freezes elements.
+    return aliases.marked(body, made, node, facts)
 
 
 def _nothing(body: Body, node: ast.Call, expected: Type | None) -> Expr:

@@ -98,6 +98,7 @@ def change(body: Body, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], Exp
     if name in _OF_DEQUES and not _is_deque(body, old, state):
         advice = "make it a `deque`, or write `pop(0)` and `insert(0, x)`"
         body.fail(Code.CALL, f"a list has no method {name!r}", node, advice)
+    _refuse_misuse(body, node, name, old)
     if state and _is_mutate(body, node, name, old) and (name.startswith("pop") or not valued):
         body.unit.names = names
         return None
@@ -112,6 +113,19 @@ def change(body: Body, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], Exp
     if result is not None and aliases.is_new(body.unit, old):
         return block.out, result
     return [*block.out, *edits.store(body, target, new, node, gains)], result
+
+
+def _refuse_misuse(body: Body, node: ast.Call, name: str, old: Expr) -> None:
+    text = ast.unparse(getattr(node.func, "value", node))
+    if getattr(old.type, "spelled", "") == "deque" and (
+        name == "sort" or (name == "pop" and node.args)
+    ):
+        advice = f"make it a `list`, or take the first element with `{text}.popleft()`"
+        body.fail(Code.CALL, "a deque has neither sort() nor pop(index)", node, advice)
+    keys = (part for one in node.keywords if one.arg == "key" for part in ast.walk(one.value))
+    if any(isinstance(part, ast.expr) and ast.unparse(part) == text for part in keys):
+        advice = f"write `{text} = sorted({text}, key=...)`"
+        body.fail(Code.ALIAS, "the key reads the list, which is empty during sort()", node, advice)
 
 
 def _is_deque(body: Body, items: Expr, state: bool) -> bool:
@@ -206,6 +220,9 @@ def _changed_set(block: lowering.Block, old: Expr, name: str, node: ast.Call) ->
     if name == "clear":
         return Apply(old.type, Op.SET, span=block.span)
     if name.endswith("update"):
+        for given in node.args:
+            if streams.is_lazy(body, given) and ordering.is_loose(body.unit, old):
+                streams.require_apart(body, given, comprehensions.as_set(body, given), old)
         return _combined(block, old, name.removesuffix("_update"), node)
     aliases.require_hashable(body, node.args[0])
     one = item(body, node.args[0], _hint(old))

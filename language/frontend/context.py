@@ -109,10 +109,13 @@ class Unit:
         self.marks: dict[int, tuple[Expr, frozenset[str]]] = {}
         self.writing: tuple[str, ...] = ()  # the position that the statement at hand changes
         self.changes: list[tuple[tuple[str, ...], tuple[Span, ...]]] = []  # all, with their sites
+        self.gains: frozenset[str] | None = None  # the facts of what that statement puts in
+        self.copies: dict[tuple[tuple[Span, ...], frozenset[str], int], str] = {}  # `sharing.py`
         self.outside = 0  # the number of names that were taken before the innermost `Do`
         self.unfilled: dict[str, list[object]] = {}  # locals that were only given `[]` or `set()`
         self.orders: dict[int, tuple[Span, type, frozenset[str]]] = {}  # see `ordering.py`
         self.loose_loops: dict[tuple[Span | None, str], tuple[ast.expr, Span]] = {}  # their sources
+        self.nesting: set[str] = set()  # the locals with loose sets inside
         self.loosened = False  # there is a loose list
         self.translated: dict[ast.expr, Expr] = {}  # kept from then on
         self.dead = 0  # within how many branches that these parameters rule out

@@ -8,7 +8,19 @@ from ..diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Expr, Stmt
 from ..ir.types import DictType, MapType
-from . import aliases, counters, dict_making, eager, edits, iteration, lowering, statements
+from . import (
+    aliases,
+    counters,
+    dict_making,
+    eager,
+    edits,
+    iteration,
+    links,
+    lowering,
+    sharing,
+    statements,
+    streams,
+)
 from .context import Body
 from .dict_reads import VIEWS, as_dict, is_blank, key_for, of_family, written
 from .effects import effects_of, position_of
@@ -126,13 +138,15 @@ def _update(body: Body, whole: Expr, receiver: ast.expr, name: str, node: ast.Ca
     out = eager.evaluated(body, [expression(body, receiver)])
     if is_blank(other.type):
         return out
+    for given in node.args:
+        streams.require_apart(body, given, other, whole)
     local = bind_local(body, "other", other, out, node)
     if edits.in_state(body, receiver):  # The state takes copies.
         body.unit.aliases[local.name] = frozenset()
     template = f"for _key, _value in O.items(): D[_key] {sign}= _value"
-    return [
-        *out,
-        *statements.block(
-            body, [written(template, node, D=receiver, O=lowering.named(body, local, node))], None
-        )[0],
-    ]
+    loop = written(template, node, D=receiver, O=lowering.named(body, local, node))
+    out += statements.block(body, [loop], None)[0]
+    if edits.in_state(body, receiver):
+        at = (*links.position(body, receiver), aliases.RESIZES)
+        sharing.note_store(body, at, whole.type, other, node)
+    return out

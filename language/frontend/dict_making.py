@@ -131,7 +131,7 @@ def gathered(
     if value is None:
         count = dicts.item(result, key, "", span)
         value = construct.arithmetic(Op.ADD, [count, construct.integer(1)], span)
-    gains = aliases.as_element(aliases.facts_of(body.unit, value))
+    gains = aliases.repeated(body.unit, value)
     body.unit.aliases[result.name] = aliases.elements_of(body.unit, start) | gains
     value = expressions.coerce(body, value, kind.value, node)
     step: Stmt = Bind(result.name, kind, dicts.stored(result, key, value, span), span)

@@ -13,8 +13,9 @@ from ..ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.room import parts
 from ..ir.types import BOOL, DictType, MapType, OptionType, Type, is_subtype
 from . import construct, eager, expressions, inlining
-from .aliases import FROZEN, facts_of
+from .aliases import FROZEN, SAME, VIEW, facts_of, marked, roots_in
 from .context import Body
+from .scopes import parents_in
 from .typing_rules import describe, join
 
 VIEWS = ("keys", "values", "items")
@@ -138,7 +139,7 @@ def method(body: Body, whole: Expr, node: ast.Call) -> Expr:
         case "get", 1 | 2, []:
             return _get(body, whole, node)
         case "keys", 0, []:
-            return keys_of(body, whole)
+            return _view(body, whole, keys_of(body, whole), node)
         case "copy", 0, []:
             return dicts.copy(as_dict(body, whole, node))
         case "values", 0, []:
@@ -161,7 +162,27 @@ def method(body: Body, whole: Expr, node: ast.Call) -> Expr:
             advice = "it has get(k), get(k, default), keys(), values(), items() and copy()"
             message = f"{describe(whole.type)} has no such method {name!r} with a value"
             body.fail(Code.CALL, message, node, advice)
-    return expressions.expression(body, written(template, node, D=receiver))
+    made = expressions.expression(body, written(template, node, D=receiver))
+    return _view(body, whole, made, node) if name in VIEWS else made
+
+
+def _view(body: Body, whole: Expr, made: Expr, node: ast.Call) -> Expr:
+    """A view that may get a name shares with its dict, so a change makes that name stale."""
+    parent = parents_in(body.node).get(node)
+    kept = isinstance(
+        parent,
+        ast.Return
+        | ast.Assign
+        | ast.AnnAssign
+        | ast.NamedExpr
+        | ast.Tuple
+        | ast.IfExp
+        | ast.keyword,
+    )
+    passed = isinstance(parent, ast.Call) and inlining.helper_of(body, parent.func)
+    if not (isinstance(whole.type, DictType) and (kept or passed)):
+        return made
+    return marked(body, made, node, roots_in(facts_of(body.unit, whole)) | {SAME, FROZEN, VIEW})
 
 
 def top_count(body: Body, node: ast.Subscript) -> Expr | None:

@@ -26,6 +26,7 @@ from . import (
     operators,
     ordering,
     sequencing,
+    sharing,
     slices,
     statements,
     tables,
@@ -293,7 +294,11 @@ def store(
     """
     unit = body.unit
     if in_state(body, target):
-        return statements.store_in_state(body, target, value, node)
+        unit.gains = aliases.elements_of(unit, value) if gains is None else gains
+        try:
+            return statements.store_in_state(body, target, value, node)
+        finally:
+            unit.gains = None
     root = links.root_of(target)
     if not isinstance(root, ast.Name) or not isinstance(body.names.get(root.id), Expr):
         expressions.expression(body, root)
@@ -324,6 +329,7 @@ def _rebound(
         unit.endless = True
     unit.changes.append((at, (*body.site, block.span)))
     aliases.note_change(unit, at, block.span)
+    sharing.check_change(body, at, block.node)
     kept, before = dict(unit.aliases), unit.aliases.get(local.name, frozenset())
     made = statements._bind(body, local.name, value, block.node)
     if unit.flow is not None:  # The change may be one of two, under a test.

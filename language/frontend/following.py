@@ -43,7 +43,9 @@ def passes(body: Body, loop: ast.For, most: int, names: Mapping[str, Meaning]) -
     done = 0
     outer = set(unit.names)  # locals of the loop itself are bound anew in each pass
     entry = _carried(body, names, outer)
-    while done < 2 or (done < most and unit.flow != before):
+    shared: object = None
+    while done < 2 or (done < most and (unit.flow != before or _shared(unit, outer) != shared)):
+        shared = _shared(unit, outer) if done else None
         if unit.passes == MOST_PASSES:
             message = f"a local may grow in each of {most:,} rounds, too many to follow"
             advice = "bound it, as in `t = min(t + 1, 99)`, or use sum(...) or len(...)"
@@ -60,9 +62,22 @@ def passes(body: Body, loop: ast.For, most: int, names: Mapping[str, Meaning]) -
             done = STEADY
 
 
+def _shared(unit: Unit, outer: set[str]) -> object:
+    """The roots and orders of outer locals. In `c = b; b = a`, they move one name a pass."""
+    outer = outer.union(unit.copies.values())
+    return {
+        (local, fact)
+        for local, facts in unit.aliases.items()
+        if local.lstrip("~") in outer
+        for fact in facts
+        if fact[0] != "@"
+    }
+
+
 def _carried(body: Body, names: Mapping[str, Meaning], outer: set[str]) -> object:
     """A snapshot of the facts that one pass hands to the next: types, names, shared collections."""
     unit = body.unit
+    outer = outer.union(unit.copies.values())
     aliases = {
         local: shared for local, shared in unit.aliases.items() if local.lstrip("~") in outer
     }

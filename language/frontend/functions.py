@@ -146,7 +146,11 @@ def _sum_from(body: Body, node: ast.Call) -> Expr:
     if isinstance(start.type, SeqType):
         block = lowering.Block(body, node)
         parts = streams.flattened(block, streams.stream(body, found["iterable"]))
-        return block.done(block.joined(start, block.collected(*parts)))
+        made = block.done(block.joined(start, block.collected(*parts)))
+        if aliases.is_new(body.unit, start):
+            return made
+        facts = aliases.facts_of(body.unit, start) | aliases.facts_of(body.unit, made)
+        return aliases.marked(body, made, node, facts)  # The sum of nothing is `start` itself.
     if not isinstance(start.type, IntType):
         start = comprehensions.as_int(body, start, found["start"])
     total = expressions.expression(body, sequencing.edited(node, args=node.args[:1], keywords=[]))

@@ -12,9 +12,9 @@ from collections.abc import Iterator, Sequence
 from types import UnionType
 
 from ..diagnostics import Code
-from ..ir.nodes import Bind, Expr, For, Local
+from ..ir.nodes import Apply, Bind, Do, Expr, For, Local, Op
 from ..ir.room import parts
-from ..ir.types import SeqType, SetType
+from ..ir.types import DictType, SeqType, SetType
 from ..ir.walk import locals_read, state_read, statements_of
 from . import (
     aliases,
@@ -24,10 +24,12 @@ from . import (
     lowering,
     ordering,
     sequencing,
+    sharing,
     statements,
     streams,
 )
 from .context import Body
+from .dict_reads import VIEWS
 from .effects import effects_of
 
 
@@ -46,6 +48,8 @@ def _unfollowed(body: Body, value: Expr) -> Iterator[str]:
     path = aliases.path_of(unit, value) or value
     facts = aliases.facts_of(unit, path)
     facts -= aliases.itself(path.name) if isinstance(path, Local) else frozenset()
+    if aliases.VIEW in facts:
+        yield from aliases.roots_in(facts)
     if not isinstance(value.type, SeqType) or not any(one[0] == aliases.SAME for one in facts):
         return
     known = {at[0] for at in aliases.positions(path)} if aliases.path_of(unit, value) else set()
@@ -53,6 +57,21 @@ def _unfollowed(body: Body, value: Expr) -> Iterator[str]:
         variable = body.shape.variables.get(root)
         if variable is None or any(getattr(one, "spelled", "") for one in parts(variable.type)):
             yield root
+
+
+def _live_paths(body: Body, value: Expr) -> Iterator[Expr]:
+    """The paths that a source may be, as `d.get(k, [])` may be `d[k]`."""
+    if aliases.mark_of(body.unit, value) is not None:
+        return
+    if isinstance(value.type, DictType) and (path := aliases.path_of(body.unit, value)):
+        yield path
+    elif live := _live_path(body, value):
+        yield live
+    elif isinstance(value, Do):
+        yield from _live_paths(body, value.result)
+    elif isinstance(value, Apply) and value.op in (Op.IF, Op.COERCE, Op.NARROW):
+        for arm in value.args:
+            yield from _live_paths(body, arm)
 
 
 def peek(body: Body, node: ast.expr) -> Expr:
@@ -121,8 +140,17 @@ class Watch:
         values = [source]
         if self.indexed or streams.is_lazy(body, node.iter):
             values = list(self._operands(self.indexed or node.iter, source))
-        self.paths = [path for value in values if (path := _live_path(body, value))]
+        elif "dict" in body.shape.resolver.features and body.span(node) not in body.unit.walked:
+            match node.iter:  # a dict that is not written as a path
+                case ast.Call(ast.Attribute(ast.Call() | ast.IfExp() as whole, view)) if (
+                    view in VIEWS
+                ):
+                    values = [peek(body, whole)]
+                case ast.Call() | ast.IfExp() | ast.BoolOp():
+                    values = [peek(body, node.iter)]
+        self.paths = [path for value in values for path in _live_paths(body, value)]
         self.shared = {root for value in values for root in _unfollowed(body, value)}
+        self.owners = aliases.elements_of(body.unit, source)  # the roots of the elements
         if self.indexed:
             self.paths = [aliases.path_of(body.unit, values[0]) or values[0]]
             self.lazy = {root for path in self.paths for root in aliases.key_roots(path)}
@@ -152,7 +180,7 @@ class Watch:
             for one in bound:
                 if isinstance(one.type, SeqType) and one.name in locals_read(one.value):
                     ordering.loosen(unit, one.name)
-        if not (self.paths or self.lazy or self.shared):
+        if not (self.paths or self.lazy or self.shared or self.owners):
             return
         changes = [(at, site[len(body.site)]) for at, site in unit.changes[self.first :]]
         in_place = {site[-1] for _, site in unit.changes[self.first :]}
@@ -169,15 +197,28 @@ class Watch:
             if hasattr(node, "since"):
                 advice = f"change the elements in one loop, and {text} itself after it"
             body.fail(Code.ALIAS, message, node.iter, advice)
+        forms = sharing.forms_in(loop.binder.type)
+        for at, span in changes if loop.binder.name in locals_read(loop.body) else ():
+            if (
+                span.line not in last
+                and at[0] in self.owners
+                and sharing.forms_changed(body, at) & forms
+            ):
+                message = f"line {span.line} may change an element that this loop has yet to reach"
+                advice = "run over the keys or indexes, and look each element up in its round"
+                body.fail(Code.ALIAS, message, node.iter, advice)
 
     def _disturbs(self, at: tuple[str, ...]) -> bool:
         resized = at[-1] in (aliases.GROWS, aliases.RESIZES)
         whole = at[:-1] if resized else at
         for path in self.paths:
+            if (
+                isinstance(path, Local)
+                and path.name in self.body.unit.stale
+                and sharing.holds(self.body, path.name, at)
+            ):
+                return True
             for way in aliases.positions(path):
-                # Another entry of a map of sets is most likely meant: the same would be an error.
-                if isinstance(path.type, SetType) and aliases.ITEM in way:
-                    continue
                 moved = self.indexed and way[: len(whole)] == whole
                 if moved or (at[:-1] == way and (not self.indexed or hasattr(self.node, "since"))):
                     return True

@@ -199,6 +199,7 @@ class Block:
         made = self.empty(value.type, most)
         self.loop(binders, self.set(made, self.joined(made, self.listed(value))))
         aliases.note_alias(self.body.unit, made.name, self.listed(value))
+        self.body.unit.aliases[made.name] |= aliases.repeated(self.body.unit, value)
         if ordering.any_loose(self.body.unit, binders):
             ordering.loosen(self.body.unit, made.name)
         return made

@@ -10,13 +10,17 @@ import ast
 from collections.abc import Iterable
 
 from ..diagnostics import Code
-from ..ir.nodes import Apply, Binder, Comprehension, Do, Expr, Local, Op
+from ..ir.nodes import Apply, Bind, Binder, Comprehension, Do, Expr, Local, Op
 from ..ir.room import parts
-from ..ir.types import OptionType, SeqType, SetType, Type
+from ..ir.types import OptionType, SeqType, SetType, Type, is_tuple
+from ..ir.walk import find
 from .context import Body, Unit
 
 KEY = "~"
 """The order of a local is kept in `Unit.aliases`, under its name with this prefix."""
+
+CONVERTED = "!converted"
+"""A mark of `Seq(...)`, which gives the sets inside it the canonical order."""
 
 _LOOSE, _FIXED, _COUNTED = frozenset({"~loose"}), frozenset({"~fixed"}), frozenset({"~counted"})
 _NATIVE = frozenset({"~loose", "~native"})
@@ -45,7 +49,43 @@ def _order(unit: Unit, expr: Expr) -> frozenset[str]:
             return _NATIVE
         case Apply(op=Op.RANGE):
             return _COUNTED
-    return _LOOSE if isinstance(kind, SetType) and kind.spelled else _FIXED
+    return _LOOSE if isinstance(kind, SetType) and (kind.spelled or _nests(unit, expr)) else _FIXED
+
+
+def _nests(unit: Unit, expr: Expr) -> bool:
+    """True if a value may have a built-in set inside, or be taken from such a value."""
+    if (mark := unit.marks.get(id(expr.span))) and CONVERTED in mark[1]:
+        return False
+    made: Iterable[Expr] = ()
+    match expr:
+        case Local():
+            return expr.name in unit.nesting
+        case Do():
+            made = (
+                expr.result,
+                *(one.value for one in find(expr.body, Bind) if one.type == expr.type),
+            )
+        case Comprehension():
+            made = (expr.body,)
+        case Apply(op=Op.FIELD, args=(whole,)) if not (
+            is_tuple(whole.type) or whole.type == expr.type
+        ):
+            return False  # The field is declared.
+        case Apply(op=Op.GET | Op.AT | Op.FIELD):
+            return _nests(unit, expr.args[0])
+        case Apply(op=op) if op is not Op.EACH:
+            made = expr.args
+    return any(
+        is_loose(unit, one) if isinstance(one.type, SetType) else _nests(unit, one)
+        for one in made
+        if has_sets(one.type)
+    )
+
+
+def note_element(unit: Unit, local: str, source: Expr) -> None:
+    """Record the order of a local that runs over a collection."""
+    if isinstance(source.type, SeqType) and _nests(unit, source):
+        unit.nesting.add(local)
 
 
 def is_loose(unit: Unit, expr: Expr) -> bool:
@@ -85,6 +125,8 @@ def note_local(unit: Unit, local: str, value: Expr) -> None:
     """Record the order of a local that is set to a value."""
     if order := _order(unit, value):
         unit.aliases[KEY + local] = order
+    if not isinstance(value.type, SetType) and has_sets(value.type) and _nests(unit, value):
+        unit.nesting.add(local)
 
 
 def loosen(unit: Unit, local: str) -> None:

@@ -31,7 +31,7 @@ from ..ir.types import (
     Type,
     has_live_items,
 )
-from . import aliases, construct, dict_reads, fields, ordering, refusals, texts
+from . import aliases, construct, dict_reads, fields, ordering, refusals, sharing, texts
 from .context import Body, Constant, SpecObject
 from .effects import ANYWHERE, own_effects
 from .expressions import (
@@ -137,12 +137,13 @@ def assign(body: Body, where: Path, value: Expr, node: ast.expr) -> Stmt:
     ordering.require_fixed(body, value, node)
     aliases.note_stored(body.unit, value)
     stored = coerce(body, value, where.type, node, place_name(where))
-    changed(body, where, node, in_place=bool(where.steps))
+    at = changed(body, where, node, in_place=bool(where.steps))
+    sharing.note_store(body, at, where.type, value, node)
     return Assign(where, stored, body.span(node))
 
 
-def changed(body: Body, where: Path, node: ast.AST, *, in_place: bool) -> None:
-    """Note that a variable changed: for flow typing and for locals that share its collections."""
+def changed(body: Body, where: Path, node: ast.AST, *, in_place: bool) -> tuple[str, ...]:
+    """Note a change for flow typing and for locals that share collections. Returns its position."""
     kept = fields.kept_narrowing(body, where)
     forget_variable(body, where.var)
     body.narrowed.update(kept)
@@ -152,6 +153,8 @@ def changed(body: Body, where: Path, node: ast.AST, *, in_place: bool) -> None:
     body.unit.changes.append((at, (*body.site, body.span(node))))
     shallow = at is body.unit.writing and len(at) == len(where.steps) + 2
     aliases.note_change(body.unit, at, body.span(node), shallow=shallow)
+    sharing.check_change(body, at, node)
+    return at
 
 
 def change_statement(body: Body, node: ast.Call) -> list[Stmt]:
@@ -274,6 +277,8 @@ def _changed_by(body: Body, node: ast.expr, kind: Type, where: Path) -> Expr:
     ordering.require_fixed(body, value, node)
     if isinstance(where.type, SeqType):
         aliases.note_stored(body.unit, value)
+        at = body.unit.writing[:-1] or (where.var,)
+        sharing.note_store(body, (*at, aliases.ITEM), kind, value, node)
     if isinstance(value.type, SetType) and isinstance(kind, SetType):
         kind = SetType(kind.element, value.type.capacity)
     return coerce(body, value, kind, node, place_name(where))

@@ -13,7 +13,7 @@ from typing import Any, cast
 
 from .. import declarations
 from ..diagnostics import Code
-from ..ir.nodes import Bind, Expr, Stmt
+from ..ir.nodes import Bind, Expr, Local, Stmt
 from . import (
     construct,
     dict_changes,
@@ -23,9 +23,10 @@ from . import (
     iteration,
     references,
     returns,
+    sharing,
     statements,
 )
-from .aliases import may_be_live, roots_in
+from .aliases import elements_of, itself, may_be_live, roots_in
 from .context import Body, Skip
 from .effects import ANYWHERE, Effect, effects_of, own_effects, position_of
 from .expressions import expression, meaning
@@ -133,6 +134,15 @@ class _Order:
         self.emit(_store(name, node))
         return name
 
+    def unpacked(self, node: ast.expr) -> ast.Name:
+        """Save the operand of `*` or `**`. Its elements are taken at once, so it is a copy."""
+        name = self.saved(node)
+        local = expression(self.body, name)
+        if isinstance(local, Local) and may_be_live(local.type):
+            unit = self.body.unit
+            unit.aliases[local.name] = elements_of(unit, local) - itself(local.name)
+        return name
+
     def inside(self, node: ast.expr) -> bool:
         """True if an operand of a call or of a target has effects."""
         if isinstance(node, ast.Tuple | ast.List):
@@ -178,12 +188,14 @@ class _Order:
             return edited(node, value=self.call(value) if whole else self.pure(value))
         stores = {Effect(n.id) for t in targets for n in ast.walk(t) if isinstance(n, ast.Name)}
         value = self.pure(value)
-        shared = sum(isinstance(target, ast.Name) for target in targets) and len(targets) > 1
+        shared = len(targets) > 1 and not all(edits.in_state(self.body, one) for one in targets)
         fresh = shared and not isinstance(value, ast.Constant)
         value = self.saved(value) if fresh else self.operand(value, {Effect(""), *stores})
         for target in targets:
             made = located(ast.Assign([self.path(target, set())], value), node)
             self.out += statements.statement(self.body, made)
+        if len(targets) > 1:
+            sharing.note_chained(self.body, targets, node)
         return located(ast.Pass(), node)
 
     def augmented(self, node: ast.AugAssign) -> ast.stmt:
@@ -310,7 +322,11 @@ class _Order:
 
     def _with_operands(self, node: ast.expr, later: set[Effect]) -> ast.expr:
         old = _operands(node)
-        return _replaced(node, dict(zip(old, self.operands(old, later), strict=True)))
+        pairs = zip(node.keys, node.values, strict=True) if isinstance(node, ast.Dict) else ()
+        stars = {one: located(ast.Starred(one, ast.Load()), one) for key, one in pairs if not key}
+        made = self.operands([stars.get(one, one) for one in old], later)
+        new = dict(zip(old, made, strict=True))
+        return _replaced(node, new | {one: cast(ast.Starred, new[one]).value for one in stars})
 
     def operands(self, nodes: Sequence[ast.expr], later: set[Effect]) -> list[ast.expr]:
         each = [effects_of(self.body, node) for node in nodes]
@@ -329,7 +345,7 @@ class _Order:
             ):
                 return node
             case ast.Starred():
-                return edited(node, value=self.saved(node.value))
+                return edited(node, value=self.unpacked(node.value))
             case ast.Slice() | ast.Tuple() | ast.List() | ast.Set() | ast.Dict():
                 return self._with_operands(node, later)
         return node if meaning(self.body, node) is not None else self.saved(node)

@@ -36,6 +36,7 @@ from ..ir.nodes import (
     Stmt,
 )
 from ..ir.orders import loops_in
+from ..ir.room import is_open
 from ..ir.rounds import Rounds, Touched
 from ..ir.traps import TIE
 from ..ir.types import DictType, SeqType, SetType, strings
@@ -154,7 +155,7 @@ def _simplified(loop: For) -> For:
 
     def simple(node: Any) -> Any:
         match node:
-            case Index(index):
+            case Index(index) if getattr(index.type, "low", 0) >= 0 or is_open(index.type):
                 return Key(index)
             case Apply(op=Op.FIELD, args=(whole,), name=name) if _is_mutable(whole):
                 return Apply(node.type, Op.GET, (whole, Const(strings([name]), name)))

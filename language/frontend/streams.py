@@ -115,13 +115,18 @@ def sequence(body: Body, node: ast.expr, expected: Type | None = None) -> Expr:
 
 
 def require_apart(body: Body, node: ast.expr, source: Expr, changed: Expr) -> None:
-    """Refuse an iterator that reads the list which it extends: it would see its own results."""
+    """Refuse an iterator that reads the collection which it changes: it would see the changes."""
+    if is_lazy(body, node) and reads_object(body, source, changed):
+        advice = f"write a loop, or compute it first: `list({ast.unparse(node)})`"
+        body.fail(Code.ALIAS, "this reads the collection while it is changed", node, advice)
+
+
+def reads_object(body: Body, source: Expr, changed: Expr) -> bool:
+    """True if an expression may read a collection, by any name."""
     roots = {fact.lstrip(aliases.LOCAL) for fact in aliases.facts_of(body.unit, changed)}
     read = {part.name for part in parts_of(source) if isinstance(part, Var | Local)}
     read |= {fact.lstrip(aliases.LOCAL) for one in read for fact in body.unit.aliases.get(one, ())}
-    if is_lazy(body, node) and aliases.roots_in(frozenset(roots & read)):
-        advice = f"write a loop, or compute it first: `list({ast.unparse(node)})`"
-        body.fail(Code.ALIAS, "this reads the list while it is extended", node, advice)
+    return bool(aliases.roots_in(frozenset(roots & read)))
 
 
 def has(body: Body, node: ast.expr, wanted: Expr) -> Expr:

@@ -17,6 +17,7 @@ from .types import (
     INT_MAX,
     BagType,
     BoolType,
+    DictType,
     EnumType,
     IntType,
     MapType,
@@ -102,6 +103,8 @@ def max_size(kind: Type) -> int:
             return capacity
         case BagType(element, copies, capacity):
             return min(INT_MAX, copies * min(cardinality(element), _known(capacity)))
+        case DictType():  # only before it is encoded
+            return min(INT_MAX, cardinality(kind.key), _known(kind.capacity))
     raise IllTypedError(f"a collection is needed, not {shown(kind)}")
 
 

@@ -1,0 +1,267 @@
+"""Refuses a step that would notice that the state keeps copies.
+
+After `self.a = self.b`, plain Python has one list in two places. Each such store gets a token,
+which stands for the objects that it copied. The token is a root of the locals that may hold them,
+and `Unit.aliases` lists their places in the state. A change of such an object is refused if it has
+two places, and otherwise makes those locals stale.
+
+Keys are not told apart. Objects at one place are told apart by their form: the class, and how
+deeply collections nest in it. `Set`, `Seq` and `Map` are defined to copy, so they get no tokens.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterable, Iterator
+
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Expr, Op, Span
+from ..ir.types import (
+    DictType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+    is_mutable,
+)
+from . import aliases, links
+from .aliases import GROWS, ITEM, LOCAL, RESIZES, SAME, UNKNOWN, Facts
+from .context import Body, Unit
+
+Position = tuple[str, ...]
+Forms = frozenset[str]
+
+TOKEN = "$="
+_PLACE = "~"  # the prefix that keeps a place from being read as a root
+_ELSEWHERE = "~?"  # a constant, or another key of a place that is listed
+
+
+def _variants(kind: Type) -> tuple[Type, ...]:
+    kind = kind.inner if isinstance(kind, OptionType) else kind
+    return kind.variants if isinstance(kind, UnionType) else (kind,)
+
+
+def _children(kind: Type, step: str = ITEM) -> Iterator[Type]:
+    for one in _variants(kind):
+        if isinstance(one, DictType | MapType):
+            yield one.value
+        elif isinstance(one, SeqType):
+            yield one.element
+        elif isinstance(one, RecordType):
+            yield from (inner for name, inner in one.fields if step in (ITEM, name))
+
+
+def _form(kind: Type) -> str:
+    match kind:
+        case OptionType(inner):
+            return _form(inner)
+        case DictType() | MapType():
+            return f"dict {_form(kind.value)}"
+        case SeqType(element):
+            return f"list {_form(element)}"
+    return "set" if isinstance(kind, SetType) else ""
+
+
+def _own(kind: Type, *, declared: bool = False) -> Forms:
+    """The forms of the object itself. With `declared`, only those of Python's mutable classes."""
+    found = set()
+    for one in _variants(kind):
+        builtin = getattr(one, "spelled", "") in ("list", "set", "deque")
+        if is_mutable(one):
+            found.add(getattr(one, "name", ""))
+        elif builtin or isinstance(one, DictType) or not (declared or aliases.is_immutable(one)):
+            found.add(_form(one))
+    return frozenset(found - {""})
+
+
+def _inner(kind: Type, *, declared: bool = False) -> Forms:
+    return frozenset().union(*(forms_in(one, declared=declared) for one in _children(kind)))
+
+
+def forms_in(kind: Type, *, declared: bool = False) -> Forms:
+    """The forms of all mutable objects in a value."""
+    return _own(kind, declared=declared) | _inner(kind, declared=declared)
+
+
+def _kinds_at(body: Body, at: Position) -> list[Type]:
+    variable = body.shape.variables.get(at[0])
+    root = variable.type if variable else body.unit.types.get(at[0][1:])
+    kinds = [root] if root is not None else []
+    for step in at[1:]:
+        kinds = [inner for kind in kinds for inner in _children(kind, step)]
+    return kinds
+
+
+def forms_changed(body: Body, at: Position) -> Forms:
+    """The forms of the object that a change at a position is made in."""
+    kinds = _kinds_at(body, at[:-1]) if len(at) > 1 else []
+    return frozenset().union(*(_own(kind, declared=at[0][0] != LOCAL) for kind in kinds))
+
+
+def _place(at: Position) -> str:
+    return _PLACE + "".join(f"{step}." for step in at)
+
+
+def _tokens(unit: Unit, forms: Forms) -> list[str]:
+    return [name for (_, of, _), name in unit.copies.items() if of & forms and name in unit.aliases]
+
+
+def _overlap(places: Iterable[str], others: Iterable[str]) -> bool:
+    return any(a.startswith(b) or b.startswith(a) for a in places for b in others)
+
+
+def _give(unit: Unit, token: str, roots: Facts) -> None:
+    """Add a token to the locals among some roots, and to those that share with them."""
+    for local, facts in unit.aliases.items():
+        if LOCAL + local in roots or facts & roots:
+            unit.aliases[local] = facts | {token}
+
+
+class _Store:
+    """One store into the state. `old` is the place whose contents it replaces, if that is sure."""
+
+    def __init__(self, body: Body, node: ast.AST, old: str) -> None:
+        self.unit, self.old = body.unit, old
+        self.site = (*body.site, body.span(node))
+        self.before = dict(body.unit.aliases)
+        self.parts = 0
+
+    def value(self, at: Position, kind: Type, value: Expr) -> None:
+        unit = self.unit
+        if isinstance(value, Apply) and aliases.mark_of(unit, value) is None:
+            made, args = value.type, value.args
+            if value.op is Op.COERCE:
+                return self.value(at, kind, args[0])
+            if value.op is Op.RECORD and isinstance(made, RecordType) and not _form(made):
+                for (name, _), arg in zip(made.fields, args, strict=True):
+                    for inner in _children(kind, name):
+                        self.value(at, inner, arg)
+                return None
+            if value.op is Op.SEQ:
+                for inner in _children(kind):
+                    for arg in args:
+                        self.value(at, inner, arg)
+                return None
+            if value.op is Op.CONCAT:
+                for arg in args:
+                    self.objects(at, _inner(kind, declared=True), aliases.elements_of(unit, arg))
+                return None
+        facts, path = aliases.facts_of(unit, value), aliases.path_of(unit, value)
+        ways = aliases.positions(path) if path else []
+        names = {fact[1:] for fact in facts if fact.startswith(SAME + LOCAL)}
+        names |= {fact for fact in facts if names and fact.startswith(TOKEN)}
+        own = facts if SAME in facts else frozenset(names)
+        self.objects(at, _own(kind, declared=True), own, ways)
+        return self.objects(at, _inner(kind, declared=True), facts, ways)
+
+    def objects(
+        self, at: Position, forms: Forms, facts: Facts, ways: Iterable[Position] = ()
+    ) -> None:
+        """Record that a position gets objects of some forms, which the roots of `facts` hold."""
+        unit, roots, here = self.unit, aliases.roots_in(facts), _place(at)
+        if not (forms and roots):
+            return
+        sources = {
+            _place(way)
+            for root in roots
+            if root[0] != LOCAL
+            for way in [way for way in ways if way[0] == root] or [(root,)]
+        }
+        for token in _tokens(unit, forms):
+            if token in roots or _overlap(unit.aliases[token], sources):
+                moved = here == self.old and here in sources and token in self.before
+                twice = not moved and _overlap(unit.aliases[token], [here])
+                unit.aliases[token] |= {_ELSEWHERE if twice else here}
+            elif _overlap(self.before.get(token, ()), sources):
+                unit.aliases[token] |= {here}
+        sources = {one for one in sources if not (self.old and one.startswith(self.old))}
+        if UNKNOWN in roots or here in sources:
+            sources.add(_ELSEWHERE)
+        self.parts += 1
+        token = unit.copies.setdefault((self.site, forms, self.parts), f"{TOKEN}{len(unit.copies)}")
+        _give(unit, token, roots - {UNKNOWN})
+        unit.aliases[token] = unit.aliases.get(token, frozenset()) | sources | {here}
+        for local in (root[1:] for root in roots if root[0] == LOCAL):
+            if local in unit.aliases and local in unit.types and _own(unit.types[local]) & forms:
+                unit.aliases[local] |= {aliases.STORED}
+
+
+def note_store(body: Body, at: Position, kind: Type, value: Expr, node: ast.AST) -> None:
+    """Record that a value is stored at a position of the state, as a value of the type `kind`."""
+    if not forms_in(kind, declared=True):
+        return
+    unit, in_place = body.unit, at[-1] in (GROWS, RESIZES)
+    store = _Store(body, node, "" if in_place or ITEM in at else _place(at))
+    for token in _tokens(unit, forms_in(kind)) if store.old else ():
+        if gone := {one for one in unit.aliases[token] if one.startswith(store.old)}:
+            unit.aliases[token] -= gone
+            _give(unit, token, frozenset(at[:1]))
+    if in_place and unit.gains is not None:
+        store.objects(at[:-1], _inner(kind, declared=True), unit.gains)
+    else:
+        store.value(at[:-1] if in_place else at, kind, value)
+
+
+def note_chained(body: Body, targets: Iterable[ast.expr], node: ast.AST) -> None:
+    """Record `self.a = self.b = []`, where the display is translated once for each target."""
+    store = _Store(body, node, "")
+    paths = (links.followed(body, one) for one in targets if not isinstance(one, ast.Name))
+    ways = [at for path in paths if (at := links.position(body, path))]
+    for at in ways if len(ways) > 1 else ():
+        if at[0][0] != LOCAL:
+            for kind in _kinds_at(body, at):
+                store.objects(at, forms_in(kind, declared=True), frozenset({UNKNOWN}))
+
+
+def note_taken(unit: Unit, local: str, kind: Type, ways: list[Position]) -> None:
+    """Give an element that was removed from some positions the tokens that it had there."""
+    for token in _tokens(unit, forms_in(kind)):
+        if _overlap(unit.aliases[token], [_place(way) for way in ways]):
+            unit.aliases[local] |= {token}
+    roots = {way[0] for way in ways}
+    for other, facts in unit.aliases.items():
+        if other != local and facts & roots and forms_in(unit.types.get(other, kind)):
+            unit.aliases[other] = facts | {LOCAL + local}
+
+
+def holds(body: Body, local: str, at: Position) -> bool:
+    """True if a change in the state may be one of the object that a local was stored from."""
+    unit = body.unit
+    tokens = _tokens(unit, forms_changed(body, at))
+    own = unit.aliases.get(local, ())
+    return any(one in own and _overlap(unit.aliases[one], [_place(at)]) for one in tokens)
+
+
+def check_change(body: Body, at: Position, node: ast.AST) -> None:
+    """Refuse a change in place that plain Python would show in another part of the state."""
+    unit = body.unit
+    forms = forms_changed(body, at) if unit.copies else frozenset()
+    held = unit.aliases.get(at[0][1:], frozenset()) if at[0][0] == LOCAL else frozenset()
+    for token in _tokens(unit, forms):
+        places = unit.aliases[token]
+        if token not in held and not any(map(_place(at[:-1]).startswith, places)):
+            continue
+        if len(places) > 1:
+            _refuse(
+                body, next(key[0][-1] for key, name in unit.copies.items() if name == token), node
+            )
+        for local, facts in unit.aliases.items():
+            kind = unit.types.get(local)
+            if token in facts and LOCAL + local != at[0] and (not kind or forms_in(kind) & forms):
+                unit.stale[local] = body.span(node)
+                unit.aliases[local] = facts | {SAME}
+
+
+def _refuse(body: Body, stored: Span, node: ast.AST) -> None:
+    message = (
+        f"this changes an object that line {stored.line} may have put in two places: "
+        "Python would change both, but the state keeps copies"
+    )
+    advice = (
+        f"store a copy in line {stored.line}, `copy.deepcopy(...)`, "
+        "or build each element anew, `[[] for _ in ...]`"
+    )
+    body.fail(Code.ALIAS, message, node, advice)
