@@ -192,8 +192,12 @@ class Simulating:
         if trace is None:
             return Violation(run.violated, kind, None, _told(failure, story, followed))
         note = f"found in an implementation ({self.against}), {story}"
+        message = ""
+        if trace.meta.property_kind == "assertion":
+            kind, message = "assertion", trace.meta.note
+            note = f"{message}; {note}"
         trace = replace(trace, meta=replace(trace.meta, note=note))
-        return Violation(run.violated, kind, trace, "")
+        return Violation(run.violated, kind, trace, message)
 
     def _traced(
         self, shrinking: Shrinking, failure: Failure, adapter: Adapter

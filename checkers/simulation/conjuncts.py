@@ -20,8 +20,9 @@ from ...language.ir.nodes import (
     Property,
     Var,
 )
+from ...language.ir.traps import has_assertions
 from ...language.ir.types import NodeType
-from ...language.ir.walk import children, conjuncts
+from ...language.ir.walk import children, conjuncts, rewritten, state_read
 from ...language.values import Universe
 from .code import PredicateWriter
 from .plain import plain
@@ -75,6 +76,11 @@ class Predicate:
     def __post_init__(self) -> None:
         """Write and compile the functions."""
         self._code = PredicateWriter(self.universe, steps=self.item.kind.of_steps)
+        if has_assertions(self.item.predicate):  # Simplifying would drop them as unused.
+            whole = rewritten(self.item.predicate, Apply, _unconverted)
+            read = frozenset(state_read(whole))
+            self.conjuncts.append(Conjunct(self._function((), whole, None), read))
+            return
         for part in conjuncts(plain(self.item.predicate)):
             self.conjuncts.append(self._conjunct(part))
 
@@ -178,6 +184,10 @@ class Predicate:
             with code.loop(binder, "range(first, last)", code.fresh()):
                 code.write(f"if not {code.expr(body)}: return False")
             code.write(f"{name}[{nodes}] = last")
+
+
+def _unconverted(expr: Apply) -> Any:
+    return expr.args[0] if expr.op is Op.COERCE else expr
 
 
 def _read_once(lines: list[str], node: str) -> None:

@@ -7,8 +7,8 @@ from contextlib import suppress
 
 from ...language.growing import with_room
 from ...language.instance import Instance
-from ...language.ir.nodes import Property
-from ...language.labels import Label, Trap
+from ...language.ir.nodes import Property, TrapKind
+from ...language.labels import Label, Trap, Trapped
 from ...language.values import State
 from ...traces.shrinking import fewer
 from ...traces.trace import Trace
@@ -53,6 +53,10 @@ class Counterexample:
         for before, label, after in zip(run.states, run.labels, run.states[1:], strict=False):
             if all(step.target != after for step in confirmed.reference.taken(before, label)):
                 raise confirmed.disagreement(f"{label} leads to another state", before)
+        if self._holds(run) is None:
+            if self._item.kind.of_steps:
+                run = Run(run.states[:-1], run.labels[:-1])
+            return confirmed.property_trap(run)[0]
         shown = confirmed.step if self._item.kind.of_steps else confirmed.state
         return shown(run, self._item, holds=False)
 
@@ -78,10 +82,19 @@ class Counterexample:
         return self._known[step]
 
     def _is_violated(self, run: Run) -> bool:
+        return not self._holds(run)
+
+    def _holds(self, run: Run) -> bool | None:
+        """The property at the end of a run, or None if one of its assertions fails."""
         holds = self._confirmed.evaluator.holds
-        if not self._item.kind.of_steps:
-            return not holds(self._item.name, run.last)
-        return len(run.states) > 1 and not holds(self._item.name, *run.states[-2:])
+        try:
+            if not self._item.kind.of_steps:
+                return holds(self._item.name, run.last)
+            return len(run.states) == 1 or holds(self._item.name, *run.states[-2:])
+        except Trapped as trapped:
+            if trapped.trap.kind is not TrapKind.ASSERT:
+                raise
+            return None
 
     def _later(self, run: Run) -> Run | None:
         """The run with a few steps more, if they show the violation."""

@@ -159,3 +159,27 @@ def test_an_assertion_notices_a_mutant(quorate) -> None:
     holding = MANIFEST.replace("top = 2", "top = 4").partition("expected")[0]
     Path("manifest.toml").write_text(f'{holding}expected = "holds"')
     assert "assertions  2" in quorate("mutate", "counter").out
+
+
+STRICT = """
+from quorate.language import *
+from quorate.models.atomic_commit.two_phase_system import TwoPhaseCommitSystem
+class Strict(TwoPhaseCommitSystem):
+    @action
+    def audit(self):
+        assert len(self.no_votes) < 2 or not self.yes_votes
+    @invariant
+    def quiet(self):
+        assert not self.yes_votes, "somebody agrees"
+"""
+
+
+def test_a_simulation_of_code_judges_the_assertions_of_invariants_only(quorate) -> None:
+    Path("strict.py").write_text(STRICT)
+    adapter = "quorate.implementations.two_phase_commit.adapters.system:adapter"
+    command = "check strict.py:Strict --set participants=2 --engine simulate --against"
+    ran = quorate(*command.split(), adapter, "--time-limit", "20")
+    assert ran.status == 1, ran.err
+    assert "somebody agrees" in ran.out
+    assert "assertions in the spec's actions" in ran.out
+    assert quorate("replay", *Path().rglob("*.itf.json")).status == 0
