@@ -418,7 +418,7 @@ class _Bindings:
         """Run through a range, or trap if it is huge: nothing interrupts the steps of one state."""
         cx, fn = self.cx, self.cx.fn
         first, last = (word_of(cx, end) for end in source.args)
-        many = fn.compare("ugt", fn.sub(last, first), MOST_STEPPED)
+        many = fn.compare("ult", MOST_STEPPED, fn.sub(last, first))
         trap = Trap(TrapKind.BOUND, parameter.name, f"{parameter.name} has too many values to try")
         fn.when(fn.both(fn.compare("slt", first, last), many), cx.refuse_with(trap))
         fn.count(first, last, lambda number, _: bound(Value(layout_of(INT), number)))
