@@ -79,6 +79,19 @@ class Names(Spec):
     def alone(self) -> bool:
         return len(self.known) < 2
 
+class Few(Spec):
+    nodes: Nodes = parameter(2)
+    up: set[Node] = set()
+
+    @action
+    def boot(self, node: Node) -> None:
+        assert len(self.nodes) < 40
+        self.up.add(node)
+
+    @invariant
+    def known(self) -> bool:
+        return all(node in self.nodes for node in self.up)
+
 class Generated(Fast):
     nodes: Nodes
 """
@@ -122,6 +135,12 @@ def test_the_strings_that_were_tried_are_listed(quorate, engine: str) -> None:
     found = quorate("check", "limits.py:Names", "--engine", engine, "--json", "-").json
     notes = [note for note in found["not_checked"] if "strings" in note]
     assert notes == ["strings other than 'term' in join(name)"]
+
+
+def test_a_proof_does_not_skip_an_assertion_about_sizes(quorate) -> None:
+    ran = quorate("check", "limits.py:Few", "--engine", "prove")
+    assert ran.status == 2
+    assert "`assert len(self.nodes) < 40`" in ran.err
 
 
 def test_attempts_with_more_room_share_the_time_limit(monkeypatch) -> None:

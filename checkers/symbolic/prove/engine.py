@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from ....language.counting import counted
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
-from ....language.ir.nodes import Apply, Op, Property, PropertyKind
+from ....language.ir.nodes import Apply, Op, Property, PropertyKind, SpecIR
 from ....language.ir.walk import find
 from ...errors import InternalDisagreement, UsageError
 from ...memory import peak_memory
@@ -72,9 +72,10 @@ def prove(
     what is proved for all.
     """
     items = _invariants(instance, properties)
-    _refuse_checks(instance, items)
+    _refuse_checks(instance, instance.ir, items)
     clock = Clock(time_limit)
     found = lifted(instance, build, [item.name for item in items])
+    _refuse_checks(instance, found.ir, found.ir.properties)  # those that these sizes fold away
     by_name = {item.name: item for item in found.ir.properties}
     parts = tuple(part for item in items for part in conjuncts(by_name[item.name]))
     try:
@@ -90,9 +91,9 @@ def prove(
         ) from None
 
 
-def _refuse_checks(instance: Instance, items: tuple[Property, ...]) -> None:
+def _refuse_checks(instance: Instance, ir: SpecIR, items: tuple[Property, ...]) -> None:
     """Raise UsageError for `assert`, `raise` and `while`: a proof does not cover traps."""
-    for one in find((instance.ir.actions, instance.ir.start, items), Apply):
+    for one in find((ir.actions, ir.start, items), Apply):
         if one.op is Op.CHECK:
             what = "`while` or recursion" if one.name == "limit" else f"`{one.label}`"
             raise UsageError(
