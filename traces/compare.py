@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from ..language.mutable import original
 from ..language.values import FrozenBag, Value
 from .adapter import IGNORE, AnyOf, Named
 from .show import record_fields, record_name, show, sorted_values
@@ -41,10 +43,12 @@ def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
             ours, theirs = _apart(sorted_values(left - right), sorted_values(right - left))
             if ours or theirs:
                 yield Difference(field, ours, theirs, elements=True)
-        case tuple(), tuple() | list() if len(left) == len(right) and not record_fields(right):
+        case tuple(), tuple() | list() | deque() if len(left) == len(right) and not record_fields(
+            right
+        ):
             for position, (one, other) in enumerate(zip(left, right, strict=True)):
                 yield from differences(one, other, f"{field}[{position}]")
-        case _ if record_fields(left) and type(left) is type(right):
+        case _ if record_fields(left) and original(type(left)) is original(type(right)):
             yield from _records(left, right, field)
         case _:
             if left != right:
@@ -70,7 +74,7 @@ def first_text(value: object) -> str | None:
             inner = values
         case Mapping():
             inner = (*value.keys(), *value.values())
-        case tuple() | list() | frozenset() | set():
+        case tuple() | list() | deque() | frozenset() | set():
             inner = value
         case _:
             inner = (one for _, one in record_fields(value))
