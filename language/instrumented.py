@@ -41,6 +41,28 @@ def text_of(node: ast.Assert | ast.Raise) -> str:
     return vars(node).get("text") or " ".join(ast.unparse(node).replace('"', "'").split())
 
 
+def parsed(source: str) -> ast.Module:
+    """The syntax of a file, with `assert False` for each `assert_never(x)` of `typing`."""
+    tree = ast.parse(source)
+    imports = (
+        one for one in tree.body if isinstance(one, ast.ImportFrom) and one.module == "typing"
+    )
+    if any(
+        name.name == "assert_never" and not name.asname for one in imports for name in one.names
+    ):
+        _Never().visit(tree)
+    return tree
+
+
+class _Never(ast.NodeTransformer):
+    def visit_Expr(self, node: ast.Expr) -> ast.stmt:
+        match node.value:
+            case ast.Call(ast.Name("assert_never"), [value], []):
+                never = ast.copy_location(ast.Constant(False), node)
+                return ast.copy_location(ast.Assert(never, value), node)
+        return node
+
+
 def instrument(function: Any, source: str) -> None:
     """Replace the code of a function, given the text of its file."""
     old = function.__code__
@@ -51,7 +73,7 @@ def instrument(function: Any, source: str) -> None:
 @lru_cache(maxsize=16)
 def _compiled(source: str, path: str) -> dict[tuple[int, str], CodeType]:
     with warnings.catch_warnings(action="ignore"):  # The import has shown them.
-        tree = ast.fix_missing_locations(_Rewriter(path).visit(ast.parse(source)))
+        tree = ast.fix_missing_locations(_Rewriter(path).visit(parsed(source)))
         codes = [compile(tree, path, "exec", dont_inherit=True, optimize=0)]
     for code in codes:
         codes.extend(one for one in code.co_consts if isinstance(one, CodeType))

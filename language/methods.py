@@ -76,6 +76,10 @@ class SetMethods(_Methods):
         self._become(result)
         return self
 
+    def pop(self) -> Any:
+        """Take any element."""
+        return self._items.pop()
+
     def union(self, *others: Iterable[Any]) -> Any:
         """The elements of any of the collections."""
         return self._derived(self._new(self._items.union(*self._of(others))))

@@ -16,7 +16,14 @@ from .adopt import Destination
 from .annotations import AnnotationError, Resolver, evaluated, node_class_of
 from .assumptions import Assumption, AssumptionError, require_assumptions, sentence
 from .collections import Nodes, OrderedNodes
-from .declarations import FlawDeclaration, InitialValue, Mark, ParameterDeclaration, mark_of
+from .declarations import (
+    FlawDeclaration,
+    InitialValue,
+    Mark,
+    ParameterDeclaration,
+    between,
+    mark_of,
+)
 from .dict_annotations import as_initial
 from .failures import UsageError
 from .flaws import needs_flaws, with_flaws
@@ -428,7 +435,7 @@ def _variable(attribute: Attribute, resolver: Resolver, starts: bool) -> Variabl
             "a parameter is `= parameter(...)`",
         )
     try:
-        kind = as_initial(resolver.resolve(attribute.annotation), value)
+        kind = as_initial(resolver.resolve(_without_gaps(attribute.annotation)), value)
     except AnnotationError as error:
         raise DeclarationError(
             error.message, attribute.owner, attribute.name, error.advice
@@ -444,6 +451,14 @@ def _variable(attribute: Attribute, resolver: Resolver, starts: bool) -> Variabl
         resolver.features.add("maxlen")
     value = placeholder(kind, resolver) if unset else value
     return VariableShape(attribute.name, attribute.owner, kind, value, durability, unset)
+
+
+def _without_gaps(annotation: Any) -> Any:
+    """`Literal[-1, 1]` as a range. Nothing ranges over the type of a whole variable."""
+    values = typing.get_args(annotation)
+    if typing.get_origin(annotation) is typing.Literal and set(map(type, values)) == {int}:
+        return typing.Annotated[int, between(min(values), max(values))]
+    return annotation
 
 
 def _methods(spec: type[Spec], errors: list[DeclarationError]) -> Iterable[Method]:

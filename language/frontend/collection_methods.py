@@ -7,11 +7,13 @@ import ast
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, Op, Stmt
 from ..ir.signatures import element_type
+from ..ir.traps import TIE
 from ..ir.types import OptionType, SeqType, SetType, Type, is_subtype
 from . import (
     aliases,
     comprehensions,
     construct,
+    dict_reads,
     edits,
     expressions,
     inlining,
@@ -21,6 +23,7 @@ from . import (
     ranges,
     selection,
     slices,
+    statements,
     streams,
     tuples,
 )
@@ -95,6 +98,12 @@ def change(body: Body, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], Exp
         body.fail(Code.CALL, message, node, f"changes: {', '.join(sorted(known))}")
     _require_arguments(body, node, name, known[name])
     require_mutable(body, old, target)
+    if (
+        name == "pop"
+        and isinstance(old.type, SetType)
+        and f"len({ast.unparse(target)})" in ast.unparse(body.node)
+    ):
+        return _only_element(body, target, node)
     if name in _OF_DEQUES and not _is_deque(body, old, state):
         advice = "make it a `deque`, or write `pop(0)` and `insert(0, x)`"
         body.fail(Code.CALL, f"a list has no method {name!r}", node, advice)
@@ -126,6 +135,17 @@ def _refuse_misuse(body: Body, node: ast.Call, name: str, old: Expr) -> None:
     if any(isinstance(part, ast.expr) and ast.unparse(part) == text for part in keys):
         advice = f"write `{text} = sorted({text}, key=...)`"
         body.fail(Code.ALIAS, "the key reads the list, which is empty during sort()", node, advice)
+
+
+def _only_element(body: Body, target: ast.expr, node: ast.Call) -> tuple[list[Stmt], Expr]:
+    """`pop()` of a set whose size is tested. With several elements it is a tie."""
+    block = lowering.Block(body, node)
+    items = block.let(expressions.expression(body, target))
+    block.require(lowering.calculated(Op.LE, construct.size(items), 1), TIE + "next")
+    found = block.collected(*streams.over(block, items))
+    taken = block.local(block.at(found, construct.integer(0), "set"))
+    emptied = ast.copy_location(ast.Expr(dict_reads.written("S.clear()", node, S=target)), node)
+    return [*block.out, *statements.statement(body, emptied)], taken
 
 
 def _is_deque(body: Body, items: Expr, state: bool) -> bool:

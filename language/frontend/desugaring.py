@@ -6,13 +6,13 @@ import ast
 import copy
 from collections import Counter
 
-from ..instrumented import text_of
+from ..instrumented import parsed, text_of
 from .scopes import assigned_in, own_statements
 
 
 def desugared(text: str) -> ast.Module:
     """Parse a file. Forms that cannot be rewritten stay, and are refused when they are met."""
-    tree = ast.parse(text)
+    tree = parsed(text)
     if "= lambda" in text or "=lambda" in text:
         _Lambdas(tree).visit(tree)
     for function in ast.walk(tree) if "nonlocal" in text else ():

@@ -625,6 +625,12 @@ def expression_hinted(body: Body, node: ast.expr, expected: Type | None) -> Expr
 
 def common_type(body: Body, items: list[Expr], node: ast.expr) -> Type:
     """The least type that holds all the items."""
+    present = [one for one in items if not (isinstance(one, Const) and one.value is None)]
+    if present and any(
+        join(present[0].type, one.type) is None for one in items if one not in present
+    ):
+        kind = common_type(body, present, node)  # A bare None has no type of its own.
+        return kind if isinstance(kind, OptionType) else OptionType(kind)
     common = items[0].type
     for item in items[1:]:
         joined = join(common, item.type)

@@ -10,7 +10,7 @@ from enum import EnumMeta
 from typing import Any, NoReturn
 
 from ..diagnostics import Code
-from ..ir.types import DictType, MapType, SeqType, SetType, is_subtype, is_tuple
+from ..ir.types import DictType, MapType, SeqType, SetType, is_string, is_subtype, is_tuple
 from . import iteration, streams
 from .context import Body
 from .effects import effects_of, global_named, is_helper
@@ -22,7 +22,9 @@ Classes = tuple[type, ...]
 _LOOKUP = KeyError, IndexError
 _CALLS: dict[str, Classes] = {
     **dict.fromkeys(("pop", "itemgetter", "__getitem__"), _LOOKUP),
-    **dict.fromkeys(("index", "min", "max", "combinations", "permutations"), (ValueError,)),
+    **dict.fromkeys(
+        ("index", "rindex", "int", "min", "max", "combinations", "permutations"), (ValueError,)
+    ),
     "popleft": (IndexError,),
     "popitem": (KeyError,),
     "remove": (KeyError, ValueError),
@@ -148,6 +150,8 @@ def _precondition(body: Body, node: ast.AST) -> tuple[ast.expr, type] | None:
             name, args = type(context).__name__, [key]
         case ast.Call(ast.Attribute(whole, name), args, []):
             pass
+        case ast.Call(ast.Name("int"), [whole]) if not is_string(iteration.peek(body, whole).type):
+            return None
         case ast.Call(ast.Name("min" | "max"), [whole]) if not streams.is_lazy(body, whole):
             return whole, ValueError
         case _:

@@ -134,8 +134,11 @@ def extreme(body: Body, node: ast.Call, *, largest: bool) -> Expr | None:
     given = functions.given(body, call, "iterable", "*", "key=", *["default="] * (not several))
     if several and "key" not in given and not any(isinstance(a, ast.Starred) for a in node.args):
         kind = expressions.expression(body, node.args[0]).type
+        truths = kind == BOOL and all(
+            expressions.expression(body, one).type == BOOL for one in node.args[1:]
+        )
         body.unit.names = names
-        if not isinstance(kind, RecordType | SeqType):
+        if not truths and not isinstance(kind, RecordType | SeqType):
             return None
     block, elements = lowering.Block(body, node), streams.stream(body, given["iterable"])
     default = _default(block, given.get("default"), elements.value)

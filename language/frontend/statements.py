@@ -38,7 +38,6 @@ from . import (
     edits,
     fields,
     iteration,
-    lambdas,
     loops,
     lowering,
     optionals,
@@ -51,6 +50,7 @@ from . import (
     streams,
     targets,
     tuples,
+    windows,
 )
 from .aliases import may_be_live, note_alias, note_element
 from .comprehensions import element_type, set_comprehension, source_of
@@ -143,9 +143,6 @@ def statement(body: Body, node: ast.stmt) -> list[Stmt]:
     """Translate one statement that does not jump."""
     if "maxlen" in body.shape.resolver.features and (parts := sliding.appended(body, node)):
         return block(body, parts, None)[0]
-    match node:
-        case ast.Assign([ast.Name(name)], ast.Lambda() as made) if lambdas.define(body, name, made):
-            return []
     return edits.statement(body, node, _plain)
 
 
@@ -227,7 +224,7 @@ def _unpacked(body: Body, target: ast.expr, value: ast.expr) -> Expr:
             if not any(isinstance(one, ast.Starred) for one in (*left, *right)):
                 return tuples.make([_unpacked(body, *p) for p in zip(left, right, strict=True)])
         case ((ast.Tuple() | ast.List()), _) if streams.is_lazy(body, value):
-            return streams.listed(body, value)
+            return windows.unzipped(body, value) or streams.listed(body, value)
         case ast.Name(id=name), _:
             return expression_hinted(body, value, _annotated_local(body, name))
         case ((ast.Attribute() | ast.Subscript()), _):

@@ -12,7 +12,7 @@ from ..ir.nodes import Binder, Comprehension, Const, Expr, Fold, Op
 from ..ir.signatures import element_type
 from ..ir.types import BOOL, IntType
 from . import construct, dict_reads, expressions, functions, lowering, streams, tuples
-from .context import Constant
+from .context import Body, Constant
 from .typing_rules import most_elements
 
 
@@ -40,6 +40,28 @@ def transposed(block: lowering.Block, node: ast.expr) -> streams.Stream:
     return streams.Stream(
         (*binders, lowering.where(binder, inside)), functions.as_tuple(body, column, node)
     )
+
+
+def unzipped(body: Body, node: ast.expr) -> Expr | None:
+    """The right side of `a, b = zip(*pairs)`, whose columns need no common type; else None."""
+    match node:
+        case ast.Call(name, [ast.Starred(source)], []) if expressions.meaning(
+            body, name
+        ) == Constant(zip):
+            block = lowering.Block(body, node)
+            rows = block.let(streams.sequence(body, source))
+        case _:
+            return None
+    if not tuples.is_positional(element_type(rows.type)):
+        return None
+    first = block.local(block.at(rows, construct.integer(0), "unpacking"))
+    columns = []
+    for at in range(len(tuples.parts(first))):
+        each, row = block.each(rows)
+        columns.append(
+            functions.as_tuple(body, block.collected([each], tuples.parts(row)[at]), node)
+        )
+    return block.done(tuples.make(columns))
 
 
 def _with_replacement(block: lowering.Block, node: ast.Call) -> streams.Stream:

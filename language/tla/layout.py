@@ -320,9 +320,14 @@ def _items(term: Term, room: int) -> list[str]:
     opening, items, closing = _bracketed(term)
     if not items:
         return [opening + closing]
-    if all(isinstance(item, Name) and not start for start, item in items):
+    if all(isinstance(item, Name) and not start and " " not in item.text for start, item in items):
         width = max(room - len(opening) - 2, WIDTH // 4)
-        words = textwrap.wrap(", ".join(text(item) for _, item in items), width)
+        words = textwrap.wrap(
+            ", ".join(text(item) for _, item in items),
+            width,
+            break_long_words=False,
+            break_on_hyphens=False,
+        )
         return behind(opening, words, closing)
     if isinstance(term, Image):
         body = behind(opening, lines(items[0][1], room - len(opening)))

@@ -8,6 +8,8 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.language import Instance, SpecErrors
 from quorate.language.growing import with_room
+from quorate.language.tla.layout import lines
+from quorate.language.tla.terms import Call, Name
 from quorate.tests.generated.plain_lists import assert_as_python, instance
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_search import reference_search
@@ -25,6 +27,7 @@ VALUES = """
 [*map(int, [1 > i / 2, 1 >= i / 2, 1 < i / 2, 1 <= i / 2, i / 2 > 1, i / 2 < 1, i / 2 >= 0])]
 [i.bit_count(), i.bit_length(), math.gcd(i, 6)]
 sorted((collections.Counter(self.xs) - collections.Counter([i, 2])).elements())
+[x or 9 for x in [None, i, 1]] + [len({i, None}), len(str(min(i > 0, True)))]
 [math.ceil(i / 3), math.floor(i / 3), int(len(self.xs) / 3)]
 [x for column in zip(*self.rows[i:]) for x in column]
 [a - b for a, b in itertools.combinations_with_replacement(self.xs[i:], 2)]
@@ -62,6 +65,7 @@ def test_a_value_without_a_translation_is_refused(value: str, reason: str) -> No
 
 def spec(variables: str, step: str) -> Instance:
     return instance_of(
+        "from typing import Literal, assert_never\n"
         "from collections import deque\nfrom quorate.language import *\n"
         f"class Generated(Spec):\n nodes: Nodes\n {variables}\n"
         f" @action\n def go(self, n: Node):\n  {step}\n"
@@ -115,6 +119,9 @@ def test_two_node_sets_share_the_class_of_their_members() -> None:
             "c = collections.Counter(self.xs); d = c; c -= collections.Counter([i])\n"
             "self.out = [len(d), d[2]]"
         ),
+        "t = {1, i}\nif len(t) == 1: self.out = [t.pop(), len(t)]",
+        "self.ss &= {i}\nif len(self.ss) < 2: self.out = [self.ss.pop()]",
+        "a, b = zip(*[(x, 'a') for x in self.xs[i:]]); self.out = [*a, len(b)]",
         "t = {1, i}\nif len(t) == 1: self.out = [next(iter(t))]",
     ],
 )
@@ -134,3 +141,14 @@ def test_a_full_deque_drops_the_element_at_its_other_end() -> None:
 def test_a_loop_over_columns_cannot_change_the_rows() -> None:
     with pytest.raises(SpecErrors, match="changes what it runs over"):
         instance(["for column in zip(*self.rows): self.rows[0][0] = i"])
+
+
+def test_assert_never_is_a_claim() -> None:
+    made = spec("s: Literal[-1, 1] = 1", "self.s *= -1\n  if self.s > 0: assert_never(self.s)")
+    assert explore(made, workers=1).verdict is Verdict.VIOLATED
+
+
+@pytest.mark.parametrize("part", ["a ", "well-", "x"])
+def test_the_export_keeps_a_long_string_on_one_line(part: str) -> None:
+    text = f'"{part * 99}"'
+    assert any(text in line for line in lines(Call("Assert", (Name("FALSE"), Name(text))), 60))
