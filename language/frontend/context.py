@@ -98,7 +98,7 @@ class Unit:
         self.bound: set[str] = set()  # locals that were stored to, on any way
         self.blank: dict[str, tuple[Span, ...]] = {}  # locals that were only given None
         self.assertions = 0
-        self.copies = 0  # of recursive helpers
+        self.unrolled = 0  # of recursive helpers
         self.claiming: dict[ast.AST, Expr] = {}  # expressions with assertions in their helpers
         self.defined: set[str] = set()
         self.aliases: dict[str, frozenset[str]] = {}

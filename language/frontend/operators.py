@@ -97,7 +97,28 @@ def binary_operator(body: Body, node: ast.BinOp, expected: Type | None) -> Expr:
         left = translate(body, node.left, expected) if shown else expression(body, node.left)
         hinted = isinstance(node.right, displays) or _needs_hint(node.right)
         right = translate(body, node.right, left.type) if hinted else expression(body, node.right)
-    return binary(body, node.op, left, right, node)
+    made = binary(body, node.op, left, right, node)
+    if (
+        isinstance(node.op, ast.Sub)
+        and isinstance(node.right, ast.Set)
+        and any(map(is_none, node.right.elts))
+    ):
+        return _without_none(body, made, node)
+    return made
+
+
+def _without_none(body: Body, items: Expr, node: ast.expr) -> Expr:
+    """The result of `s - {None}`, in a type that shows that it has no None."""
+    from .lowering import Block, where
+
+    block = Block(body, node)
+    binder, item = block.each(items)
+    if not isinstance(item.type, OptionType) or not ordering.is_loose(body.unit, items):
+        return items
+    present = where(binder, construct.negation(Apply(BOOL, Op.IS_NONE, (item,))))
+    made = block.gathered([present], Apply(item.type.inner, Op.NARROW, (item,), span=block.span))
+    facts = aliases.facts_of(body.unit, items) & {aliases.FROZEN}
+    return ordering.marked(body.unit, aliases.marked(body, made, node, facts), loose=True)
 
 
 def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:

@@ -26,7 +26,7 @@ class TooDeep(ast.Raise):
 def enter(body: Body, child: Body, node: ast.Call) -> None:
     """Count a recursive call, and cut it off if it is beyond the limit."""
     shape, name = body.shape, child.node.name
-    if body.unit.copies > MOST_COPIES:  # It has been reported.
+    if body.unit.unrolled > MOST_COPIES:  # It has been reported.
         raise Skip
     if child.function.__code__.co_name == "<lambda>":
         body.fail(Code.RECURSION, "a lambda calls itself", node, f"write `def {name}(...):`")
@@ -36,8 +36,8 @@ def enter(body: Body, child: Body, node: ast.Call) -> None:
         message = f"recursion_limit must be a constant from 1 to {DEEPEST}"
         advice = "write `recursion_limit = 10` in the class, without a type"
         body.fail(Code.DECLARATION, message, node, advice)
-    body.unit.copies += 1
-    if body.unit.copies > MOST_COPIES:
+    body.unit.unrolled += 1
+    if body.unit.unrolled > MOST_COPIES:
         message = f"{name} calls itself, and {limit} levels take over {MOST_COPIES} copies of it"
         advice = f"write `recursion_limit = {max(1, limit * 2 // 3)}` in the class, or a loop"
         body.fail(Code.RECURSION, message, node, advice)

@@ -28,6 +28,7 @@ VALUES = """
 [i.bit_count(), i.bit_length(), math.gcd(i, 6)]
 sorted((collections.Counter(self.xs) - collections.Counter([i, 2])).elements())
 [x or 9 for x in [None, i, 1]] + [len({i, None}), len(str(min(i > 0, True)))]
+sorted({x or None for x in [i, 1]} - {None})
 [math.ceil(i / 3), math.floor(i / 3), int(len(self.xs) / 3)]
 [x for column in zip(*self.rows[i:]) for x in column]
 [a - b for a, b in itertools.combinations_with_replacement(self.xs[i:], 2)]
@@ -152,3 +153,8 @@ def test_assert_never_is_a_claim() -> None:
 def test_the_export_keeps_a_long_string_on_one_line(part: str) -> None:
     text = f'"{part * 99}"'
     assert any(text in line for line in lines(Call("Assert", (Name("FALSE"), Name(text))), 60))
+
+
+def test_a_parameter_runs_over_a_constant_range() -> None:
+    step = "pass\n @action\n def call(self, k: int):\n  require(0 <= k < 3); self.s = k"
+    assert explore(spec("s: int = 0", step), workers=1).verdict is Verdict.HOLDS

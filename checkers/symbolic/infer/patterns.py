@@ -169,7 +169,8 @@ class Grammar:
         """The range for each node set and each ordered parameter."""
         found: dict[str, Range] = {}
         for sort in instance.ir.sorts:
-            found[sort.name] = Range(NodeType(sort), f"spec.{sort.name}")
+            sets = " | ".join(f"spec.{name}" for name in dict(sort.groups) or [sort.name])
+            found[sort.name] = Range(NodeType(sort), sets)
         for kind in types_of(self._kinds):
             if isinstance(kind, Ordered):
                 known = found.get(kind.parameter)
