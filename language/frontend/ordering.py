@@ -58,6 +58,8 @@ def _nests(unit: Unit, expr: Expr) -> bool:
         return False
     made: Iterable[Expr] = ()
     match expr:
+        case _ if isinstance(getattr(expr.type, "default", None), set):  # `defaultdict(set)`
+            return True
         case Local():
             return expr.name in unit.nesting
         case Do():

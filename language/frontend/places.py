@@ -137,8 +137,10 @@ def assign(body: Body, where: Path, value: Expr, node: ast.expr) -> Stmt:
     ordering.require_fixed(body, value, node)
     aliases.note_stored(body.unit, value)
     stored = coerce(body, value, where.type, node, place_name(where))
+    stays = sharing.stays(body, where, value, node)
     at = changed(body, where, node, in_place=bool(where.steps))
-    sharing.note_store(body, at, where.type, value, node)
+    if not stays:
+        sharing.note_store(body, at, where.type, value, node)
     return Assign(where, stored, body.span(node))
 
 

@@ -15,7 +15,7 @@ import ast
 from collections.abc import Iterable, Iterator
 
 from ..diagnostics import Code
-from ..ir.nodes import Apply, Expr, Op, Span
+from ..ir.nodes import Apply, Expr, Key, Op, Path, Span, Var
 from ..ir.types import (
     DictType,
     MapType,
@@ -30,6 +30,8 @@ from ..ir.types import (
 from . import aliases, links
 from .aliases import GROWS, ITEM, LOCAL, RESIZES, SAME, UNKNOWN, Facts
 from .context import Body, Unit
+from .scopes import parents_in
+from .typing_rules import has_blank
 
 Position = tuple[str, ...]
 Forms = frozenset[str]
@@ -59,10 +61,15 @@ def _form(kind: Type) -> str:
         case OptionType(inner):
             return _form(inner)
         case DictType() | MapType():
-            return f"dict {_form(kind.value)}"
+            return f"dict {_content(kind.value)}"
         case SeqType(element):
-            return f"list {_form(element)}"
+            return f"list {_content(element)}"
     return "set" if isinstance(kind, SetType) else ""
+
+
+def _content(kind: Type) -> str:
+    records = (isinstance(one, RecordType) and one.spelled != "plain" for one in _variants(kind))
+    return _form(kind) or "record" * all(records)
 
 
 def _own(kind: Type, *, declared: bool = False) -> Forms:
@@ -189,6 +196,27 @@ class _Store:
                 unit.aliases[local] |= {aliases.STORED}
 
 
+def stays(body: Body, where: Path, value: Expr, node: ast.expr) -> bool:
+    """True if a store puts an object back in its place, or keeps some of the elements there."""
+    from .dict_loops import bare, path_of
+
+    if not forms_in(where.type, declared=True):
+        return False
+    match parents_in(body.node).get(node), node:
+        case ast.Assign([target]), ast.Subscript(source, ast.Slice()):
+            return ast.unparse(source) == ast.unparse(target)
+        case ast.Assign([target]), (
+            ast.ListComp(ast.Name(kept), [one]) | ast.DictComp(_, ast.Name(kept), [one])
+        ):
+            own = any(getattr(part, "id", "") == kept for part in ast.walk(one.target))
+            return own and ast.unparse(one.iter).removesuffix(".items()") == ast.unparse(target)
+    if (path := aliases.path_of(body.unit, value)) is None:
+        return False
+    root, steps = path_of(path)
+    keys = [bare(one.key if isinstance(one, Key) else one.index) for one in where.steps]
+    return isinstance(root, Var) and root.name == where.var and [*map(bare, steps)] == keys
+
+
 def note_store(body: Body, at: Position, kind: Type, value: Expr, node: ast.AST) -> None:
     """Record that a value is stored at a position of the state, as a value of the type `kind`."""
     if not forms_in(kind, declared=True):
@@ -250,7 +278,11 @@ def check_change(body: Body, at: Position, node: ast.AST) -> None:
             )
         for local, facts in unit.aliases.items():
             kind = unit.types.get(local)
-            if token in facts and LOCAL + local != at[0] and (not kind or forms_in(kind) & forms):
+            if (
+                token in facts
+                and LOCAL + local != at[0]
+                and (not kind or has_blank(kind) or forms_in(kind) & forms)
+            ):
                 unit.stale[local] = body.span(node)
                 unit.aliases[local] = facts | {SAME}
 

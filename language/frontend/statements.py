@@ -341,6 +341,12 @@ def _choose(body: Body, target: ast.expr, node: ast.Call, annotated: Type | None
     name = body.unit.fresh(target.id if isinstance(target, ast.Name) else "chosen")
     choice = Choose(Binder(name, element, source), body.span(node))
     note_element(body.unit, name, element, source)
+    if (
+        name in body.unit.aliases
+        and isinstance(options, ast.List)
+        and not aliases.elements_of(body.unit, source)
+    ):
+        body.unit.aliases[name] -= {aliases.UNKNOWN}  # Each option is new.
     local = Local(element, name)
     once = isinstance(target, ast.Name) and assigned_names(body.node).get(target.id) == 1
     if (

@@ -18,7 +18,7 @@ from quorate.tests.generated.sources import instance_of
 
 HEAD = """
 import bisect, collections, copy, functools, itertools, math, operator
-from collections import deque
+from collections import defaultdict, deque
 from itertools import chain, combinations, pairwise, permutations, product
 from operator import attrgetter, itemgetter
 from typing import Annotated, NamedTuple

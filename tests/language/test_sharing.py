@@ -46,6 +46,7 @@ REFUSED = {
     "empty during sort": ["self.xs.sort(key=self.xs.count)"],
     "a deque has neither": ["self.dq.pop(0)"],
     "order of": [
+        "d = defaultdict(set); d[0].update(self.xs); self.out = list(d[0])",
         "d = {k: {k, 8} for k in range(2)}; self.out = list(d[1])",
         "for s in [{8, 1}]: self.out = list(s)",
         "for x in {-1, 3}: self.xs[x] = x",
@@ -72,6 +73,8 @@ def test_a_step_that_would_differ_from_python_is_refused(reason: str, body: str)
         "if i: self.out = self.xs; return\nself.xs.append(i)",
         "for x in [Set(self.ss) | {0}][0]: self.out = [x]",
         "for x in Seq([{8, 1}])[0]: self.out = [x]",
+        "for k in range(2): a = self.rows[k]; a.append(i); self.rows[k] = a",
+        "self.rows = [r for r in self.rows if i in r]; self.rows[0].append(i)",
         "self.out = [*self.xs, self.xs.pop()]",
         "d = {0: 1}; e = {**d, 1: d.pop(0)}; self.out = sorted(e)",
     ],
