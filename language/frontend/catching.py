@@ -102,6 +102,10 @@ def _opened(body: Body, node: ast.Try) -> list[ast.stmt]:
             body.fail(Code.SUBSET, message, last, "move the `finally` to the outer `try`")
         case ast.Try():
             return [edited(node, body=[*opened(body, first), *more])]
+        case ast.Expr(ast.Call() as call) if statements.is_call_of(body, call, print):
+            if raising.preconditions(body, first, caught):
+                message = "a message is only computed when it is shown, so it cannot raise"
+                body.fail(Code.SUBSET, message, first, "compute its parts in locals first")
         case ast.Raise():
             return _raised(body, node, first, caught)
         case ast.If(test=head):

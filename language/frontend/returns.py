@@ -82,7 +82,7 @@ def returning(body: Body, nodes: Sequence[ast.stmt], expected: Type | None) -> D
     names, narrowed, grown = dict(body.names), dict(body.narrowed), len(unit.grown)
     taken, ruled_out, bound = dict(unit.names), set(unit.ruled_out), set(unit.bound)
     made, ended = statements.block(body, nodes, result)
-    once = body.effects or unit.copies  # Recursion would repeat it at each level.
+    once = body.effects or unit.unrolled  # Recursion would repeat it at each level.
     if set(unit.grown[grown:]) == {result} and not once and not body.sink.all():
         # Nothing has read the result yet, so repeating this helper saves a round of the unit.
         del unit.grown[grown:]

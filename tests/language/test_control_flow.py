@@ -239,6 +239,11 @@ def test_an_assertion_survives_constant_folding(test: str) -> None:
     assert trap.subject == "assert self.n"
 
 
+def test_a_handler_cannot_depend_on_print() -> None:
+    with pytest.raises(SpecErrors, match="only computed when it is shown"):
+        instance("try: print(self.e[0])\nexcept IndexError: self.out = 1")
+
+
 @pytest.mark.parametrize(
     ("body", "message"),
     [
