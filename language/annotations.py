@@ -15,7 +15,7 @@ from functools import lru_cache
 from itertools import combinations
 from typing import Annotated, Any
 
-from . import dict_annotations, mutable, records
+from . import dict_annotations, hashing, mutable, records
 from .collections import Bag, Map, Nodes, Seq, Set
 from .declarations import AtMost, Between
 from .frozen_dicts import CLASSES
@@ -273,7 +273,15 @@ class Resolver:
             if isinstance(part, RecordType) and is_mutable(part):
                 message = f"a {part.name} can change, so a set cannot hold it"
                 raise AnnotationError(message, "declare it with `@dataclass(frozen=True)`")
+        if typing.get_origin(annotation) in (set, frozenset):
+            self.require_hash(kind, "an element of a set")
         return kind
+
+    def require_hash(self, kind: Type, role: str) -> None:
+        """Refuse a type whose values plain Python cannot hash."""
+        if name := hashing.unhashable_part(kind):
+            message = f"a {name} has no hash, so it cannot be in {role}"
+            raise AnnotationError(message, hashing.ADVICE)
 
     def _item(self, annotation: Any) -> Type:
         kind = self.resolve(annotation)

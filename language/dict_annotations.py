@@ -42,6 +42,7 @@ def resolved(
         raise resolving.AnnotationError("a dict or Bag as a key", "write a tuple or a frozenset")
     if any(isinstance(part, BagType) for part in parts(value)):
         raise resolving.AnnotationError("a Bag inside a dict", "write Map[..., Bag[...]]")
+    resolver.require_hash(key, "a key of a dict")
     kind = growing(resolver, key, value)
     if capacity is not None and capacity < cardinality(key):
         kind = dict_of(key, value, capacity)

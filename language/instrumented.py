@@ -144,8 +144,8 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Expr(self, node: ast.Expr) -> ast.stmt:
         match node.value:
-            case ast.Call(func=ast.Name(id="print") as function):
-                node.value = _hook(_say, function, _deferred(node.value))
+            case ast.Call(func=ast.Name(id="print") as function, args=args, keywords=keywords):
+                node.value = ast.Call(_hook(_printer, function), args, keywords)
         return node
 
 
@@ -205,15 +205,16 @@ def _next_round(done: int, path: str, line: int) -> int:
     return done + 1
 
 
-def _say(function: object, call: Callable[[], object]) -> None:
-    if function is not print:
-        call()
-    elif _listeners:
-        with contextlib.redirect_stdout(_listeners[-1]), contextlib.redirect_stderr(_listeners[-1]):
-            try:
-                call()
-            except Exception as error:  # noqa: BLE001 - printing never changes a step
-                _listeners[-1].write(f"print raises {error!r}\n")
+def _printer(function: object) -> object:
+    return _say if function is print else function
+
+
+def _say(*values: object, **options: Any) -> None:
+    if _listeners:
+        try:
+            print(*values, sep=options.get("sep"), end=options.get("end"), file=_listeners[-1])
+        except Exception as error:  # noqa: BLE001 - listening never changes a step
+            _listeners[-1].write(f"print raises {error!r}\n")
 
 
 def discard_output() -> None:

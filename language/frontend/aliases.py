@@ -40,7 +40,7 @@ from ..ir.types import (
     is_tuple,
 )
 from ..ir.walk import inner_types, locals_bound, locals_read, state_read
-from . import ordering
+from . import classes, ordering
 from .context import Body, Unit
 from .scopes import assigned_names
 
@@ -363,6 +363,8 @@ def _renamed(facts: Facts, local: str) -> Facts:
 
 def note_alias(unit: Unit, local: str, value: Expr) -> None:
     """Remember what a local that is set to `value` shares; it is up to date now."""
+    if isinstance(value.type, classes.TRACKED):
+        classes.note_local(unit, local, value)
     if not holds_live(value.type):
         note_rebound(unit, local)
         return
@@ -384,6 +386,7 @@ def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
     note_rebound(unit, local)
     if holds_live(kind):
         ordering.note_element(unit, local, source)
+        classes.note_element(unit, local, source)
         frozen = not isinstance(source.type, SeqType) or is_immutable(kind)
         stored = path_of(unit, source) and not variables_shared(unit, source) - state_read(source)
         inert = not may_be_live(kind) and (stored or not isinstance(source.type, SeqType))

@@ -70,11 +70,14 @@ def check(body: Body, test: Expr, node: ast.stmt, kind: TrapKind, label: str) ->
 
 
 def printed(body: Body, node: ast.Call) -> list[Stmt]:
-    """Translate `print(...)`, which does nothing in a check."""
+    """Translate `print(...)`, of which a check only computes the values."""
+    from . import messages
+
     _require_text(body, [*node.args, *(keyword.value for keyword in node.keywords)])
     instrument(body)
     instrumented.printing.add(body.shape.spec)
-    return []
+    messages.require_options(body, node)
+    return messages.evaluated(body, node)
 
 
 def _require_text(body: Body, parts: Iterable[ast.expr | None]) -> None:

@@ -304,9 +304,9 @@ def _extreme(fold: Fold, op: Op) -> Builtin:
             result = expression(body, node.args[0])
             if isinstance(result.type, EnumType | NodeType):
                 return _extreme_member(body, op, result, node)
-            result = require_int(body, result, node.args[0])
+            result = _plain_int(body, result, node.args[0])
             for argument in node.args[1:]:
-                args = [result, int_expression(body, argument)]
+                args = [result, _plain_int(body, expression(body, argument), argument)]
                 result = construct.arithmetic(op, args, body.span(node))
             return result
         defaults = [k.value for k in node.keywords if k.arg == "default"]
@@ -314,6 +314,14 @@ def _extreme(fold: Fold, op: Op) -> Builtin:
         return fold_int(body, fold, generator, defaults[0] if defaults else None)
 
     return build
+
+
+def _plain_int(body: Body, value: Expr, node: ast.expr) -> Expr:
+    """An operand of `min` or `max`, which return a bool as it is."""
+    if value.type == BOOL:
+        advice = f"write `int({ast.unparse(node)})`"
+        body.fail(Code.TYPE, "the result would be either bool or int", node, advice)
+    return require_int(body, value, node)
 
 
 def _extreme_member(body: Body, op: Op, first: Expr, node: ast.Call) -> Expr:

@@ -7,12 +7,13 @@ exception stores the number of its handler in a local, on which the code after i
 from __future__ import annotations
 
 import ast
+import inspect
 from dataclasses import replace
 from typing import Any, cast
 
 from ..diagnostics import Code
 from ..ir.nodes import Stmt
-from . import assertions, inlining, loops, raising, returns, statements
+from . import assertions, inlining, loops, messages, raising, returns, statements
 from .context import Body
 from .effects import effects_of, global_named
 from .expressions import require_known
@@ -104,7 +105,7 @@ def _opened(body: Body, node: ast.Try) -> list[ast.stmt]:
             return [edited(node, body=[*opened(body, first), *more])]
         case ast.Expr(ast.Call() as call) if statements.is_call_of(body, call, print):
             if raising.preconditions(body, first, caught):
-                message = "a message is only computed when it is shown, so it cannot raise"
+                message = "the arguments of print cannot raise an exception that is caught"
                 body.fail(Code.SUBSET, message, first, "compute its parts in locals first")
         case ast.Raise():
             return _raised(body, node, first, caught)
@@ -133,7 +134,24 @@ def _raised(body: Body, node: ast.Try, first: ast.Raise, caught: Classes) -> lis
     for name in ast.walk(first):
         if isinstance(name, ast.Name) and name is not first.cause:
             require_known(body, name)
-    return _handler(body, node, error) if issubclass(error, caught) else [first]
+    if not issubclass(error, caught):
+        return [first]
+    call = first.exc if isinstance(first.exc, ast.Call) else ast.Call(ast.Constant(0), [], [])
+    messages.evaluated(body, call)  # only for its errors: a harmless message has no traps
+    if not _takes(error, call):
+        body.fail(Code.CALL, f"these arguments do not fit {error.__name__}", first)
+    return _handler(body, node, error)
+
+
+def _takes(error: type, call: ast.Call) -> bool:
+    """True if the arguments of a call fit the constructor of an exception."""
+    if not inspect.isfunction(made := inspect.getattr_static(error, "__init__")):
+        return not call.keywords
+    try:
+        inspect.signature(made).bind(error, *call.args, **{k.arg or "": k for k in call.keywords})
+    except TypeError:
+        return False
+    return True
 
 
 def _compound(

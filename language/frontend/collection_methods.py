@@ -11,6 +11,7 @@ from ..ir.traps import TIE
 from ..ir.types import OptionType, SeqType, SetType, Type, is_subtype
 from . import (
     aliases,
+    classes,
     comprehensions,
     construct,
     dict_reads,
@@ -246,6 +247,7 @@ def _changed_set(block: lowering.Block, old: Expr, name: str, node: ast.Call) ->
         return _combined(block, old, name.removesuffix("_update"), node)
     aliases.require_hashable(body, node.args[0])
     one = item(body, node.args[0], _hint(old))
+    classes.require_element(body, old, node.args[0])
     single = ranges.sized(body, Apply(SetType(one.type), Op.SET, (one,), span=block.span))
     if name == "remove":
         block.require(operators.ordered(body, Op.LE, single, old, node), "set")

@@ -115,6 +115,7 @@ class Unit:
         self.unfilled: dict[str, list[object]] = {}  # locals that were only given `[]` or `set()`
         self.orders: dict[int, tuple[Span, type, frozenset[str]]] = {}  # see `ordering.py`
         self.loose_loops: dict[tuple[Span | None, str], tuple[ast.expr, Span]] = {}  # their sources
+        self.classes: dict[object, tuple[Expr, frozenset[str]]] = {}  # see `classes.py`
         self.nesting: set[str] = set()  # the locals with loose sets inside
         self.loosened = False  # there is a loose list
         self.translated: dict[ast.expr, Expr] = {}  # kept from then on

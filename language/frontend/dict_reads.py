@@ -12,13 +12,14 @@ from ..ir import dicts
 from ..ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.room import parts
 from ..ir.types import BOOL, DictType, MapType, OptionType, Type, is_subtype
-from . import construct, eager, expressions, inlining
+from . import classes, construct, eager, expressions, inlining
 from .aliases import FROZEN, SAME, VIEW, facts_of, marked, roots_in
 from .context import Body
 from .scopes import parents_in
 from .typing_rules import describe, join
 
 VIEWS = ("keys", "values", "items")
+_KEEPING = ("append", "appendleft", "insert", "setdefault", "get")
 
 
 @lru_cache(maxsize=4096)
@@ -73,6 +74,8 @@ def key_for(body: Body, kind: DictType | MapType, node: ast.expr) -> Expr:
     if isinstance(key.type, DictType) or (mutable and FROZEN not in facts_of(body.unit, key)):
         advice = "write `tuple(...)` of a list, or `frozenset(...)` of a set"
         body.fail(Code.TYPE, "a list, set or dict cannot be a key", node, advice)
+    if isinstance(kind, DictType):
+        classes.require_hash(body, node)
     if hint is not None and join(key.type, hint) is None:
         return expressions.settled(body, key, hint, node)
     return key
@@ -176,10 +179,17 @@ def _view(body: Body, whole: Expr, made: Expr, node: ast.Call) -> Expr:
         | ast.AnnAssign
         | ast.NamedExpr
         | ast.Tuple
+        | ast.List
+        | ast.ListComp
+        | ast.Dict
+        | ast.DictComp
+        | ast.BoolOp
         | ast.IfExp
         | ast.keyword,
     )
-    passed = isinstance(parent, ast.Call) and inlining.helper_of(body, parent.func)
+    passed = isinstance(parent, ast.Call) and (
+        getattr(parent.func, "attr", "") in _KEEPING or inlining.helper_of(body, parent.func)
+    )
     if not (isinstance(whole.type, DictType) and (kept or passed)):
         return made
     return marked(body, made, node, roots_in(facts_of(body.unit, whole)) | {SAME, FROZEN, VIEW})

@@ -33,6 +33,7 @@ from ..ir.types import (
 from ..rows import is_record_class
 from . import (
     aliases,
+    classes,
     construct,
     eager,
     enumerations,
@@ -161,7 +162,8 @@ def settled(body: Body, expr: Expr, hint: Type, node: ast.expr) -> Expr:
     Python checks what an annotation says of a local, a parameter or a result no more than a hint.
     """
     if tuples.is_positional(expr.type) and not fits(expr.type, hint):
-        expr = tuples.converted(body, expr, hint, node, "", checked=False)
+        made = tuples.converted(body, expr, hint, node, "", checked=False)
+        expr = classes.carried(body.unit, expr, made)
     if not fits(expr.type, hint):
         return coerce(body, expr, hint, node)
     if hint == ANY_INT and body.unit.flow is not None:
@@ -244,7 +246,7 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
     """Translate an expression; `expected` is a hint for displays and None, not a demand."""
     if translator := _translators().get(type(node)):
         claims = body.unit.assertions
-        value = translator(body, node, expected)
+        value = first = translator(body, node, expected)
         if type(node) in (ast.Set, ast.SetComp, ast.Dict, ast.DictComp, ast.Call):
             fields.require_hashable(body, value.type, node)
         value = _sized()(body, value) if isinstance(value.type, SetType) else value
@@ -254,6 +256,10 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
             ordering.check(body, node, value)
         if body.unit.assertions > claims:
             value = eager.keeping_claims(body, node, value)
+        if isinstance(value.type, classes.TRACKED):
+            classes.note(body, node, first, value)
+        else:
+            body.unit.classes.pop(node, None)  # A helper may have had another type here.
         return value
     what = type(node).__name__
     advice = "docs/language.md lists what a spec may contain"
@@ -534,6 +540,7 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
             advice = f"name the member, or write `list({ast.unparse(node.value)})[i]`"
             body.fail(Code.SUBSET, "a member cannot be looked up by its name", node, advice)
         case SeqType(element, capacity):
+            classes.require_indexed(body, base, node.value)
             if isinstance(node.slice, ast.Slice):
                 return _slice(body, base, node.slice, capacity, node)
             index = require_int(

@@ -16,6 +16,7 @@ from ..ir.nodes import Apply, Comprehension, Expr, Fold, Op
 from ..ir.types import BOOL, IntType, OptionType, SeqType, Type
 from . import (
     aliases,
+    classes,
     comprehensions,
     expressions,
     idioms,
@@ -145,7 +146,9 @@ def _sum_from(body: Body, node: ast.Call) -> Expr:
     start = expressions.expression(body, found["start"])
     if isinstance(start.type, SeqType):
         block = lowering.Block(body, node)
-        parts = streams.flattened(block, streams.stream(body, found["iterable"]))
+        rows = streams.stream(body, found["iterable"])
+        classes.require_alike(body, start, rows.value, "join", node)
+        parts = streams.flattened(block, rows)
         made = block.done(block.joined(start, block.collected(*parts)))
         if aliases.is_new(body.unit, start):
             return made

@@ -15,10 +15,13 @@ from ..ir.nodes import Expr, Op
 from ..ir.signatures import element_type
 from ..ir.types import BoolType, IntType, SetType, is_subtype
 from . import (
+    aliases,
+    classes,
     construct,
     dict_reads,
     expressions,
     functions,
+    iteration,
     lowering,
     operators,
     ordering,
@@ -117,6 +120,8 @@ def _bisected(body: Body, node: ast.Call, *, left: bool) -> Expr:
     """A binary search with CPython's probes, so that it agrees on unsorted lists too."""
     block, calculated = lowering.Block(body, node), lowering.calculated
     given = functions.given(body, node, "a", "x", "*", "key=")
+    if not aliases.is_range(body, given["a"]):
+        classes.require_indexed(body, iteration.peek(body, given["a"]), given["a"])
     items = block.let(streams.sequence(body, given["a"]))
     wanted = block.let(expressions.expression(body, given["x"]))
     low: Expr = construct.integer(0)

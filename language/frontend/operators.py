@@ -36,6 +36,7 @@ from ..ir.types import (
 from . import (
     aliases,
     arithmetic,
+    classes,
     construct,
     dict_making,
     dict_reads,
@@ -97,6 +98,8 @@ def binary_operator(body: Body, node: ast.BinOp, expected: Type | None) -> Expr:
         left = translate(body, node.left, expected) if shown else expression(body, node.left)
         hinted = isinstance(node.right, displays) or _needs_hint(node.right)
         right = translate(body, node.right, left.type) if hinted else expression(body, node.right)
+    if isinstance(node.op, ast.Add):
+        classes.require_alike(body, left, right, "join", node)
     made = binary(body, node.op, left, right, node)
     if (
         isinstance(node.op, ast.Sub)
@@ -178,6 +181,7 @@ def comparisons(body: Body, node: ast.Compare) -> Expr:
         _comparison(body, operator, operands[i], operands[i + 1], node)
         for i, operator in enumerate(node.ops)
     ]
+    classes.check_comparison(body, node)
     return construct.junction(Op.AND, tests, body.span(node))
 
 

@@ -31,7 +31,7 @@ from ..ir.types import (
     Type,
     has_live_items,
 )
-from . import aliases, construct, dict_reads, fields, ordering, refusals, sharing, texts
+from . import aliases, classes, construct, dict_reads, fields, ordering, refusals, sharing, texts
 from .context import Body, Constant, SpecObject
 from .effects import ANYWHERE, own_effects
 from .expressions import (
@@ -277,6 +277,8 @@ def _argument_type(change: Change, kind: Type) -> Type | None:
 def _changed_by(body: Body, node: ast.expr, kind: Type, where: Path) -> Expr:
     value = expression_stored(body, node, kind, place_name(where))
     ordering.require_fixed(body, value, node)
+    if isinstance(where.type, SetType) and where.type.spelled and kind == where.type.element:
+        classes.require_hash(body, node)
     if isinstance(where.type, SeqType):
         aliases.note_stored(body.unit, value)
         at = body.unit.writing[:-1] or (where.var,)

@@ -21,7 +21,7 @@ Classes = tuple[type, ...]
 
 _LOOKUP = KeyError, IndexError
 _CALLS: dict[str, Classes] = {
-    **dict.fromkeys(("pop", "itemgetter", "__getitem__"), _LOOKUP),
+    **dict.fromkeys(("pop", "itemgetter", "getitem", "__getitem__"), _LOOKUP),
     **dict.fromkeys(
         ("index", "rindex", "int", "min", "max", "combinations", "permutations"), (ValueError,)
     ),
@@ -43,6 +43,13 @@ def _own(function: Any, node: ast.AST) -> Classes:
             one.arg == "default" for one in keywords
         ):
             return ()
+        case ast.Call(ast.Name("zip"), _, [_]):
+            return (ValueError,)
+        case ast.Call(ast.Name("range"), [_, _, by]) | ast.BinOp(
+            _, ast.LShift() | ast.RShift(), by
+        ):
+            by = getattr(by, "operand", by) if isinstance(node, ast.Call) else by
+            return () if isinstance(by, ast.Constant) and by.value else (ValueError,)
         case ast.Call(ast.Name(name) | ast.Attribute(attr=name)):
             by_value = isinstance(global_named(function, node.func), EnumMeta)
             return (ValueError,) if by_value else _CALLS.get(name, ())

@@ -31,6 +31,7 @@ from . import (
     assertions,
     blanks,
     catching,
+    classes,
     closures,
     construct,
     dict_changes,
@@ -143,7 +144,9 @@ def statement(body: Body, node: ast.stmt) -> list[Stmt]:
     """Translate one statement that does not jump."""
     if "maxlen" in body.shape.resolver.features and (parts := sliding.appended(body, node)):
         return block(body, parts, None)[0]
-    return edits.statement(body, node, _plain)
+    made = edits.statement(body, node, _plain)
+    classes.note_append(body, node)
+    return made
 
 
 def _plain(body: Body, node: ast.stmt) -> list[Stmt]:
@@ -296,7 +299,8 @@ def _assign_local(body: Body, target: ast.Name, value: Expr, annotated: Type | N
 def _bind(body: Body, name: str, value: Expr, node: ast.expr) -> Stmt:
     """Bind a local; its type grows to hold the value."""
     unit = body.unit
-    value = blanks.typed(body, name, optionals.typed(body, name, value, node), node)
+    typed = blanks.typed(body, name, optionals.typed(body, name, value, node), node)
+    value = classes.carried(unit, value, typed)
     kind = unit.store(name, value.type)
     if kind is None:
         known = unit.types.get(name, value.type)
@@ -410,6 +414,7 @@ def _augmented(body: Body, node: ast.AugAssign) -> list[Stmt]:
             return [mutate(body, where, "update", node.value)]
     hint = where.type if isinstance(where.type, SetType) else None
     operand = expression_hinted(body, node.value, hint)
+    classes.require_alike(body, current, operand, "join", node.value)
     return [assign(body, where, binary(body, node.op, current, operand, node.value), node.value)]
 
 

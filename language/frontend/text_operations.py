@@ -12,7 +12,7 @@ from ..diagnostics import Code
 from ..ir.nodes import Expr, Op
 from ..ir.signatures import element_type
 from ..ir.types import Type, is_string, is_tuple
-from . import construct, expressions, lowering, streams, tabulation, texts, tuples
+from . import classes, construct, expressions, lowering, streams, tabulation, texts, tuples
 from .context import Body
 from .typing_rules import most_elements
 
@@ -27,6 +27,8 @@ OPERATORS: dict[type, Callable[[Any, Any], Any]] = {
 def applied(body: Body, node: ast.expr, function: Callable[..., Any], *values: Expr) -> Expr:
     """A function of scalars and tuples of scalars."""
     block = lowering.Block(body, node)
+    for one in values:
+        classes.require_unnamed(body, one, node)
     held = [block.let(one) for one in values]
     parts = [tuples.parts(one) if is_tuple(one.type) else [one] for one in held]
 

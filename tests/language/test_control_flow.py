@@ -240,7 +240,7 @@ def test_an_assertion_survives_constant_folding(test: str) -> None:
 
 
 def test_a_handler_cannot_depend_on_print() -> None:
-    with pytest.raises(SpecErrors, match="only computed when it is shown"):
+    with pytest.raises(SpecErrors, match="arguments of print cannot raise"):
         instance("try: print(self.e[0])\nexcept IndexError: self.out = 1")
 
 

@@ -38,7 +38,7 @@ class Shared(Spec):
     slip: Slip = {"on": True}
     @action
     def go(self, on: bool):
-        print(super().__repr__())
+        print(__class__)
         assert on
 """
 

@@ -1,0 +1,99 @@
+"""The values in a text that is only shown. They can fail, so they are computed. The text is not."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+from collections.abc import Iterator
+
+from ..diagnostics import Code
+from ..ir.nodes import Bind, Const, Expr, Local, Stmt, Var
+from ..ir.types import BoolType, IntType, is_string
+from . import expressions, iteration, statements, streams
+from .context import Body, Constant, SpecObject
+from .syntax import edited, located
+
+
+def evaluated(body: Body, call: ast.Call) -> list[Stmt]:
+    """Statements that fail where the arguments of a call do."""
+    return [
+        Bind(body.unit.fresh("shown"), value.type, value, body.span(call))
+        for one in (*call.args, *(keyword.value for keyword in call.keywords))
+        for value in _values(body, one)
+        if not isinstance(value, Const | Local | Var)
+    ]
+
+
+def require_options(body: Body, call: ast.Call) -> None:
+    """Refuse the keywords that `print` does not take."""
+    for one in call.keywords:
+        text = one.arg in ("sep", "end")
+        if not (_is_text(body, one.value) if text else one.arg in ("file", "flush")):
+            message = "print() takes `file`, `flush`, and strings for `sep` and `end`"
+            body.fail(Code.CALL, message, one.value)
+
+
+def _values(body: Body, node: ast.expr) -> Iterator[Expr]:
+    if (parts := _parts(body, node)) is not None:
+        for part in parts:
+            yield from _values(body, part)
+    elif isinstance(node, ast.Starred):
+        yield streams.listed(body, node.value)
+    elif isinstance(node, ast.FormattedValue):
+        yield expressions.expression(body, located(ast.JoinedStr([node]), node))
+    else:
+        yield expressions.expression(body, node)
+
+
+def _parts(body: Body, node: ast.expr) -> list[ast.expr] | None:
+    """The operands of an operation that fails only if they do; None for any other."""
+    match node:
+        case ast.Constant():
+            return []
+        case ast.JoinedStr(parts) | ast.Tuple(parts) | ast.List(parts):
+            return parts
+        case ast.FormattedValue(value) if _has_valid_format(body, node):
+            return [value]
+        case ast.Call(_, [value], []) if _converts(body, node):
+            return [value]
+        case ast.BinOp(left, ast.Add(), right) if _is_text(body, left) and _is_text(body, right):
+            return [left, right]
+        case ast.BinOp(op=ast.Div()):
+            return [edited(node, op=ast.FloorDiv())]
+        case ast.Name(name) if name not in body.names and any(
+            isinstance(one, ast.ExceptHandler)
+            and one.name == name
+            and one.lineno <= node.lineno <= (one.end_lineno or 0)
+            for one in ast.walk(body.node)
+        ):
+            return []
+    return [] if isinstance(expressions.meaning(body, node), Constant | SpecObject) else None
+
+
+def _converts(body: Body, node: ast.expr) -> bool:
+    return any(statements.is_call_of(body, node, one) for one in (str, repr))
+
+
+def _is_text(body: Body, node: ast.expr) -> bool:
+    if isinstance(node, ast.BinOp) and isinstance(node.op, ast.Add):
+        return _is_text(body, node.left) and _is_text(body, node.right)
+    built = isinstance(node, ast.JoinedStr) or _converts(body, node)
+    return built or is_string(iteration.peek(body, node).type)
+
+
+def _has_valid_format(body: Body, node: ast.FormattedValue) -> bool:
+    match node.format_spec:
+        case ast.JoinedStr([ast.Constant(str(form))]):
+            sample: object = None
+            if node.conversion >= 0:
+                sample = ""
+            elif isinstance(getattr(node.value, "op", None), ast.Div):
+                sample = 0.5
+            elif _is_text(body, node.value):
+                sample = ""
+            elif isinstance(iteration.peek(body, node.value).type, IntType | BoolType):
+                sample = -1
+            with contextlib.suppress(TypeError, ValueError, OverflowError):
+                format(sample, form)
+                return True
+    return node.format_spec is None
