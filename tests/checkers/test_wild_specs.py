@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import random
+from itertools import islice
 
 import pytest
 
@@ -24,12 +25,14 @@ from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.lists import list_source
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.generated.unbounded import unbounded_source
-from quorate.tests.generated.wild import wild_source
+from quorate.tests.generated.wild import WithLibrary, wild_source
 from quorate.tests.reference_search import Found, reference_search
 
 SEEDS = range(int(os.environ.get("QUORATE_SPECS", "60")))
 MOST = 300
 DEPTH = 4
+ACCEPTED: dict[int, bool] = {}
+"""By seed, so that a process does not translate a spec again to count it."""
 
 
 def wild_instance(seed: int) -> Instance:
@@ -39,6 +42,9 @@ def wild_instance(seed: int) -> Instance:
         return instance_of(list_source(choice.randrange), 2, size=1)
     if seed % 12 == 8:
         return instance_of(dict_source(choice.randrange), 1 + choice.randrange(2), size=1)
+    if seed % 12 == 11:
+        source = wild_source(choice.randrange, 40, WithLibrary)
+        return instance_of(source, 1 + choice.randrange(3), size=1)
     source = (unbounded_source if seed % 12 == 5 else wild_source)(choice.randrange)
     return instance_of(source, 1 + choice.randrange(5), size=1 + choice.randrange(2))
 
@@ -76,6 +82,7 @@ def test_engines_say_what_python_does(seed: int) -> None:
         lines = [error.span for error in errors.diagnostics]
         assert None not in lines
         return
+    ACCEPTED[seed] = True
     try:
         item = with_room(instance, lambda: lasting(instance))
         found = with_room(instance, lambda: reference_search(instance.reference(), [item], MOST))
@@ -101,3 +108,19 @@ def test_engines_say_what_python_does(seed: int) -> None:
         return  # too large for formulas
     if proved.verdict is not Verdict.INCONCLUSIVE:
         assert (proved.verdict is Verdict.HOLDS) is (shortest(found) is None) or not found.complete
+
+
+def is_accepted(seed: int) -> bool:
+    try:
+        return ACCEPTED.get(seed) or bool(wild_instance(seed))
+    except SpecErrors:
+        return False
+
+
+@pytest.mark.parametrize(
+    "first", [0, 2, 5, 8, 11], ids=["wild", "lists", "unbounded", "dicts", "library"]
+)
+def test_most_specs_of_each_family_are_accepted(first: int) -> None:
+    """A refused spec passes the test above."""
+    accepted = filter(is_accepted, range(first, 60, 12))
+    assert len(list(islice(accepted, 3))) == 3

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from quorate.tests.generated import library
+
 HEADER = """
 from dataclasses import dataclass, field, replace
 from enum import Enum
@@ -67,7 +69,13 @@ KINDS = {
 
 def filled(made: Any, declaration: str, *, condition: bool) -> str:
     """A statement or a condition on the variable `typed`, with parts from a `Wild`."""
-    options = [one for one in KINDS[declaration] if one.startswith("?") is condition]
+    templates = (KINDS | library.KINDS)[declaration]
+    options = [one for one in templates if one.startswith("?") is condition]
+    return completed(made, made.one(*options).removeprefix("?"))
+
+
+def completed(made: Any, text: str) -> str:
+    """A template with its holes filled by a `Wild`."""
     parts = {
         "V": lambda: "self.typed",
         "INT": lambda: made.int_(0),
@@ -76,5 +84,4 @@ def filled(made: Any, declaration: str, *, condition: bool) -> str:
         "NODE": lambda: made.node(0),
         "WORD": lambda: f"('a' if {made.int_(0)} > 0 else {made.one('c', 'c', '')!r})",
     }
-    text = made.one(*options).removeprefix("?")
     return re.sub(rf"\b({'|'.join(parts)})\b", lambda found: parts[found[0]](), text)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from quorate.tests.generated import jumps, python_types
+from quorate.tests.generated import jumps, library, python_types
 from quorate.tests.generated.names import Below
 from quorate.tests.generated.sources import Source
 
@@ -43,6 +43,7 @@ class Wild(Source):
 
     helper = "more"
     typed = ""  # the declaration of a variable from `python_types`, if there is one
+    uses_library = False  # templates from `library`
 
     def __init__(self, below: Below, fuel: int) -> None:
         super().__init__(below, fuel)
@@ -104,6 +105,8 @@ class Wild(Source):
 
     def bool_(self, depth: int) -> str:
         """A condition; sizes are in it at times."""
+        if self.uses_library and self.below(4) == 0:
+            return f"({python_types.completed(self, self.one(*library.CONDITIONS))})"
         if self.typed and self.below(3) == 0:
             return f"({python_types.filled(self, self.typed, condition=True)})"
         if self._leaf(depth):
@@ -188,6 +191,8 @@ class Wild(Source):
     # --- Statements ---
 
     def _simple(self) -> str:
+        if self.uses_library and self.below(5) == 0:
+            return python_types.completed(self, self.one(*library.STATEMENTS))
         if self.typed and self.below(2):
             return python_types.filled(self, self.typed, condition=False)
         change = partial(self.one, "add", "discard")
@@ -269,6 +274,12 @@ class Wild(Source):
         return [line, pad + self._simple()]
 
 
+class WithLibrary(Wild):
+    """A maker of specs that also build strings, compare nodes and call Python's library."""
+
+    uses_library = True
+
+
 def wild_source(below: Below, fuel: int = 120, maker: type[Wild] = Wild) -> str:
     """A module with a spec class `Generated`, of `nodes` and a `size`."""
     made = maker(below, fuel)
@@ -280,11 +291,15 @@ def wild_source(below: Below, fuel: int = 120, maker: type[Wild] = Wild) -> str:
         "Signed = Annotated[int, between(-1, 2)]",
         f"@record\nclass {made.record}:\n    {first}: Small\n    {second}: bool",
         python_types.HEADER,
+        library.HEADER,
         "class Generated(Spec):",
         "    while_limit = 3\n    nodes: Nodes",
         "    size: int = parameter(2, at_least=1)",
     ]
-    if below(3) == 2:
+    if made.uses_library:
+        made.typed = made.one(*library.KINDS)
+        lines.append(f"    typed: {made.typed}")
+    elif below(3) == 2:
         made.typed = made.one(*python_types.KINDS)
         lines.append(f"    typed: {made.typed}")
     kinds = list(VARIABLES)
