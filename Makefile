@@ -1,5 +1,6 @@
 # Everything runs in .venv, which is made on first use and again when a pinned version changes.
 # Needs Python 3.11 or later and make; choose the interpreter with `make PYTHON=...`.
+# By default it is python3, or the system's build of that version if python3 is not optimised.
 
 PYTHON ?=
 VENV := .venv
