@@ -16,6 +16,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+from ..language.computed import advice_at
 from ..language.diagnostics import Code, Diagnostic, SpecErrors
 from ..language.failures import UsageError
 from ..language.files import read_python
@@ -199,5 +200,7 @@ def _import_error(error: BaseException, what: str) -> Exception:
         return UsageError(f"{what} cannot be imported: {error}")
     place = f"{own[-1].filename}:{own[-1].lineno}"
     line = f"\n  {own[-1].line}" if own[-1].line else ""
+    if advice := advice_at(own[-1].filename, own[-1].lineno or 0):
+        line += f"\n  help: {advice}"
     kind = type(error).__name__
     return UsageError(f"{what} cannot be imported: {kind}: {error}\n  at {place}{line}")

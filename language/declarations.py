@@ -18,6 +18,7 @@ from .collections import Set
 from .failures import Disabled, LeftOut, UsageError
 from .frozen import FrozenSeq
 from .ir.nodes import Durability, Kind, PropertyKind
+from .stand_ins import StandIn
 from .values import order_key
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -25,7 +26,7 @@ T = TypeVar("T")
 
 
 @dataclasses.dataclass(frozen=True)
-class ParameterDeclaration:
+class ParameterDeclaration(StandIn):
     """A parameter of the spec; `default` is None where it must be given."""
 
     default: Any

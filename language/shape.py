@@ -16,6 +16,7 @@ from .adopt import Destination
 from .annotations import AnnotationError, Resolver, evaluated, node_class_of
 from .assumptions import Assumption, AssumptionError, require_assumptions, sentence
 from .collections import Nodes, OrderedNodes
+from .computed import Computed, uniform
 from .declarations import (
     FlawDeclaration,
     InitialValue,
@@ -241,8 +242,8 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any], rooms: Rooms = UNLIMITE
         errors.extend(_clashes(attribute))
         if not _is_parameter(attribute):
             try:
-                variables[attribute.name] = _variable(
-                    attribute, resolver.within(attribute.owner), starts
+                variables[attribute.name] = _computed(
+                    attribute, resolver.within(attribute.owner), starts, parameters
                 )
             except DeclarationError as error:
                 errors.append(error)
@@ -417,6 +418,31 @@ def _assumptions(methods: Iterable[Method]) -> tuple[Assumption, ...]:
         for one in methods
         if one.mark.role == "assumption"
     )
+
+
+def _computed(
+    attribute: Attribute, resolver: Resolver, starts: bool, parameters: Mapping[str, Any]
+) -> VariableShape:
+    """A variable, whose initial value may read parameters."""
+    source, name = attribute.value, attribute.name
+    if not isinstance(source, Computed):
+        return _variable(attribute, resolver, starts)
+
+    def starting(value: Any) -> VariableShape:
+        return _variable(dataclasses.replace(attribute, value=value), resolver, starts)
+
+    try:
+        value = source.value(parameters)
+    except Exception as error:  # noqa: BLE001 - whatever the author's expression raises
+        message = f"the initial value of {name} raises {type(error).__name__}: {error}"
+        raise DeclarationError(message, attribute.owner, name) from None
+    made = starting(value)
+    try:
+        value = uniform(made.initial, made.type)
+    except ValueError as error:
+        message = f"the class body cannot give {name} this value: {error}"
+        raise DeclarationError(message, attribute.owner, name, source.advice(name)) from None
+    return made if value is made.initial else starting(InitialValue(value, made.durability))
 
 
 def _variable(attribute: Attribute, resolver: Resolver, starts: bool) -> VariableShape:

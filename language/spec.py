@@ -7,6 +7,7 @@ from typing import Any
 
 from .adopt import adopt, freeze
 from .collections import Nodes, copied
+from .computed import defer
 from .ir.nodes import Durability
 from .ir.types import DictType, MapType, NodeType
 from .shape import Shape, shape_of, variable_attributes
@@ -22,6 +23,10 @@ class Spec:
     """
 
     __shape: Shape
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        super().__init_subclass__(**options)
+        defer(cls)
 
     def __init__(self, **values: Any) -> None:
         names = {one.name for one in variable_attributes(type(self))}

@@ -42,6 +42,13 @@ def plain_value(body: Body, value: Any, kind: Type, node: ast.expr) -> Expr:
             return Apply(kind, Op.COERCE, (plain_value(body, value, inner, node),), span=span)
         case NodeType() if isinstance(value, Node):
             return Const(kind, 0, span)  # A placeholder: no declaration can name a node.
+        case SetType(NodeType(sort) as element) if (
+            isinstance(value, set)
+            and any(isinstance(one, Node) for one in value)
+            and len(value) == sort.size
+        ):
+            every = Apply(SetType(element, sort.size), Op.DOMAIN, (), span=span)
+            return coerce(body, every, kind, node)
         case DictType():
             from .dict_making import plain
 

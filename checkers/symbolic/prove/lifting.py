@@ -19,6 +19,7 @@ from enum import Enum
 from itertools import islice
 from typing import Any
 
+from ....language.computed import Computed
 from ....language.declarations import ParameterDeclaration
 from ....language.diagnostics import SpecErrors
 from ....language.failures import UsageError
@@ -26,7 +27,7 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Apply, Const, Expr, Op, Span, SpecIR
 from ....language.ir.types import BagType, IntType, SetType, Sort
 from ....language.ir.walk import find, types_of
-from ....language.shape import parameter_attributes
+from ....language.shape import parameter_attributes, variable_attributes
 
 LIMIT = "limit"
 """The value of a literal that is the parameter plus a number: the `above` of its type."""
@@ -104,7 +105,13 @@ def lifted(instance: Instance, build: Build, properties: Sequence[str] | None = 
         more = {name: other.parameters[name] - size for name, size in sizes.items()}
         return _Sample({name: by for name, by in more.items() if by}, _provable(ir, properties))
 
+    computed = _computed_from(instance)
     for name, size in sizes.items():
+        if name in computed:
+            reasons[name] = f"the initial value of {computed[name]} is computed from {name}"
+            if name in nodes:
+                raise NotGeneric(reasons[name])
+            continue
         found = _resized(build, name, size)
         why = None
         if name not in nodes:
@@ -129,6 +136,17 @@ def lifted(instance: Instance, build: Build, properties: Sequence[str] | None = 
     fixed = {name: value for name, value in instance.parameters.items() if name not in resized}
     ordered = tuple(name for name in resized if name not in nodes)
     return Lifted(ir, nodes, ordered, fixed, reasons, least)
+
+
+def _computed_from(instance: Instance) -> dict[str, str]:
+    """The sizes that the class body folds into an initial value, each with that variable."""
+    variables = variable_attributes(instance.spec) if instance.spec else []
+    return {
+        name: one.name
+        for one in variables
+        if isinstance(one.value, Computed)
+        for name in one.value.sizes()
+    }
 
 
 def _declared_least(instance: Instance) -> dict[str, int]:

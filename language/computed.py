@@ -1,0 +1,234 @@
+"""Initial values that read parameters, as in `slots: list[int] = [0] * size`.
+
+The class body runs with stand-ins. Such a value is then replaced by its source, which is evaluated
+for each instance. Any other use of a parameter in a class body is refused.
+"""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+import dis
+import inspect
+from collections.abc import Collection, Iterator, Mapping
+from types import CodeType
+from typing import Any
+
+from .adopt import Each
+from .collections import Nodes
+from .declarations import FlawDeclaration, ParameterDeclaration
+from .diagnostics import read_source
+from .failures import UsageError
+from .ir.types import DictType, MapType, NodeType, SetType, Type
+from .values import Node
+
+_DECLARED = ParameterDeclaration, FlawDeclaration
+
+
+@dataclasses.dataclass(frozen=True)
+class Computed:
+    """The source of an initial value, and the values of the names in it."""
+
+    text: str
+    outer: dict[str, Any]
+    own: dict[str, Any]  # of the class body
+
+    def value(self, parameters: Mapping[str, Any]) -> Any:
+        """Evaluate it as the class body would with these parameters."""
+        own = dict(self.own)
+        for name, one in self.own.items():
+            if isinstance(one, Computed):
+                own[name] = one.value(parameters)
+            elif isinstance(one, _DECLARED):
+                if name not in parameters:
+                    raise ValueError(f"{name} is not an annotated parameter of this spec")
+                own[name] = parameters[name]
+        return eval(self.text, dict(self.outer), own)
+
+    def sizes(self) -> set[str]:
+        """The names whose size it may depend on, other than by having an entry for each node."""
+        node = ast.parse(self.text, mode="eval").body
+        match node:
+            case ast.DictComp(
+                ast.Name(key), value, [ast.comprehension(ast.Name(name), ast.Name(), [])]
+            ) if key == name and not _read(value, [key]):
+                node = value
+            case ast.Call(ast.Name("set" | "frozenset"), [ast.Name()]):
+                node = ast.Constant(None)
+        earlier = (one for one in self.own.values() if isinstance(one, Computed))
+        return _read(node, self.own).union(*(one.sizes() | set(one.own) for one in earlier))
+
+    def advice(self, name: str) -> str:
+        """The same value, set by `@start`."""
+        return start_advice(name, ast.parse(self.text, mode="eval").body, self.own)
+
+
+def start_advice(name: str, value: ast.expr, own: Collection[str]) -> str:
+    """Advice to move an initial value into a method."""
+    line = f"self.{name} = {_in_method(value, own)}"
+    return f"declare {name} without a value, and write `{line}` in a `@start` method"
+
+
+def _in_method(value: ast.expr, own: Collection[str]) -> str:
+    for one in _free(value):
+        one.id = f"self.{one.id}" if one.id in own else one.id
+    return ast.unparse(value)
+
+
+def _free(node: ast.AST) -> Iterator[ast.Name]:
+    """The names that running a piece of a class body reads."""
+    match node:
+        case ast.Name(ctx=ast.Load()):
+            yield node
+        case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
+            bound = {getattr(n, "id", "") for one in node.generators for n in ast.walk(one.target)}
+            first = set(_free(node.generators[0].iter))
+            for child in ast.iter_child_nodes(node):
+                yield from (one for one in _free(child) if one in first or one.id not in bound)
+        case _:
+            for child in ast.iter_child_nodes(node):
+                if not (isinstance(node, ast.FunctionDef) and child in node.body):
+                    yield from _free(child)
+
+
+def _read(node: ast.AST, names: Collection[str]) -> set[str]:
+    return {one.id for one in _free(node) if one.id in names}
+
+
+def defer(cls: type) -> None:
+    """Replace the values that a new class has computed from its parameters."""
+    declared = {name for name, one in vars(cls).items() if isinstance(one, _DECLARED)}
+    frame = inspect.currentframe() if declared else None
+    while frame is not None:
+        bodies = [
+            one
+            for one in frame.f_code.co_consts
+            if isinstance(one, CodeType)
+            and one.co_qualname == cls.__qualname__
+            and one.co_firstlineno <= frame.f_lineno
+        ]
+        if bodies:
+            steps = dis.get_instructions(bodies[-1])
+            if any(one.opname == "LOAD_NAME" and one.argval in declared for one in steps):
+                _defer(cls, bodies[-1], {**frame.f_globals, **frame.f_locals})
+            return
+        frame = frame.f_back
+
+
+def _class_at(path: str, line: int) -> ast.ClassDef | None:
+    try:
+        tree = ast.parse(read_source(path))
+    except (OSError, ValueError, SyntaxError):
+        return None
+    around = (
+        one
+        for one in ast.walk(tree)
+        if isinstance(one, ast.ClassDef)
+        and min([one.lineno, *(d.lineno for d in one.decorator_list)]) <= line
+        and line <= (one.end_lineno or 0)
+    )
+    return max(around, key=lambda one: one.lineno, default=None)
+
+
+def _stored(node: ast.stmt) -> list[str]:
+    match node:
+        case ast.AnnAssign(ast.Name(name), value=ast.expr()) | ast.FunctionDef(name):
+            return [name]
+        case ast.ClassDef(name):
+            return [name]
+        case ast.Assign(targets):
+            return [n.id for one in targets for n in ast.walk(one) if isinstance(n, ast.Name)]
+    return []
+
+
+def _defer(cls: type, code: CodeType, outer: dict[str, Any]) -> None:
+    found = _class_at(code.co_filename, code.co_firstlineno)
+    if found is None:
+        raise UsageError(f"{cls.__name__} computes with parameters, so it must be in a file")
+    own: dict[str, Any] = {}
+    for node in found.body:
+        place = f"{code.co_filename}:{node.lineno}"
+        plain = _stored(node) or isinstance(node, ast.AnnAssign | ast.Pass)
+        plain = plain or isinstance(getattr(node, "value", None), ast.Constant)
+        if not plain or own.keys() & _stored(node):
+            message = "a class body that computes with parameters must set each name once"
+            raise UsageError(f"{place}: {message}: move this statement into a `@start` method")
+        varying = [name for name, one in own.items() if isinstance(one, (Computed, *_DECLARED))]
+        if read := _read(node, varying):
+            if advice := _misuse(cls, node, read, own):
+                message = f"only the initial value of a variable can use {min(read)} here"
+                raise UsageError(f"{place}: {message}: {advice}")
+            assert isinstance(node, ast.Assign | ast.AnnAssign)
+            assert node.value is not None
+            scopes = ({n: one[n] for n in sorted(_read(node.value, one))} for one in (outer, own))
+            setattr(cls, _stored(node)[0], Computed(ast.unparse(node.value), *scopes))
+        own |= {name: vars(cls).get(name) for name in _stored(node)}
+
+
+def _misuse(cls: type, node: ast.stmt, read: set[str], own: Collection[str]) -> str:
+    """Advice for a statement that reads parameters, unless it gives a variable its value."""
+    match node:
+        case ast.AnnAssign() if _read(node.annotation, read):
+            return f'write a bound in quotes, as in `between(0, "{min(read)} - 1")`'
+        case ast.AnnAssign(ast.Name(name), value=ast.expr() as value) | ast.Assign(
+            [ast.Name(name)], value
+        ):
+            if isinstance(vars(cls).get(name), _DECLARED) and isinstance(value, ast.Call):
+                return "give a number, and relate the parameters in an `@assume` method"
+            hints = [h[name] for h in map(inspect.get_annotations, cls.__mro__) if name in h]
+            if hints and str(hints[0]).split("[")[0].split(".")[-1] not in ("ClassVar", "Final"):
+                return ""
+            return f"write `@property` above `def {name}(self): return {_in_method(value, own)}`"
+    return f"read `self.{min(read)}` inside a method"
+
+
+def advice_at(path: str, line: int) -> str:
+    """Advice for a line of a class body that has failed, if it uses a parameter."""
+    found = _class_at(path, line)
+    own, parameters = list[str](), False
+    for node in found.body if found else ():
+        if isinstance(node, ast.AnnAssign):
+            name = ast.unparse(node.target)
+            if node.value and node.lineno <= line <= (node.end_lineno or 0):
+                used = parameters and _read(node.value, own)
+                return start_advice(name, node.value, own) if used else ""
+            parameters |= any(word in ast.unparse(node) for word in ("parameter(", "Nodes"))
+            own.append(name)
+        own += _stored(node)
+    return ""
+
+
+def uniform(value: Any, kind: Type) -> Any:
+    """A value in a form that names no single node. Raises ValueError if it has none."""
+    parts = [one for one in _parts(value) if type(one).__hash__ is None]
+    if len(set(map(id, parts))) < len(parts):
+        raise ValueError("it has one mutable object in several places (use a comprehension)")
+    match kind:
+        case DictType(key=NodeType(sort)) | MapType(key=NodeType(sort)):
+            if isinstance(value, Each):
+                return Each(uniform(value.value, kind.value))
+            if type(value) is dict and value and set(value) == set(Nodes.of(sort)):
+                first, *others = value.values()
+                if all(one == first for one in others):
+                    return Each(uniform(first, kind.value))
+        case SetType(NodeType(sort)) if isinstance(value, Collection):
+            if set(value) == set(Nodes.of(sort)):
+                return set(value)
+    if any(isinstance(one, Node) for one in _parts(value)):
+        raise ValueError("it tells nodes apart")
+    return value
+
+
+def _parts(value: Any) -> Iterator[Any]:
+    yield value
+    inner: Collection[Any] = ()
+    if isinstance(value, Each):
+        inner = [value.value]
+    elif isinstance(value, Mapping):
+        inner = [*value, *value.values()]
+    elif isinstance(value, Collection) and not isinstance(value, str):
+        inner = value
+    elif dataclasses.is_dataclass(value) and not isinstance(value, Node | type):
+        inner = [getattr(value, one.name) for one in dataclasses.fields(value)]
+    for one in inner:
+        yield from _parts(one)
