@@ -123,6 +123,7 @@ class Resolver:
     ) -> None:
         self.rooms = rooms
         self.spec: type = object  # the class whose program names the values of `str`
+        self.computed: frozenset[str] = frozenset()  # more of them, from initial values
         self.sorts = dict(sorts)
         self.integers = dict(integers)
         self._variables_of = variables
@@ -210,7 +211,7 @@ class Resolver:
 
     def texts(self) -> frozenset[str]:
         """The values of `str` so far."""
-        return named_strings(self.spec) | self.rooms.stored or frozenset([""])
+        return named_strings(self.spec) | self.computed | self.rooms.stored or frozenset([""])
 
     def _string(self) -> EnumType:
         if not named_strings(self.spec) and not formats(self.spec):

@@ -7,6 +7,7 @@ for each instance. Any other use of a parameter in a class body is refused.
 from __future__ import annotations
 
 import ast
+import contextlib
 import dataclasses
 import dis
 import inspect
@@ -110,7 +111,7 @@ def defer(cls: type) -> None:
         if bodies:
             steps = dis.get_instructions(bodies[-1])
             if any(one.opname == "LOAD_NAME" and one.argval in declared for one in steps):
-                _defer(cls, bodies[-1], {**frame.f_globals, **frame.f_locals})
+                _defer(cls, bodies[-1], {**frame.f_builtins, **frame.f_globals, **frame.f_locals})
             return
         frame = frame.f_back
 
@@ -196,6 +197,16 @@ def advice_at(path: str, line: int) -> str:
             own.append(name)
         own += _stored(node)
     return ""
+
+
+def strings_in(values: list[Any], parameters: Mapping[str, Any]) -> frozenset[str]:
+    """The strings in those of some initial values that are computed."""
+    found: set[str] = set()
+    for value in values:
+        if isinstance(value, Computed):
+            with contextlib.suppress(Exception):  # It is reported with its variable.
+                found.update(one for one in _parts(value.value(parameters)) if type(one) is str)
+    return frozenset(found)
 
 
 def uniform(value: Any, kind: Type) -> Any:

@@ -22,6 +22,7 @@ from .failures import Disabled, LeftOut
 from .frozen import NoSuchIndexError
 from .ir.nodes import Kind, TrapKind
 from .ir.room import is_open
+from .ir.traps import unbound
 from .ir.types import Type, cardinality
 from .labels import Label, Transition, Trap, Trapped
 from .shape import Method, Shape
@@ -256,6 +257,10 @@ def _trapping(run: Callable[[], R]) -> R:
         if not str(error).startswith("reduce() of empty"):
             raise
         raise Trapped(Trap(TrapKind.INDEX, "list", str(error))) from None
+    except NameError as error:
+        if "not associated with a value" not in str(error):
+            raise
+        raise Trapped(unbound(str(error).split("'")[1])) from None
     except StopIteration:
         raise Trapped(Trap(TrapKind.INDEX, "next", "next() finds no element")) from None
     except ValueError as error:

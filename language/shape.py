@@ -16,7 +16,7 @@ from .adopt import Destination
 from .annotations import AnnotationError, Resolver, evaluated, node_class_of
 from .assumptions import Assumption, AssumptionError, require_assumptions, sentence
 from .collections import Nodes, OrderedNodes
-from .computed import Computed, uniform
+from .computed import Computed, strings_in, uniform
 from .declarations import (
     FlawDeclaration,
     InitialValue,
@@ -236,6 +236,7 @@ def shape_of(spec: type[Spec], given: Mapping[str, Any], rooms: Rooms = UNLIMITE
         errors.append(DeclarationError(str(error), error.found.owner, error.found.name, advice))
     resolver = Resolver(sorts, _integers(parameters), type_variables(with_flaws(spec)), rooms)
     resolver.spec = with_flaws(spec)
+    resolver.computed = strings_in([one.value for one in attributes], parameters)
     starts = any(method.mark.role == "start" for method in methods)
     variables: dict[str, VariableShape] = {}
     for attribute in attributes:

@@ -390,6 +390,7 @@ def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
         frozen = not isinstance(source.type, SeqType) or is_immutable(kind)
         stored = path_of(unit, source) and not variables_shared(unit, source) - state_read(source)
         inert = not may_be_live(kind) and (stored or not isinstance(source.type, SeqType))
+        inert = inert or (is_immutable(kind) and isinstance(source.type, SetType))
         shared = _NONE if inert else elements_of(unit, source)
         unit.aliases[local] = shared.union(_FOREIGN, [LINK], [FROZEN] * frozen)
         unit.aliases[local] |= _NONE if is_immutable(kind) else {CHANGEABLE}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import dataclasses
+import itertools
 import types
 import typing
 from collections.abc import Callable
@@ -37,6 +38,7 @@ from ..rows import is_record_class
 from . import (
     aliases,
     arithmetic,
+    cached,
     collection_methods,
     construct,
     dict_making,
@@ -59,7 +61,7 @@ from . import (
 )
 from .comprehensions import as_set, fold_bool, fold_int, set_comprehension, source_of
 from .context import Body, Constant
-from .effects import is_helper
+from .effects import is_helper, uncached
 from .expressions import (
     coerce,
     expression,
@@ -133,8 +135,12 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
         return _record(body, value, node)
     if is_helper(value):
         return inline_value(body, Target(value, None, None), node)
+    if is_helper(uncached(value)):
+        return cached.call(body, uncached(value), node)
     name = getattr(value, "__name__", ast.unparse(node.func))
     advice = "write it as a helper of your own; docs/language.md lists the built-in functions"
+    if value is itertools.count:
+        advice = "count in a loop: `k = 0`, then `while True:` with `k += 1` at its end"
     body.fail(Code.SUBSET, f"{name}() is outside the language", node, advice)
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 
 from ..ir.dicts import is_needed
 from ..ir.nodes import Apply, Const, Expr, Op, Span
+from ..ir.traps import may_be_unbound
 from ..ir.types import BOOL, INT, IntType, NodeType, OptionType, SetType, Type, is_subtype
 from .typing_rules import most_elements
 
@@ -72,6 +73,7 @@ def may_trap(expr: Expr) -> bool:
     """False only if evaluation obviously cannot trap."""
     if isinstance(expr, Apply):
         checked = expr.op in (Op.AT, Op.CHECK, Op.FLOORDIV, Op.MOD)  # NARROW follows a test
+        checked = checked or may_be_unbound(expr)
         coerced = expr.op is Op.COERCE and not is_subtype(expr.args[0].type, expr.type)
         return checked or coerced or is_needed(expr) or any(map(may_trap, expr.args))
     return not isinstance(expr, Const) and hasattr(expr, "body")

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 class Restart(Exception):
-    """A local that began as None has got its type, so the unit is translated again."""
+    """A local has got its type, or a function was rewritten, so the unit is translated again."""
 
 
 class Skip(Exception):
@@ -87,6 +87,7 @@ class Unit:
         self.place: Span | None = None  # of the function, for errors without a node
         self.optional: dict[tuple[Span, ...], Type] = {}  # see `optionals.py`
         self.filled: dict[object, Type] = {}  # see `blanks.py`
+        self.revised: dict[ast.FunctionDef, ast.FunctionDef] = {}  # see `revisions.py`
         self.begin()
 
     def begin(self) -> None:
@@ -97,6 +98,8 @@ class Unit:
         self.names: dict[str, int] = {}
         self.bound: set[str] = set()  # locals that were stored to, on any way
         self.blank: dict[str, tuple[Span, ...]] = {}  # locals that were only given None
+        self.late: dict[str, ast.Name] = {}  # locals that may have no value, each with a read
+        self.late_reads = 0
         self.assertions = 0
         self.unrolled = 0  # of recursive helpers
         self.claiming: dict[ast.AST, Expr] = {}  # expressions with assertions in their helpers
@@ -242,6 +245,7 @@ class Body:
             if name.startswith(("value", getattr(node, "id", "value"))):
                 operand = ast.unparse(ast.Subscript(node, ast.Constant(0))).removesuffix("[0]")
                 text = operand.join(re.split(rf"(?<![.\w]){name}\b", text))
+        text = re.sub(r"_in_\d+_\d+\b", "", text) if self.unit.revised else text
         return re.sub(r"\b_given_+\b", "item", text)
 
     def global_value(self, name: str) -> Constant | None:
@@ -321,7 +325,7 @@ def open_body(
         else:
             sink.error(Code.SOURCE, str(error), span, "write the function in a file of its own")
         raise Skip from None
-    body = Body(shape, sources, sink, unit, function, owner, file, node)
+    body = Body(shape, sources, sink, unit, function, owner, file, unit.revised.get(node, node))
     if "maxlen" in shape.resolver.features:
         from .sliding import require_direct
 

@@ -1,9 +1,13 @@
-"""Rewrites a parsed file: a named lambda becomes a `def`, and a `nonlocal` a list of one item."""
+"""Rewrites a parsed file into fewer forms.
+
+A named lambda becomes a `def`, a `nonlocal` a list of one item, and `getattr(x, "a")` an attribute.
+"""
 
 from __future__ import annotations
 
 import ast
 import copy
+import keyword
 from collections import Counter
 
 from ..instrumented import parsed, text_of
@@ -15,12 +19,60 @@ def desugared(text: str) -> ast.Module:
     tree = parsed(text)
     if "= lambda" in text or "=lambda" in text:
         _Lambdas(tree).visit(tree)
+    if any(word in text for word in ("getattr(", "setattr(")):
+        ast.fix_missing_locations(_Spellings(tree).visit(tree))
     for function in ast.walk(tree) if "nonlocal" in text else ():
         if isinstance(function, ast.FunctionDef):
             shared = (one for one in ast.walk(function) if isinstance(one, ast.Nonlocal))
             for name in sorted({name for one in shared for name in one.names}):
                 _box(function, name)
     return tree
+
+
+class _Spellings(ast.NodeTransformer):
+    def __init__(self, tree: ast.Module) -> None:
+        self.origins: dict[str, set[str]] = {}  # of each name, anywhere; "" unless imported
+        for node in ast.walk(tree):
+            match node:
+                case ast.Import() | ast.ImportFrom():
+                    module = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
+                    for one in node.names:
+                        known = self.origins.setdefault(one.asname or one.name, set())
+                        known.add(module + one.name)
+                case (
+                    ast.Name(name, ast.Store())
+                    | ast.arg(name)
+                    | ast.FunctionDef(name)
+                    | ast.ClassDef(name)
+                ):
+                    self.origins.setdefault(name, set()).add("")
+                case ast.Assert() | ast.Raise():
+                    vars(node)["text"] = text_of(node)
+
+    def _is(self, node: ast.expr, full_name: str) -> bool:
+        head, dot, rest = ast.unparse(node).partition(".")
+        return {one + dot + rest for one in self.origins.get(head, [head])} == {full_name}
+
+    def visit_Call(self, node: ast.Call) -> ast.expr:
+        self.generic_visit(node)
+        match node:
+            case ast.Call(function, [whole, ast.Constant(str(name))], []) if _is_plain(name):
+                if self._is(function, "getattr"):
+                    return ast.copy_location(ast.Attribute(whole, name, ast.Load()), node)
+        return node
+
+    def visit_Expr(self, node: ast.Expr) -> ast.stmt:
+        self.generic_visit(node)
+        match node.value:
+            case ast.Call(function, [ast.Name() as whole, ast.Constant(str(name)), value], []):
+                if self._is(function, "setattr") and _is_plain(name):
+                    target = ast.Attribute(whole, name, ast.Store())
+                    return ast.copy_location(ast.Assign([target], value), node)
+        return node
+
+
+def _is_plain(name: str) -> bool:
+    return name.isidentifier() and not keyword.iskeyword(name) and not name.startswith("__")
 
 
 class _Lambdas(ast.NodeTransformer):

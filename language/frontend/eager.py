@@ -7,7 +7,8 @@ from collections.abc import Iterable
 
 from ..ir.dicts import is_needed
 from ..ir.nodes import Apply, Bind, Do, Expr, Op, Stmt
-from ..ir.walk import locals_bound, parts_of
+from ..ir.traps import may_be_unbound
+from ..ir.walk import find, locals_bound, parts_of
 from .context import Body
 
 _FAILING = Op.AT, Op.CHECK, Op.FLOORDIV, Op.MOD
@@ -19,7 +20,8 @@ def evaluated(body: Body, operands: Iterable[Expr]) -> list[Stmt]:
         Bind(body.unit.fresh("operand"), one.type, one, one.span)
         for one in operands
         if any(
-            isinstance(part, Apply) and (part.op in _FAILING or is_needed(part))
+            isinstance(part, Apply)
+            and (part.op in _FAILING or is_needed(part) or may_be_unbound(part))
             for part in parts_of(one)
         )
     ]
@@ -29,8 +31,17 @@ def keeping_claims(body: Body, node: ast.expr, value: Expr) -> Expr:
     """Put back operands with assertions that were folded away, as in `isinstance(f(x), A)`."""
     known, kept = body.unit.claiming, locals_bound(value)
     operands = [known.pop(one) for one in _strict(node) if one in known]
-    known[node] = after(body, [one for one in operands if not locals_bound(one) <= kept], value)
+    lost = [
+        one
+        for one in operands
+        if not locals_bound(one) <= kept or (body.unit.late and _unbound(one) - _unbound(value))
+    ]
+    known[node] = after(body, lost, value)
     return known[node]
+
+
+def _unbound(value: Expr) -> set[str]:
+    return {one.label for one in find(value, Apply) if may_be_unbound(one)}
 
 
 def _strict(node: ast.expr) -> list[ast.AST]:

@@ -108,7 +108,7 @@ def _own(body: Body, function: Any, within: ast.FunctionDef, node: ast.AST) -> f
 def _of_call(
     body: Body, function: Any, within: ast.FunctionDef, node: ast.Call
 ) -> Iterator[Effect]:
-    called = [global_named(function, node.func)]
+    called = [uncached(global_named(function, node.func))]
     match node.func:
         case ast.Attribute(attr="lose_volatile"):
             yield Effect(ANYWHERE)
@@ -154,6 +154,11 @@ def record_methods(body: Body, name: str) -> dict[str, FunctionType]:
     having = (one for one in resolver.record_types if hasattr(resolver.records[one], name))
     found = {one: inspect.getattr_static(resolver.records[one], name) for one in having}
     return {record: method for record, method in found.items() if is_helper(method)}
+
+
+def uncached(value: Any) -> Any:
+    """The function inside `functools.cache` or `lru_cache`; any other value as it is."""
+    return value.__wrapped__ if type(value) is type(_nested) else value
 
 
 def is_helper(value: object) -> bool:

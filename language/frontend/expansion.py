@@ -39,6 +39,13 @@ def collected(body: Body, written: Comprehension) -> tuple[list[ast.stmt], ast.e
     return [_store(name, empty), *_loops(node, turn, [])], sequencing.located(result, written)
 
 
+def discarded(body: Body, written: ast.ListComp) -> ast.stmt:
+    """The loop of a comprehension that is run only for the call in it."""
+    node = _renamed(body, written)
+    assert isinstance(node, ast.ListComp)
+    return _loops(node, [ast.Expr(node.elt)], [])[0]
+
+
 def searched(body: Body, written: ast.GeneratorExp, stop: bool) -> tuple[list[ast.stmt], ast.expr]:
     """Like `collected` for `any`, which stops at True, and for `all`, which stops at False."""
     node, name = _renamed(body, written), sequencing.new_name(body, written)

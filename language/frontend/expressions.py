@@ -41,6 +41,7 @@ from . import (
     mixed,
     ordering,
     refusals,
+    revisions,
     tables,
     texts,
     tuples,
@@ -245,7 +246,7 @@ def narrow_to(body: Body, expr: Expr, target: Type, node: ast.expr) -> Expr:
 def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
     """Translate an expression; `expected` is a hint for displays and None, not a demand."""
     if translator := _translators().get(type(node)):
-        claims = body.unit.assertions
+        claims = body.unit.assertions + body.unit.late_reads
         value = first = translator(body, node, expected)
         if type(node) in (ast.Set, ast.SetComp, ast.Dict, ast.DictComp, ast.Call):
             fields.require_hashable(body, value.type, node)
@@ -254,7 +255,7 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
             value = aliases.looked_up(body, value, node)
         if body.unit.loosened:
             ordering.check(body, node, value)
-        if body.unit.assertions > claims:
+        if body.unit.assertions + body.unit.late_reads > claims:
             value = eager.keeping_claims(body, node, value)
         if isinstance(value.type, classes.TRACKED):
             classes.note(body, node, first, value)
@@ -373,13 +374,14 @@ def _name(body: Body, node: ast.Name, expected: Type | None) -> Expr:
     found = meaning(body, node)
     match found:
         case Local():
-            return _local(body, found.name, found, node)
+            read = _local(body, found.name, found, node)
+            return revisions.present(body, read, node) if found.name in body.unit.late else read
         case None if node.id in assigned_names(body.node):
-            advice = "give it a value before the branch or loop"
-            body.fail(Code.NAME, f"{node.id!r} may have no value here", node, advice)
+            revisions.unbound(body, node)
         case None:
             _unknown(body, node)
         case Lost(line):
+            revisions.keep_loop_name(body, node.id)
             message = f"{node.id!r} was bound by a loop or a case (line {line}) that is over"
             body.fail(Code.NAME, message, node, "use another name there")
         case SpecObject():
@@ -410,7 +412,7 @@ def _unknown(body: Body, node: ast.Name) -> NoReturn:
 def _local(body: Body, name: str, found: Local, node: ast.Name) -> Expr:
     unit = body.unit
     if name in unit.types and name not in unit.defined:
-        body.fail(Code.NAME, f"{node.id!r} may have no value here", node)
+        revisions.unbound(body, node)
     if name in unit.stale:
         from .links import current
 

@@ -23,6 +23,7 @@ from . import (
     lowering,
     operators,
     ordering,
+    revisions,
     selection,
     sequencing,
     statements,
@@ -63,6 +64,7 @@ def iterator(body: Body, node: ast.expr, _: Type | None) -> Expr:
     """Refuse an iterator as a value, unless a list in its place would mean the same."""
     if idioms.is_consumed_at_once(body.node, node) and not may_fail(streams.stream(body, node)):
         return streams.listed(body, node)
+    revisions.forward(body, node)
     text = ast.unparse(node)
     advice = f"[{text[1:-1]}]" if isinstance(node, ast.GeneratorExp) else f"list({text})"
     message = "an iterator is used up as it is read, so it cannot be kept or passed on"

@@ -47,7 +47,7 @@ def plain_value(body: Body, value: Any, kind: Type, node: ast.expr) -> Expr:
             and any(isinstance(one, Node) for one in value)
             and len(value) == sort.size
         ):
-            every = Apply(SetType(element, sort.size), Op.DOMAIN, (), span=span)
+            every = Apply(SetType(element), Op.DOMAIN, span=span)
             return coerce(body, every, kind, node)
         case DictType():
             from .dict_making import plain

@@ -5,6 +5,7 @@ from __future__ import annotations
 import abc
 import ast
 import builtins
+import functools
 import sys
 import typing
 from typing import Any
@@ -54,6 +55,10 @@ def _check_decorators(
         elif value not in (*_ROLES, *_HARMLESS, *_BUILTIN):
             message = f"the decorator @{name} is outside the language"
             advice = "what it does would be lost; write it into the method, or call a helper"
+            if value in (functools.cache, functools.lru_cache):
+                advice = "remove it: helpers are compiled, and a cache would outlive the state"
+            elif value is functools.cached_property:
+                advice = "write `@property`: a cache would outlive the state"
             sink.error(Code.SUBSET, message, file.span(decorator), advice)
 
 

@@ -13,7 +13,7 @@ from ..diagnostics import Code
 from ..ir.types import DictType, MapType, SeqType, SetType, is_string, is_subtype, is_tuple
 from . import iteration, streams
 from .context import Body
-from .effects import effects_of, global_named, is_helper
+from .effects import effects_of, global_named, is_helper, uncached
 from .source import SourceError
 from .syntax import edited
 
@@ -74,7 +74,9 @@ def _helpers(body: Body, function: Any, node: ast.AST) -> Iterator[Any]:
     elif isinstance(node, ast.Attribute):
         owners = (*body.shape.spec.__mro__, *body.shape.resolver.records.values())
         found += [inspect.getattr_static(one, node.attr, None) for one in owners]
-    return filter(is_helper, (getattr(f, "fget", getattr(f, "__func__", f)) for f in found))
+    return filter(
+        is_helper, (getattr(f, "fget", getattr(f, "__func__", f)) for f in map(uncached, found))
+    )
 
 
 def may_raise(body: Body, node: ast.AST, caught: Classes) -> bool:

@@ -12,7 +12,18 @@ from typing import NamedTuple
 
 from .. import declarations
 from ..ir.types import DictType, MapType, SeqType
-from . import aliases, dict_reads, idioms, iteration, links, sequencing, statements, targets
+from . import (
+    aliases,
+    construct,
+    dict_reads,
+    idioms,
+    iteration,
+    links,
+    loops,
+    sequencing,
+    statements,
+    targets,
+)
 from .context import Body
 from .effects import ANYWHERE, effects_of, own_effects
 from .scopes import assigned_names, parents_in
@@ -36,7 +47,7 @@ def by_key(body: Body, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.
             statements.is_call_of(body, call, declarations.choose)
             or statements.is_call_of(body, call, next)
         ):
-            if _is_changed(body, target, body.node) and (picked := _picked(body, options)):
+            if _is_changed(body, target, body.node) and (picked := _among(body, options)):
                 keys = written("iter(S)", call, S=picked.keys)
                 if isinstance(picked.keys, ast.ListComp) and isinstance(options, ast.GeneratorExp):
                     lazy = ast.GeneratorExp(picked.keys.elt, picked.keys.generators)
@@ -44,23 +55,68 @@ def by_key(body: Body, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.
                 emit(written("K = F(S)", call, K=picked.key, F=call.func, S=keys))
                 return sequencing.edited(node, value=picked.value)
         case ast.Assign([ast.Name(name)], ast.ListComp() as value):
-            loops = _loops_over(body, name, node)
-            picked = _picked(body, value) if loops else None
+            users = _loops_over(body, name, node)
+            picked = _picked(body, value) if users else None
             if picked and links.position(body, picked.whole) == (getattr(picked.whole, "attr", 0),):
                 keys = sequencing.new_name(body, value, "keys")
                 form = "K = set(S)" if picked.of_dict else "K = S"
                 emit(written(form, value, K=keys, S=picked.keys))
                 entry = picked._replace(keys=keys), len(body.unit.changes)
-                body.picked.update(dict.fromkeys(loops, entry))
+                body.picked.update(dict.fromkeys(users, entry))
         case ast.Assign(_, ast.Call() as call) if idioms.is_stored_back(body.node, node):
             method = sequencing.edited(call.func, attr="setdefault")
             return sequencing.edited(node, value=sequencing.edited(call, func=method))
+        case ast.For(ast.Name() as target, source, orelse=[]) if (
+            _is_display(source)
+            and _is_changed(body, target, node)
+            and not any(map(loops.jumps, node.body))
+        ):
+            if places := _places(body, source):
+                names = [sequencing.new_name(body, one) for one in places]
+                for held, place in zip(names, places, strict=True):
+                    emit(written("T = V", place, T=held, V=place))
+                rounds = ([written("T = V", target, T=target, V=n), *node.body] for n in names)
+                every = [one for turn in rounds for one in turn]
+                return sequencing.located(ast.If(ast.Constant(True), every, []), node)
         case ast.For() if node in body.picked:
             return _loop(node, *body.picked[node])
         case ast.For(target, ast.ListComp() | ast.Call(ast.Name("list"), [ast.Attribute()])):
             if _is_changed(body, target, node) and (picked := _picked(body, node.iter)):
                 return _loop(node, picked, len(body.unit.changes))
     return node
+
+
+def chosen(body: Body, call: ast.Call, emit: Callable[[ast.stmt], None]) -> ast.expr:
+    """The receiver of `choose(self.queues).pop()` as a path, if it has one."""
+    picked = _among(body, call.args[0]) if len(call.args) == 1 and not call.keywords else None
+    if picked is None:
+        return call
+    emit(dict_reads.written("K = F(iter(S))", call, K=picked.key, F=call.func, S=picked.keys))
+    return picked.value
+
+
+def _is_display(node: ast.expr) -> bool:
+    return isinstance(node, ast.List | ast.Tuple) and all(
+        isinstance(one, ast.Name | ast.Attribute | ast.Subscript) for one in node.elts
+    )
+
+
+def _places(body: Body, node: ast.expr) -> list[ast.expr]:
+    """The items of `[self.left, self.right]`, if each names a mutable object and cannot fail."""
+    items = getattr(node, "elts", []) if _is_display(node) and not effects_of(body, node) else []
+    values = (iteration.peek(body, one) for one in items)
+    named = all(aliases.path_of(body.unit, v) and not construct.may_trap(v) for v in values)
+    return items if named else []
+
+
+def _among(body: Body, node: ast.expr) -> Picked | None:
+    """Like `_picked`, and for a display of places as well."""
+    if not (places := _places(body, node)):
+        return _picked(body, node)
+    key, value = sequencing.new_name(body, node, "key"), places[0]
+    for at, one in enumerate(places[1:], 1):
+        value = dict_reads.written(f"A if K == {at} else B", node, A=one, K=key, B=value)
+    return Picked(node, dict_reads.written(f"range({len(places)})", node), key, value, False)
 
 
 def _loop(node: ast.For, picked: Picked, since: int) -> ast.For:

@@ -177,6 +177,12 @@ class _Order:
             case ast.IfExp(test, then, orelse) if effects_of(body, value):
                 made = ast.If(test, [edited(node, value=then)], [edited(node, value=orelse)])
                 return self.branch(located(made, node))
+            case ast.ListComp(ast.Call() as call) if own_effects(body, call):
+                return sequenced(body, expansion.discarded(body, value), self.out)
+            case ast.BoolOp(op, [test, *_]) if effects_of(body, value.values[-1]):
+                rest: list[ast.stmt] = [edited(node, value=_others(value))]
+                arms = (rest, []) if isinstance(op, ast.And) else ([], rest)
+                return self.branch(located(ast.If(test, *arms), node))
         return node
 
     def assignment(self, node: ast.stmt, targets: Sequence[ast.expr], value: ast.expr) -> ast.stmt:
@@ -353,6 +359,8 @@ class _Order:
     def path(self, node: ast.expr, later: set[Effect]) -> ast.expr:
         """A receiver or a container. It stays a path, so the effects must leave it in its place."""
         body = self.body
+        if statements.is_call_of(body, node, declarations.choose):
+            node = references.chosen(body, cast(ast.Call, node), self.emit)
         root, depth = position_of(node)
         if isinstance(node, ast.Tuple | ast.List) and isinstance(node.ctx, ast.Store):
             return node

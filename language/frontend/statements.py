@@ -46,6 +46,7 @@ from . import (
     refusals,
     returns,
     retyping,
+    revisions,
     sequencing,
     sliding,
     streams,
@@ -299,6 +300,7 @@ def _assign_local(body: Body, target: ast.Name, value: Expr, annotated: Type | N
 def _bind(body: Body, name: str, value: Expr, node: ast.expr) -> Stmt:
     """Bind a local; its type grows to hold the value."""
     unit = body.unit
+    revisions.note_store(body, name, value, node)
     typed = blanks.typed(body, name, optionals.typed(body, name, value, node), node)
     value = classes.carried(unit, value, typed)
     kind = unit.store(name, value.type)

@@ -11,7 +11,7 @@ from ..diagnostics import Code
 from ..ir.nodes import Binder, Comprehension, Const, Expr, Fold, Op
 from ..ir.signatures import element_type
 from ..ir.types import BOOL, IntType
-from . import construct, dict_reads, expressions, functions, lowering, streams, tuples
+from . import aliases, construct, dict_reads, expressions, functions, lowering, streams, tuples
 from .context import Body, Constant
 from .typing_rules import most_elements
 
@@ -120,10 +120,34 @@ def _islice(block: lowering.Block, node: ast.Call) -> streams.Stream:
     return streams.Stream((*binders, binder), item)
 
 
+def _zip_longest(block: lowering.Block, node: ast.Call) -> streams.Stream:
+    body, binders = block.body, list[Binder]()
+    given = functions.given(body, node, "iterable", "...", "fillvalue=")
+    sources = [_items(block, one, binders) for one in node.args]
+    fill = given.get("fillvalue") or dict_reads.written("None", node)
+    if not isinstance(fill, ast.Constant):
+        value = expressions.expression(body, fill)
+        if construct.may_trap(value) or aliases.holds_live(value.type):
+            advice = f"write `a[k] if k < len(a) else {ast.unparse(fill)}`"
+            body.fail(Code.SUBSET, "this fill value may fail or change", fill, advice)
+    most = construct.size(sources[0])
+    for one in sources[1:]:
+        most = lowering.calculated(Op.MAX, most, construct.size(one))
+    binder, at = block.below(most)
+    items = []
+    for one in sources:
+        parts = block.at(one, at), lowering.calculated(Op.LT, at, construct.size(one))
+        item, inside = (lowering.named(body, part, node) for part in parts)
+        either = dict_reads.written("A if C else F", node, A=item, C=inside, F=fill)
+        items.append(expressions.expression(body, either))
+    return streams.Stream((*binders, binder), tuples.make(items))
+
+
 MAKERS: dict[Any, Callable[[lowering.Block, ast.Call], streams.Stream]] = {
     itertools.accumulate: _accumulate,
     itertools.combinations_with_replacement: _with_replacement,
     itertools.dropwhile: _takewhile,
     itertools.islice: _islice,
     itertools.takewhile: _takewhile,
+    itertools.zip_longest: _zip_longest,
 }

@@ -30,6 +30,9 @@ ASSERTIONS = "assertions"
 NO_KEY, NO_ELEMENT = "key of ", "element of "
 """Beginnings of the label of a NARROW that stands for a look-up in a collection."""
 
+UNBOUND = "value of "
+"""Starts the label of a NARROW that reads a local which may have no value."""
+
 CALLS = " calls of "
 """Stands between the limit and the helper in the label of a check on recursion."""
 
@@ -85,6 +88,8 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
         return Trap(kind, subject, message, line)
     if kind in (TrapKind.ASSERT, TrapKind.LIMIT):
         return failed_check(kind, subject, line)
+    if kind is TrapKind.NARROW and subject.startswith(UNBOUND):
+        return unbound(subject.removeprefix(UNBOUND), line)
     if kind is TrapKind.NARROW and subject.startswith(NO_KEY):
         subject = subject.removeprefix(NO_KEY)
         return Trap(TrapKind.MISSING, subject, f"{subject} has no such key", line)
@@ -98,6 +103,16 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
             what = f"arithmetic on {name}" if (name := _name(node)) else "arithmetic"
             return Trap(kind, OVERFLOW, f"{what}{where} leaves 64 bits", line)
     return Trap(kind, subject, _MESSAGES[kind].format(subject), line)
+
+
+def may_be_unbound(node: object) -> bool:
+    """True for the read of a local that may have no value."""
+    return isinstance(node, Apply) and node.op is Op.NARROW and node.label.startswith(UNBOUND)
+
+
+def unbound(name: str, line: int | None = None) -> Trap:
+    """The trap for Python's UnboundLocalError."""
+    return Trap(TrapKind.NARROW, name, f"{name} is read before it has a value", line)
 
 
 def failed_check(kind: TrapKind, label: str, line: int | None) -> Trap:

@@ -196,7 +196,7 @@ def plain_outcomes(made: Instance) -> list[Any]:
             try:
                 getattr(twin, action.name)(i)
                 found.append(tuple(freeze(getattr(twin, name)) for name in names))
-            except (LookupError, ValueError, ZeroDivisionError, StopIteration):
+            except (LookupError, NameError, ValueError, ZeroDivisionError, StopIteration):
                 found.append(None)
     return found
 

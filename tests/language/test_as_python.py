@@ -106,8 +106,6 @@ def test_the_translation_computes_what_python_does(body: str, right: int) -> Non
         ("require(self.either[0] is One(0))", "`is` compares objects"),
         ("require(self.seen == range(1, 3))", "a range does not compare"),
         ("for x in frozenset({8, 1}):\n self.out = x", "order of Python's own sets"),
-        ("t = 0\nfor x in self.seen:\n for t in range(3): pass\nself.out = t", "bound by a loop"),
-        ("t = 0\nfor x in self.seen:\n self.out = t\n for t in range(3): pass", "bound by a loop"),
         ("t: Map[bool, Set[Small]] = each(self.seen)\nself.seen.add(3)\nu = t", "changed since"),
         ("self.generator()", "yield belongs"),
     ],

@@ -36,6 +36,7 @@ def instance(line: str) -> Instance:
         ("dict[int, list[int]]", "{k: [k] for k in range(size + 1)}"),
         ("dict[Node, list[int]]", "{n: [] for n in nodes}"),
         ("dict[Node, int]", "dict.fromkeys(nodes, size)"),
+        ("list[str]", "[f'p{k}' for k in range(size)]"),
         ("set[Node]", "set(nodes)"),
     ],
 )

@@ -1,0 +1,125 @@
+"""Rewrites a function whose translation has met an obstacle, and starts the unit again.
+
+- A name that may have no value starts as None, and reading that None is a trap.
+- A loop whose name is read afterwards gets another, and assigns to the first in each round.
+- An iterator that the next statement uses up moves into that statement.
+"""
+
+from __future__ import annotations
+
+import ast
+import copy
+from typing import NoReturn
+
+from ..diagnostics import Code
+from ..instrumented import text_of
+from ..ir.nodes import Apply, Expr, Op
+from ..ir.traps import UNBOUND
+from ..ir.types import OptionType
+from .context import Body, Restart
+from .scopes import assigned_in, own_statements, parents_in
+from .syntax import edited, located, new_name
+
+
+def _restart(body: Body, changes: dict[ast.AST, ast.AST], *first: ast.stmt) -> NoReturn:
+    def changed(node: object) -> object:
+        if isinstance(node, list):
+            return [changed(one) for one in node]
+        if not isinstance(node, ast.AST):
+            return node
+        made = copy.copy(changes.get(node, node))
+        if isinstance(node, ast.Assert | ast.Raise):
+            vars(made)["text"] = text_of(node)
+        vars(made).update({name: changed(one) for name, one in ast.iter_fields(made)})
+        return made
+
+    original = body.sources.function(body.function)[0]
+    body.unit.revised[original] = edited(body.node, body=changed([*first, *body.node.body]))
+    raise Restart
+
+
+def keep_loop_name(body: Body, name: str) -> None:
+    """Make a name outlive the loops that bind it. Returns if there are none."""
+    changes: dict[ast.AST, ast.AST] = {}
+    for loop in own_statements(body.node):
+        if isinstance(loop, ast.For):
+            found = [n for n in ast.walk(loop.target) if isinstance(n, ast.Name) and n.id == name]
+            if len(found) == 1 and isinstance(found[0].ctx, ast.Store):
+                other = new_name(body, found[0], f"{name}_in_{loop.lineno}_")
+                store = located(ast.Assign([edited(found[0])], other), found[0])
+                changes[found[0]] = edited(other, ctx=ast.Store())
+                changes[loop] = edited(loop, body=[store, *loop.body])
+    if changes and name not in body.failed:
+        _restart(body, changes)
+
+
+def unbound(body: Body, node: ast.Name) -> NoReturn:
+    """Handle the read of a name that may have no value."""
+    name, nodes = node.id, body.node.body
+    keep_loop_name(body, name)
+    nested = assigned_in([one for one in nodes if own_statements(one)])
+    other = any(
+        name in (getattr(one, field, None) for field in ("name", "late"))
+        for one in ast.walk(body.node)
+        if one is not body.node
+    )
+    given = any(getattr(one, "arg", "") == name for one in ast.walk(body.node.args))
+    if name in nested and not (other or given or name in body.failed):
+        target = edited(node, ctx=ast.Store(), late=name)
+        _restart(body, {}, located(ast.Assign([target], ast.Constant(None)), node))
+    _refuse(body, node)
+
+
+def _refuse(body: Body, node: ast.Name) -> NoReturn:
+    advice = f"give it a value before the branch or loop: `{node.id} = None`"
+    body.fail(Code.NAME, f"{node.id!r} may have no value here", node, advice)
+
+
+def note_store(body: Body, local: str, value: Expr, target: ast.expr) -> None:
+    """Keep a None of the author's out of a local in which None stands for no value."""
+    if isinstance(target, ast.Name) and hasattr(target, "late"):
+        body.unit.late[local] = target
+    elif local in body.unit.late and isinstance(value.type, OptionType):
+        _refuse(body, body.unit.late[local])
+
+
+def present(body: Body, value: Expr, node: ast.Name) -> Expr:
+    """The value of a local that started without one."""
+    if body.unit.is_blank(value):
+        _refuse(body, node)  # A later store gives it a type, and starts the unit again.
+    if not isinstance(value.type, OptionType):
+        return value
+    body.unit.late_reads += 1  # Like an assertion, the read has to survive constant folding.
+    label = UNBOUND + node.id
+    return Apply(value.type.inner, Op.NARROW, (value,), label=label, span=body.span(node))
+
+
+def forward(body: Body, iterator: ast.expr) -> None:
+    """Move an iterator to its only use, if that is evaluated next. Returns otherwise."""
+    parents = parents_in(body.node)
+    match parents.get(iterator):
+        case ast.Assign([ast.Name(name) as target]) as store:
+            uses = {one for one in parents if getattr(one, "id", "") == name} - {target}
+            for _, block in ast.iter_fields(parents[store]):
+                if isinstance(block, list) and store in block[:-1]:
+                    use = _first(block[block.index(store) + 1])
+                    if uses == {use}:
+                        _restart(body, {store: located(ast.Pass(), store), use: iterator})
+
+
+def _first(node: ast.AST) -> ast.AST:
+    """The operand that is evaluated first, and once."""
+    match node:
+        case ast.Return(ast.expr() as part) | ast.Assign(_, part) | ast.Expr(part):
+            return _first(part)
+        case ast.If(part) | ast.Assert(part) | ast.For(_, part) | ast.IfExp(part):
+            return _first(part)
+        case ast.Compare(part) | ast.BinOp(part) | ast.UnaryOp(_, part):
+            return _first(part)
+        case ast.BoolOp(_, [part, *_]) | ast.List([part, *_]):
+            return _first(part)
+        case ast.Call(ast.Name(name), [part, *_]) if name != "print":
+            return _first(part)
+        case ast.GeneratorExp() | ast.ListComp() | ast.SetComp() | ast.DictComp():
+            return _first(node.generators[0].iter)
+    return node
