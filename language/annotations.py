@@ -214,7 +214,7 @@ class Resolver:
         return named_strings(self.spec) | self.computed | self.rooms.stored or frozenset([""])
 
     def _string(self) -> EnumType:
-        if not named_strings(self.spec) and not formats(self.spec):
+        if not (named_strings(self.spec) or self.computed or formats(self.spec)):
             message = "a str is one that the program names, and it names none"
             raise AnnotationError(message, 'write Literal["a", "b"]')
         kind = strings(self.texts())
