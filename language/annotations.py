@@ -518,7 +518,8 @@ def _hints(record: type) -> list[tuple[str, Any]]:
         message = f"the annotations of {record.__name__} cannot be evaluated: {error}"
         raise AnnotationError(message, advice) from None
     if any(name not in hints for name in field_names(record)):
-        advice = f"write `class {record.__name__}(NamedTuple):` with a line `name: type` for each"
+        typed = "; ".join(f"{name}: int" for name in field_names(record))
+        advice = f"write `class {record.__name__}(typing.NamedTuple): {typed}`, or other types"
         raise AnnotationError(f"the fields of {record.__name__} have no types", advice)
     return [(name, hints[name]) for name in field_names(record)]
 

@@ -25,11 +25,18 @@ from .ir.room import is_open
 from .ir.traps import unbound
 from .ir.types import Type, cardinality
 from .labels import Label, Transition, Trap, Trapped
+from .rows import is_record_class
 from .shape import Method, Shape
 from .values import State, Value
 
 R = TypeVar("R")
 
+_OF_WRONG_KINDS = (
+    "NoneType",
+    ": None is not a",
+    "unexpected keyword argument",
+    "replace() should be called",
+)
 _OF_SEQUENCES = ("not in ", "be zero", "zip() argument", "extended slice", "must be non-negative")
 """Parts of the messages with which CPython refuses an operation on a list or an iterator."""
 
@@ -254,6 +261,8 @@ def _trapping(run: Callable[[], R]) -> R:
     except IndexError as error:  # of a built-in tuple or list
         raise Trapped(Trap(TrapKind.INDEX, str(error).split()[0], str(error))) from None
     except TypeError as error:
+        if any(text in str(error) for text in _OF_WRONG_KINDS):
+            raise Trapped(Trap(TrapKind.NARROW, "None", str(error))) from None
         if not str(error).startswith("reduce() of empty"):
             raise
         raise Trapped(Trap(TrapKind.INDEX, "list", str(error))) from None
@@ -277,6 +286,8 @@ def _trapping(run: Callable[[], R]) -> R:
         fold = str(error).partition("(")[0]
         raise Trapped(Trap(TrapKind.EMPTY, fold, f"the {fold}imum of nothing")) from None
     except AttributeError as error:
+        if is_record_class(type(error.obj)):  # another variant of a union
+            raise Trapped(Trap(TrapKind.NARROW, "None", str(error))) from None
         if "'NoneType'" not in str(error):
             raise
         raise Trapped(Trap(TrapKind.NARROW, "None", f"None has no value here: {error}")) from None

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import operator
 from collections.abc import Iterable, Iterator
 from typing import Any, TypeVar, cast
 
@@ -166,6 +167,7 @@ class ListMethods(_Methods):
 
     def insert(self, index: int, item: Any) -> None:
         """Add an element before an index."""
+        index = operator.index(index)  # A slice would take None.
         self._splice(slice(index, index), [item])
 
     def appendleft(self, item: Any) -> None:

@@ -24,7 +24,7 @@ from ..ir.nodes import (
 )
 from ..ir.traps import NEGATIVE
 from ..ir.types import BOOL, INT, BoolType, IntType, SeqType, SetType, Type, is_string, is_subtype
-from . import construct, enumerations, expressions, tuples
+from . import construct, enumerations, tuples, untested
 from .context import Body
 from .expressions import int_expression, require_int
 
@@ -233,7 +233,7 @@ def _int(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     if len(node.args) == 1 and not node.keywords:
         from .text_operations import applied
 
-        value = expressions.expression(body, node.args[0])
+        value = untested.operand(body, node.args[0])
         if is_string(value.type):
             return applied(body, node, int, value)
         return require_int(body, enumerations.as_number(body, value), node.args[0])

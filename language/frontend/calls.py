@@ -58,9 +58,10 @@ from . import (
     text_operations,
     texts,
     tuples,
+    untested,
 )
 from .comprehensions import as_set, fold_bool, fold_int, set_comprehension, source_of
-from .context import Body, Constant
+from .context import Body, Constant, SpecObject
 from .effects import is_helper, uncached
 from .expressions import (
     coerce,
@@ -113,6 +114,14 @@ def _call_constant(body: Body, value: Any, node: ast.Call, expected: Type | None
         _refuse_keywords(body, value, node)
         made = builtin(body, node, expected)
         return ordering.counted(body.unit, made) if value is range else made
+    if (
+        (value is hasattr or value is getattr)
+        and node.args
+        and not isinstance(meaning(body, node.args[0]), SpecObject)
+    ):
+        from .introspection import attribute
+
+        return attribute(body, value, node)
     refusals.refuse_call(body, value, node)
     if value in text_operations.FUNCTIONS or getattr(value, "__objclass__", None) is str:
         return text_operations.call(body, value, node)
@@ -160,14 +169,16 @@ def _builtin(value: Any) -> Builtin | None:
 
 
 def _collection_method(body: Body, function: ast.Attribute, node: ast.Call) -> Expr:
-    base = expression(body, function.value)
+    read = untested.iterable if function.attr in dict_reads.VIEWS else untested.operand
+    base = read(body, function.value)
     if isinstance(base.type, DictType | MapType):
         return dict_reads.method(body, base, node)
     if is_string(base.type):
         return text_operations.method(body, base, function.attr, node)
     if isinstance(base.type, IntType) and function.attr in ("bit_count", "bit_length"):
         return text_operations.call(body, getattr(int, function.attr), node, base)
-    if function.attr == "_replace" and tuples.is_positional(base.type):
+    kinds = base.type.variants if isinstance(base.type, UnionType) else (base.type,)
+    if function.attr == "_replace" and all(map(tuples.is_positional, kinds)):
         return _replace(body, members.with_receiver(node), None, named=True)
     if (found := members.use(body, base, function, node)) is not None:
         return found
@@ -231,7 +242,24 @@ def _by_name(body: Body, names: list[str], node: ast.Call, what: str) -> dict[st
 def _replace(body: Body, node: ast.Call, expected: Type | None, named: bool = False) -> Expr:
     if len(node.args) != 1:
         body.fail(Code.CALL, "replace(record, field=value, ...)", node)
-    base = expression(body, node.args[0])
+    base = untested.operand(body, node.args[0])
+    if isinstance(base.type, UnionType):
+        names = [keyword.arg or "" for keyword in node.keywords]
+        able = [one for one in base.type.variants if all(map(one.field, names))]
+        # What `_replace` raises depends on the version of Python, and a handler may catch it.
+        able = able if able and not named else list(base.type.variants)
+        return untested.by_variant(
+            body,
+            base,
+            able,
+            lambda one: _replaced(body, one, node, named),
+            node.args[0],
+            ", ".join(names),
+        )
+    return _replaced(body, base, node, named)
+
+
+def _replaced(body: Body, base: Expr, node: ast.Call, named: bool) -> Expr:
     if not isinstance(base.type, RecordType):
         body.fail(Code.TYPE, f"a record is needed, this is {describe(base.type)}", node.args[0])
     if tuples.is_positional(base.type) and not named:
@@ -253,12 +281,13 @@ def _replace(body: Body, node: ast.Call, expected: Type | None, named: bool = Fa
             args.append(Apply(field, Op.FIELD, (base,), name=name, span=span))
     if given:
         body.fail(Code.CALL, f"{base.type.name} has no field {next(iter(given))!r}", node)
-    return Apply(base.type, Op.RECORD, tuple(args), span=span)
+    made = Apply(base.type, Op.RECORD, tuple(args), span=span)
+    return eager.after(body, [base], made) if len(node.keywords) == len(args) else made
 
 
 def _len(body: Body, node: ast.Call, expected: Type | None) -> Expr:
     (argument,) = arguments(body, node, 1)
-    collection = expression(body, argument)
+    collection = untested.operand(body, argument)
     if tuples.is_positional(collection.type):
         return eager.after(body, [collection], construct.integer(len(tuples.parts(collection))))
     if is_string(collection.type):
@@ -307,7 +336,7 @@ def _extreme(fold: Fold, op: Op) -> Builtin:
             name = ast.unparse(node.func)
             body.fail(Code.CALL, f"{name}() of several values takes no keyword", node)
         if len(node.args) > 1:
-            result = expression(body, node.args[0])
+            result = untested.operand(body, node.args[0])
             if isinstance(result.type, EnumType | NodeType):
                 return _extreme_member(body, op, result, node)
             result = _plain_int(body, result, node.args[0])
@@ -334,7 +363,7 @@ def _extreme_member(body: Body, op: Op, first: Expr, node: ast.Call) -> Expr:
     """min(a, b), max(a, b) of members or nodes that have an order; of equal ones the first."""
     result = first
     for argument in node.args[1:]:
-        other = expression(body, argument)
+        other = untested.operand(body, argument)
         pair = (other, result) if op is Op.MIN else (result, other)
         test = ordered(body, Op.LT, *pair, node)
         result = construct.conditional(test, other, result, body.span(node))
@@ -354,7 +383,9 @@ def _isinstance(body: Body, node: ast.Call, expected: Type | None) -> Expr:
         subject = mixed.wrapped(body, subject, body.shape.resolver.mixed(), subject_node)
     if isinstance(subject.type, RecordType) and not is_tuple(subject.type):
         known = construct.truth(subject.type in named, span)
-        return construct.junction(Op.AND, [*guard, known], span)
+        return eager.after(
+            body, [] if guard else [subject], construct.junction(Op.AND, [*guard, known], span)
+        )
     if not isinstance(subject.type, UnionType):
         body.fail(Code.TYPE, f"{describe(subject.type)} is not a record", subject_node)
     tests = [

@@ -36,6 +36,7 @@ from . import (
     tables,
     targets,
     tuples,
+    untested,
 )
 from .aliases import require_hashable
 from .context import Body
@@ -50,7 +51,9 @@ def source_of(body: Body, node: ast.expr) -> Expr:
 
     if streams.is_lazy(body, node):
         return streams.listed(body, node)
-    expr = tables.in_order(body, node) or tuples.as_sequence(body, expression(body, node), node)
+    expr = tables.in_order(body, node) or tuples.as_sequence(
+        body, untested.iterable(body, node), node
+    )
     if isinstance(expr.type, DictType):
         return dict_reads.keys_of(body, expr)
     if isinstance(expr.type, MapType):
@@ -199,6 +202,7 @@ def fold_int(body: Body, fold: Fold, node: ast.GeneratorExp, default: ast.expr |
             message = f"{fold.value}() of a collection is for ints, this is {describe(value.type)}"
             advice = f"it is the x of which `all(x {sign} y for y in ...)` is true"
             body.fail(Code.TYPE, message, node.elt, advice)
+        value = untested.present(body, value, node.elt) if fold is Fold.SUM else value
         value = as_int(body, value, node.elt)
     assert isinstance(value.type, IntType)
     span = body.span(node)

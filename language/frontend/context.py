@@ -246,7 +246,7 @@ class Body:
                 operand = ast.unparse(ast.Subscript(node, ast.Constant(0))).removesuffix("[0]")
                 text = operand.join(re.split(rf"(?<![.\w]){name}\b", text))
         text = re.sub(r"_in_\d+_\d+\b", "", text) if self.unit.revised else text
-        return re.sub(r"\b_given_+\b", "item", text)
+        return re.sub(r"\b_given[_\d]+\b", "item", text)
 
     def global_value(self, name: str) -> Constant | None:
         """Look a name up in the closure, the module and the builtins."""

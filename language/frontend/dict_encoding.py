@@ -9,6 +9,7 @@ from typing import Any, TypeVar
 
 from ..ir import dicts
 from ..ir.nodes import (
+    UNTESTED,
     Action,
     Apply,
     Assign,
@@ -317,7 +318,9 @@ class Encoder:
     def rebuilt(self, value: Expr, target: Type, label: str) -> Expr:
         match value.type, target:
             case OptionType(), _:
-                inner = self.convert(self.apply(Op.NARROW, value), target, label)
+                needed = label and not isinstance(target, OptionType)
+                said = f"{UNTESTED}{label} cannot take None" if needed else ""
+                inner = self.convert(self.apply(Op.NARROW, value, label=said), target, label)
                 if not isinstance(target, OptionType):
                     return inner
                 return self.apply(Op.IF, self.apply(Op.IS_NONE, value), Const(target, None), inner)

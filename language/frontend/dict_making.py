@@ -33,6 +33,7 @@ from . import (
     streams,
     tables,
     tuples,
+    untested,
 )
 from .aliases import may_be_live
 from .context import Body
@@ -238,6 +239,8 @@ def _mapping(body: Body, node: ast.expr, expected: Type | None) -> Expr | None:
     if lazy or streams.is_lazy(body, node):
         return None
     found = expressions.narrowed(body, node, expressions.translate(body, node, expected))
+    if isinstance(found.type, OptionType):  # `Counter(None)` is empty, and `dict(None)` raises.
+        untested.refuse(body, node)
     return as_dict(body, found, node) if isinstance(found.type, DictType | MapType) else None
 
 

@@ -31,6 +31,7 @@ from . import (
     slices,
     statements,
     tables,
+    untested,
 )
 from .aliases import GROWS, RESIZES
 from .context import Body, SpecObject
@@ -63,7 +64,7 @@ def statement(body: Body, node: ast.stmt, plain: Plain) -> list[Stmt]:
                     done = collection_methods.change(body, made, valued=False)
                     return plain(body, edited(node, value=made)) if done is None else done[0]
 
-            return _through(body, receiver, called)
+            return _through(body, receiver, called, itself=True)
         case ast.Assign([ast.Subscript() | ast.Attribute() as target], value) if not own_effects(
             body, value
         ):
@@ -78,7 +79,7 @@ def statement(body: Body, node: ast.stmt, plain: Plain) -> list[Stmt]:
             value = sequencing.located(ast.BinOp(_loaded(name), node.op, node.value), node)
             return plain(body, sequencing.located(ast.Assign([name], value), node))
         case ast.AugAssign(target):
-            return _through(body, target, lambda at: _augmented(body, node, at, plain))
+            return _through(body, target, lambda at: _augmented(body, node, at, plain), itself=True)
         case ast.Delete([_, _, *_]):
             each = (edited(node, targets=[target]) for target in node.targets)
             return [made for one in each for made in statement(body, one, plain)]
@@ -104,14 +105,18 @@ def valued(
             arms.append([ast.Assign([name], sequencing.edited(node, func=method))])
         branch = sequencing.located(ast.If(root.test, arms[0], arms[1]), node)
         return statements.statement(body, branch), _read(body, name)
+    first = untested.checked_path(body, at)
     with _writing(body, at, RESIZES):
         done = collection_methods.change(body, call, valued=True)
         if done is None:
-            return plain(body, call)
+            other = plain(body, call)
+            if other is None and first:
+                untested.refuse(body, node.func.value)
+            return other and ([*first, *other[0]], other[1])
     if done[1] is None:
         advice = "make the change on a line of its own"
         body.fail(Code.EFFECT, f"{node.func.attr}() returns None", node, advice)
-    return done[0], done[1]
+    return [*first, *done[0]], done[1]
 
 
 def _is_value(body: Body, node: ast.expr) -> bool:
@@ -136,17 +141,20 @@ def in_state(body: Body, node: ast.expr) -> bool:
     return isinstance(body.names.get(getattr(links.root_of(node), "id", "")), SpecObject)
 
 
-def _through(body: Body, path: ast.expr, make: Callable[[ast.expr], list[Stmt]]) -> list[Stmt]:
+def _through(
+    body: Body, path: ast.expr, make: Callable[[ast.expr], list[Stmt]], itself: bool = False
+) -> list[Stmt]:
     """Make a change at the place that a path stands for, or at either of two."""
     tables.refuse_change(body, path)
     path = links.followed(body, path)
     root = links.root_of(path)
     if not isinstance(root, ast.IfExp):
-        return make(path)
+        whole = path if itself else getattr(path, "value", path)
+        return [*untested.checked_path(body, whole), *make(path)]
     test, narrowed = expressions.condition(body, root.test), dict(body.narrowed)
-    then = _through(body, links.with_root(path, root.body), make)
+    then = _through(body, links.with_root(path, root.body), make, itself)
     kept, body.narrowed = body.narrowed, narrowed
-    orelse = _through(body, links.with_root(path, root.orelse), make)
+    orelse = _through(body, links.with_root(path, root.orelse), make, itself)
     body.narrowed = {key: kind for key, kind in body.narrowed.items() if kept.get(key) == kind}
     return [If(test, tuple(then), tuple(orelse), body.span(path))]
 

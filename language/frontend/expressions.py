@@ -45,6 +45,7 @@ from . import (
     tables,
     texts,
     tuples,
+    untested,
 )
 from .context import Body, Constant, Lost, Meaning, SpecObject
 from .scopes import assigned_names
@@ -74,10 +75,13 @@ def _tested() -> Callable[[Body, ast.expr], Expr]:
 
 def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = "") -> Expr:
     """The expression as a value of `target`; ints that may not fit are checked at run time."""
+    if label and not tuples.is_positional(expr.type):
+        expr = untested.stored(body, expr, target, node, label)
     if isinstance(expr.type, SeqType):
         expr = tuples.of_sequence(body, expr, target, label)
     if tuples.is_positional(expr.type) and expr.type != target:
         expr = tuples.converted(body, expr, target, node, label)
+        expr = untested.stored(body, expr, target, node, label) if label else expr
     if expr.type is target:
         return expr
     expr = mixed.wrapped(body, expr, target, node)
@@ -106,12 +110,16 @@ def coerce(body: Body, expr: Expr, target: Type, node: ast.expr, label: str = ""
         return Const(target, expr.value, span)
     optional = isinstance(expr.type, OptionType) and not isinstance(target, OptionType)
     if optional and isinstance(expr.type, OptionType) and fits(expr.type.inner, target):
-        advice = "guard it: `require(x is not None)`, or `if x is not None:`"
+        advice = f"test it first: `if {ast.unparse(node)} is not None:`"
         body.fail(Code.NONE, "this may be None here", node, advice)
     if not fits(expr.type, target) and isinstance(expr, Const) and expr.value is None:
         body.fail(Code.TYPE, f"None is no {describe(target)}", node)
     if not fits(expr.type, target):
         message = f"{describe(target)} is needed, this is {describe(expr.type)}"
+        if isinstance(expr.type, UnionType) and untested.exceeds_hint(expr, target):
+            names = " | ".join(one.name for one in expr.type.variants if fits(one, target))
+            advice = f"write `assert isinstance({ast.unparse(node)}, {names})` first"
+            body.fail(Code.TYPE, message, node, advice)
         body.fail(Code.TYPE, message, node, enumerations.apart(body, target, expr.type))
     if has_blank(expr.type) and not has_blank(target):
         from .blanks import converted
@@ -132,6 +140,7 @@ def _stored(body: Body, expr: Expr, kind: Type, node: ast.expr, label: str) -> E
             if not is_subtype(inner.args[0].type, inner.type):
                 break
             inner = inner.args[0]
+        inner = untested.stored(body, inner, kind, node, label) if label else inner
         return _stored(body, inner, kind, node, "")
 
     match node, expr, kind:
@@ -166,7 +175,7 @@ def settled(body: Body, expr: Expr, hint: Type, node: ast.expr) -> Expr:
         made = tuples.converted(body, expr, hint, node, "", checked=False)
         expr = classes.carried(body.unit, expr, made)
     if not fits(expr.type, hint):
-        return coerce(body, expr, hint, node)
+        return expr if untested.exceeds_hint(expr, hint) else coerce(body, expr, hint, node)
     if hint == ANY_INT and body.unit.flow is not None:
         return expr
     kind = expr.type
@@ -438,7 +447,7 @@ def _attribute(body: Body, node: ast.Attribute, _: Type | None) -> Expr:
     if isinstance(base, Constant) and not isinstance(base.value, Enum):
         owner = getattr(base.value, "__name__", base.value)
         body.fail(Code.NAME, f"{owner} has no attribute {node.attr!r}", node)
-    return field_of(body, expression(body, node.value), node)
+    return field_of(body, untested.operand(body, node.value), node)
 
 
 def _spec_attribute(body: Body, base: SpecObject, node: ast.Attribute) -> Expr:
@@ -495,6 +504,19 @@ def field_of(body: Body, base: Expr, node: ast.Attribute) -> Expr:
 
 
 def _union_field(body: Body, base: Expr, union: UnionType, node: ast.Attribute) -> Expr:
+    able = [
+        one
+        for one in union.variants
+        if one.field(node.attr) and one.spelled not in ("plain", "TypedDict")
+    ]
+    from . import members
+
+    able += [one for one in union.variants if members.defined(body, one, node.attr) is not None]
+    partial = not all(one.field(node.attr) for one in union.variants)
+    if partial and members.only_in(body, union, able, node.attr):
+        return untested.by_variant(
+            body, base, able, lambda one: field_of(body, one, node), node.value, node.attr
+        )
     common: Type | None = None
     for variant in union.variants:
         kind = variant.field(node.attr)
@@ -528,7 +550,7 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
 
         if (entry := top_count(body, node)) is not None:
             return entry
-    base = expression(body, node.value)
+    base = untested.operand(body, node.value)
     span = body.span(node)
     match base.type:
         case DictType():
@@ -546,7 +568,7 @@ def _subscript(body: Body, node: ast.Subscript, _: Type | None) -> Expr:
             if isinstance(node.slice, ast.Slice):
                 return _slice(body, base, node.slice, capacity, node)
             index = require_int(
-                body, enumerations.as_number(body, expression(body, node.slice)), node.slice
+                body, enumerations.as_number(body, untested.operand(body, node.slice)), node.slice
             )
             return Apply(element, Op.AT, (base, index), label=label_of(base), span=span)
         case RecordType(spelled="TypedDict"):
@@ -586,10 +608,10 @@ def _slice(body: Body, base: Expr, bounds: ast.Slice, capacity: int, node: ast.S
     result = base
     # The end first: s[a:b] is s[:b][a:] as long as both count from the front.
     if bounds.upper is not None:
-        last = int_expression(body, bounds.upper)
+        last = end_expression(body, bounds.upper)
         result = Apply(base.type, Op.TAKE, (result, last), span=body.span(node))
     if bounds.lower is not None:
-        first = int_expression(body, bounds.lower)
+        first = end_expression(body, bounds.lower)
         if bounds.upper is not None and isinstance(first.type, IntType) and first.type.low < 0:
             return sliced(body, base, bounds, node)
         result = Apply(base.type, Op.DROP, (result, first), span=body.span(node))
@@ -598,7 +620,16 @@ def _slice(body: Body, base: Expr, bounds: ast.Slice, capacity: int, node: ast.S
 
 def int_expression(body: Body, node: ast.expr) -> Expr:
     """Translate an expression that must be an int."""
-    return require_int(body, expression(body, node), node)
+    return require_int(body, untested.operand(body, node), node)
+
+
+def end_expression(body: Body, node: ast.expr) -> Expr:
+    """Translate an int in whose place None has a meaning, such as the end of a slice."""
+    value = expression(body, node)
+    if isinstance(value.type, OptionType):
+        advice = f"test it first: `if {ast.unparse(node)} is not None:`"
+        body.fail(Code.NONE, "this may be None here", node, advice)
+    return require_int(body, value, node)
 
 
 def require_int(body: Body, expr: Expr, node: ast.expr) -> Expr:

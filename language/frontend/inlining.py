@@ -141,7 +141,8 @@ def bind_arguments(
     """Bind the parameters of an inlined function; returns the `Bind`s that come first."""
     node = tuples.unstarred(body, node)
     if any(isinstance(a, ast.Starred) for a in node.args) or any(not k.arg for k in node.keywords):
-        body.fail(Code.SUBSET, "a starred argument is outside the language", node)
+        advice = "pass the collection itself: drop the `*` here and in the helper's parameters"
+        body.fail(Code.SUBSET, "a starred argument is outside the language", node, advice)
     try:
         arguments = _arguments(target, node)
     except TypeError as error:

@@ -27,6 +27,7 @@ from . import (
     sharing,
     statements,
     streams,
+    untested,
 )
 from .context import Body
 from .dict_reads import VIEWS
@@ -148,6 +149,7 @@ class Watch:
                     values = [peek(body, whole)]
                 case ast.Call() | ast.IfExp() | ast.BoolOp():
                     values = [peek(body, node.iter)]
+        values = [untested.present(body, value, node.iter) for value in values]
         self.paths = [path for value in values for path in _live_paths(body, value)]
         self.shared = {root for value in values for root in _unfollowed(body, value)}
         self.owners = aliases.elements_of(body.unit, source)  # the roots of the elements

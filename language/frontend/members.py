@@ -12,7 +12,7 @@ from ..diagnostics import Code
 from ..ir.nodes import Apply, Expr, Op
 from ..ir.types import BOOL, EnumType, OptionType, RecordType, Type, UnionType
 from ..mutable import original
-from . import construct, eager
+from . import construct, eager, untested
 from .context import Body, Constant
 from .expressions import constant, unify
 from .inlining import Target, inline_value
@@ -42,6 +42,12 @@ def use(body: Body, base: Expr, node: ast.Attribute, call: ast.Call | None = Non
     kind = base.type.inner if isinstance(base.type, OptionType) else base.type
     kinds = kind.variants if isinstance(kind, UnionType) else (kind,)
     if any(defined(body, one, node.attr) is None for one in kinds):
+        if call and isinstance(base.type, UnionType):
+            able = [v for v in base.type.variants if defined(body, v, node.attr) is not None]
+            if only_in(body, base.type, able, node.attr):
+                return untested.by_variant(
+                    body, base, able, lambda v: _of_one(body, v, node, call), node.value, node.attr
+                )
         return None
     if kind is not base.type:
         body.fail(Code.NONE, "this may be None here", node.value, "guard it: `if x is not None`")
@@ -54,6 +60,16 @@ def use(body: Body, base: Expr, node: ast.Attribute, call: ast.Call | None = Non
         test = Apply(BOOL, Op.IS, (base,), name=variant.name, span=span)
         result = construct.conditional(test, *unify(body, arm, result, node), span)
     return result
+
+
+def only_in(body: Body, union: UnionType, able: list[RecordType], name: str) -> bool:
+    """True if some variants have an attribute, and reading it of any other raises."""
+    others = [one for one in union.variants if one not in able]
+    return bool(able) and not any(
+        one.field(name) or hasattr(class_of(body, one), known)
+        for one in others
+        for known in (name, "__getattr__")
+    )
 
 
 def _of_one(body: Body, base: Expr, node: ast.Attribute, call: ast.Call | None) -> Expr:

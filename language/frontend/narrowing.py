@@ -7,6 +7,7 @@ import ast
 from ..annotations import AnnotationError
 from ..diagnostics import Code
 from ..ir.types import OptionType, RecordType, Type, UnionType
+from ..rows import is_record_class
 from .context import Body, Constant
 from .expressions import expression, key_of, meaning
 
@@ -56,7 +57,16 @@ def _learn_each(body: Body, tests: list[ast.expr], outcome: bool) -> dict[str, T
 
 def _compared(body: Body, left: ast.expr, right: ast.expr, equal: bool) -> dict[str, Type]:
     """`x is None` came out False, or `x == value` came out True for a value that is not None."""
-    key = key_of(left)
+    from .introspection import subject_of
+
+    if subject := subject_of(body, left):
+        named = getattr(meaning(body, right), "value", None)
+        exact = (
+            isinstance(named, type) and is_record_class(named) and len(classes_of(body, right)) == 1
+        )
+        exact = exact and classes_of(body, right)[0].name == getattr(named, "__name__", "")
+        return _instance(body, subject, right, equal) if exact else {}
+    key = None if subject_of(body, right) else key_of(left)
     if key is None:
         return {}
     value = expression(body, left)

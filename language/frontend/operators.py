@@ -50,6 +50,7 @@ from . import (
     tables,
     texts,
     tuples,
+    untested,
 )
 from .aliases import is_range, require_hashable
 from .comprehensions import as_set, element_type
@@ -69,6 +70,7 @@ from .inlining import bind_local
 from .narrowing import contradictory, learn
 from .typing_rules import BLANK_LIST, describe, fits, join
 
+_OPERAND = "an operand of {} is None"
 COMPARISONS = {ast.Lt: Op.LT, ast.LtE: Op.LE, ast.Gt: Op.LT, ast.GtE: Op.LE}
 SET_OPERATORS = {
     ast.BitOr: Op.UNION,
@@ -132,6 +134,9 @@ def binary(body: Body, operator: ast.operator, left: Expr, right: Expr, node: as
     if kind is ast.Div:
         refusals.refuse_division(body, node)
     span = body.span(node)
+    left = untested.present(body, left, node, _OPERAND)
+    if not (kind is ast.Mod and is_string(left.type)):
+        right = untested.present(body, right, node, _OPERAND)
     if (is_string(left.type) or is_string(right.type)) and kind in text_operations.OPERATORS:
         return text_operations.applied(body, node, text_operations.OPERATORS[kind], left, right)
     if kind is ast.BitOr and isinstance(left.type, DictType | MapType):
@@ -208,6 +213,10 @@ def _comparison(
 def _equality(
     body: Body, left: ast.expr, right: ast.expr, node: ast.expr, *, identity: bool = False
 ) -> Expr:
+    from . import introspection
+
+    if introspection.subject_of(body, left) or introspection.subject_of(body, right):
+        return introspection.same(body, left, right, node)
     if is_none(left):
         left, right = right, left
     span = body.span(node)
@@ -279,9 +288,14 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
             if not isinstance(item, ast.Constant) and meaning(body, item) is None
         ]
         return eager.after(body, late, construct.junction(Op.OR, tests, span))
+    if is_none(left) and (
+        streams.is_lazy(body, right)
+        or isinstance(untested.operand(body, right).type, SetType | SeqType)
+    ):
+        return _has_none(body, right)
     if streams.is_lazy(body, right):
         return streams.has(body, right, expression(body, left))
-    collection = tuples.as_sequence(body, expression(body, right), right)
+    collection = tuples.as_sequence(body, untested.operand(body, right), right)
     if isinstance(collection.type, DictType | MapType):
         return dict_reads.contains(body, collection, left)
     value = expression(body, left)
@@ -291,6 +305,16 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
     if is_string(collection.type):
         return text_operations.applied(body, node, lambda a, b: a in b, value, collection)
     body.fail(Code.TYPE, f"{describe(collection.type)} is not a collection", right)
+
+
+def _has_none(body: Body, node: ast.expr) -> Expr:
+    """`None in items`."""
+    from . import streams
+
+    binders, item = streams.evaluated(body, node)
+    kind = item.type if isinstance(item.type, OptionType) else OptionType(item.type)
+    test = Apply(BOOL, Op.IS_NONE, (coerce(body, item, kind, node),))
+    return Comprehension(BOOL, Fold.ANY, binders, test, span=body.span(node))
 
 
 def contains(
@@ -334,7 +358,9 @@ def _order(
 ) -> Expr:
     from . import library
 
-    a, b = enumerations.beside_int(body, *library.compared(body, operator, left, right))
+    a, b = library.compared(body, operator, left, right)
+    a, b = untested.present(body, a, left), untested.present(body, b, right)
+    a, b = enumerations.beside_int(body, a, b)
     swapped = isinstance(operator, ast.Gt | ast.GtE)
     if swapped:
         a, b = b, a
@@ -367,7 +393,9 @@ def ordered(body: Body, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr
                 return subset
             proper = construct.negation(Apply(BOOL, Op.EQ, (a, b), span=span))
             return construct.junction(Op.AND, [subset, proper], span)
-    body.fail(Code.TYPE, f"{describe(a.type)} has no order", node)
+    optional = isinstance(a.type, OptionType)
+    advice = "leave None out: `x for x in ... if x is not None`" if optional else ""
+    body.fail(Code.TYPE, f"{describe(a.type)} has no order", node, advice)
 
 
 def conditional(body: Body, node: ast.IfExp, expected: Type | None) -> Expr:

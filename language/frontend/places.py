@@ -31,7 +31,18 @@ from ..ir.types import (
     Type,
     has_live_items,
 )
-from . import aliases, classes, construct, dict_reads, fields, ordering, refusals, sharing, texts
+from . import (
+    aliases,
+    classes,
+    construct,
+    dict_reads,
+    fields,
+    ordering,
+    refusals,
+    sharing,
+    texts,
+    untested,
+)
 from .context import Body, Constant, SpecObject
 from .effects import ANYWHERE, own_effects
 from .expressions import (
@@ -112,13 +123,14 @@ def _inner(body: Body, outer: Path, index: ast.expr, node: ast.expr) -> Path:
         case DictType() as kind:
             at = dict_reads.key_for(body, kind, index)
             if isinstance(getattr(node, "ctx", None), ast.Store):
+                at = untested.stored(body, at, kind.key, index, place_name(outer))
                 coerce(body, at, kind.key, index)  # for its errors
             return Path(outer.var, (*outer.steps, Key(at, partial=True)), kind.value, span)
         case MapType(key, value):
             at = coerce(body, expression(body, index), key, index, place_name(outer))
             return Path(outer.var, (*outer.steps, Key(at)), value, span)
         case SeqType(element, _):
-            at = expression(body, index)
+            at = untested.operand(body, index)
             if isinstance(at.type, IntType):
                 return Path(outer.var, (*outer.steps, Index(at)), element, span)
         case RecordType() if has_live_items(outer.type) and isinstance(index, ast.Constant):
@@ -128,7 +140,10 @@ def _inner(body: Body, outer: Path, index: ast.expr, node: ast.expr) -> Path:
                 step = Key(texts.literal(name, None), record="tuple")
                 return Path(outer.var, (*outer.steps, step), item, span)
         case OptionType():
-            body.fail(Code.NONE, "this may be None here", node)
+            advice = "declare it without `| None`, or assign it as a whole"
+            body.fail(
+                Code.NONE, "an item of an optional collection cannot be assigned", node, advice
+            )
     body.fail(Code.TYPE, f"{describe(outer.type)} has no places inside", node)
 
 

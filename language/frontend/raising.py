@@ -10,9 +10,20 @@ from enum import EnumMeta
 from typing import Any, NoReturn
 
 from ..diagnostics import Code
-from ..ir.types import DictType, MapType, SeqType, SetType, is_string, is_subtype, is_tuple
+from ..ir.nodes import Expr
+from ..ir.types import (
+    DictType,
+    MapType,
+    OptionType,
+    SeqType,
+    SetType,
+    UnionType,
+    is_string,
+    is_subtype,
+    is_tuple,
+)
 from . import iteration, streams
-from .context import Body
+from .context import Body, SpecObject
 from .effects import effects_of, global_named, is_helper, uncached
 from .source import SourceError
 from .syntax import edited
@@ -96,12 +107,38 @@ def may_raise(body: Body, node: ast.AST, caught: Classes) -> bool:
 
 def is_harmless(body: Body, node: ast.AST) -> bool:
     """True if an operation neither fails nor has effects, given its operands."""
+    if _needs_test(body, node):
+        return False
     match node:
         case ast.BinOp(op=ast.Add() | ast.Sub() | ast.Mult()) | ast.Call(ast.Name("len")):
             return True
     plain = isinstance(node, _HARMLESS) or not isinstance(node, ast.expr)
     stores = isinstance(getattr(node, "ctx", None), ast.Store)
     return plain and not stores and not any(_helpers(body, body.function, node))
+
+
+def _needs_test(body: Body, node: ast.AST) -> bool:
+    """True if an operand may be None, or a variant without the field that is read."""
+    if not isinstance(node, ast.Attribute | ast.BinOp | ast.UnaryOp | ast.Call):
+        return False
+    other = isinstance(node, ast.Call) and getattr(node.func, "id", "") != "len"
+    if other or isinstance(getattr(node, "op", None), ast.Not):
+        return False
+    for one in node.args if isinstance(node, ast.Call) else ast.iter_child_nodes(node):
+        root = one
+        while isinstance(root, ast.Attribute | ast.Subscript | ast.Call):
+            root = root.func if isinstance(root, ast.Call) else root.value
+        found = body.names.get(getattr(root, "id", ""))
+        known = isinstance(found, Expr) or (isinstance(found, SpecObject) and root is not one)
+        known = known or isinstance(one, ast.Subscript)
+        if not (known and isinstance(one, ast.expr)) or effects_of(body, one):
+            continue
+        match iteration.peek(body, one).type:
+            case OptionType():
+                return True
+            case UnionType(variants) if isinstance(node, ast.Attribute):
+                return not all(variant.field(node.attr) for variant in variants)
+    return False
 
 
 def refuse(body: Body, node: ast.AST) -> NoReturn:

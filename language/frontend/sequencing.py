@@ -25,6 +25,7 @@ from . import (
     returns,
     sharing,
     statements,
+    untested,
 )
 from .aliases import elements_of, itself, may_be_live, roots_in
 from .context import Body, Skip
@@ -323,7 +324,10 @@ class _Order:
                 )
         if isinstance(node.func, ast.Attribute) and helper_of(self.body, node.func) is None:
             later = {one for part in _operands(node) for one in effects_of(self.body, part)}
-            node = edited(node, func=edited(node.func, value=self.path(node.func.value, later)))
+            receiver = self.path(node.func.value, later)
+            if later:
+                self.out += untested.before_effects(self.body, receiver, node.func.attr)
+            node = edited(node, func=edited(node.func, value=receiver))
         return self._with_operands(node, set())
 
     def _with_operands(self, node: ast.expr, later: set[Effect]) -> ast.expr:
@@ -377,6 +381,8 @@ class _Order:
                 advice = "compute the operand on a line of its own: `value = ...`"
                 body.fail(Code.ALIAS, message, node, advice)
         made = self.steps(node, later)
+        if later and isinstance(made, ast.Attribute):
+            self.out += untested.before_effects(body, made)
         if later and isinstance(made, ast.Subscript):
             value = expression(body, made)
             if construct.may_trap(value):

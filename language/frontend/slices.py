@@ -52,7 +52,7 @@ def backwards(block: lowering.Block, items: Expr) -> Expr:
 def _end(block: lowering.Block, node: ast.expr | None) -> Expr | None:
     if node is None or expressions.is_none(node):
         return None
-    return block.let(expressions.int_expression(block.body, node))
+    return block.let(expressions.end_expression(block.body, node))
 
 
 def sliced(body: Body, items: Expr, cut: ast.Slice, node: ast.expr) -> Expr:

@@ -313,7 +313,7 @@ def permutations(block: lowering.Block, node: ast.Call) -> Stream:
     """`itertools.permutations(...)`."""
     body = block.body
     given = functions.given(body, node, "iterable", "r=")
-    count = expressions.int_expression(body, given["r"]) if "r" in given else None
+    count = expressions.end_expression(body, given["r"]) if "r" in given else None
     items = comprehensions.source_of(body, given["iterable"])
     if not (isinstance(items.type, SetType) and _length(count)):
         items = listed(body, given["iterable"])

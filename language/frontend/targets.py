@@ -8,12 +8,13 @@ from collections.abc import Callable, Iterator
 from ..diagnostics import Code
 from ..ir.nodes import Apply, Bind, Const, Expr, If, Local, Op, Stmt
 from ..ir.types import OptionType, RecordType, SeqType
-from . import construct, tuples
+from . import construct, tuples, untested
 from .context import Body
 from .inlining import bind_local
 from .typing_rules import describe
 
 Store = Callable[[Body, ast.expr, Expr, ast.expr], list[Stmt]]
+_UNPACKED = "None is unpacked into {}"
 
 
 def names_in(target: ast.expr) -> list[str]:
@@ -36,6 +37,7 @@ def bind(body: Body, target: ast.expr, value: Expr) -> None:
 def unpack(body: Body, target: ast.Tuple | ast.List, value: Expr, store: Store) -> list[Stmt]:
     """Evaluate a value, then `store` its parts from left to right."""
     out: list[Stmt] = []
+    value = untested.present(body, value, target, _UNPACKED)
     if isinstance(value, Apply) and value.op is Op.RECORD and tuples.is_positional(value.type):
         value = tuples.make([_held(body, item, out, target) for item in value.args])
     else:
@@ -64,7 +66,7 @@ def _star(target: ast.Tuple | ast.List) -> int | None:
 
 def _split(body: Body, target: ast.Tuple | ast.List, value: Expr) -> list[tuple[ast.expr, Expr]]:
     if isinstance(value.type, OptionType):
-        advice = "guard it: `require(x is not None)`, or `if x is not None:`"
+        advice = f"leave None out: `for {ast.unparse(target)} in [x for x in ... if x is not None]`"
         body.fail(Code.NONE, "the value to unpack may be None here", target, advice)
     if not tuples.is_positional(value.type):
         advice = "bind it to one name"

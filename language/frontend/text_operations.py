@@ -12,7 +12,17 @@ from ..diagnostics import Code
 from ..ir.nodes import Expr, Op
 from ..ir.signatures import element_type
 from ..ir.types import Type, is_string, is_tuple
-from . import classes, construct, expressions, lowering, streams, tabulation, texts, tuples
+from . import (
+    classes,
+    construct,
+    expressions,
+    lowering,
+    streams,
+    tabulation,
+    texts,
+    tuples,
+    untested,
+)
 from .context import Body
 from .typing_rules import most_elements
 
@@ -99,7 +109,7 @@ def subscript(body: Body, text: Expr, node: ast.Subscript) -> Expr:
     """A character or a slice."""
     at = node.slice
     if not isinstance(at, ast.Slice):
-        return applied(body, node, operator.getitem, text, expressions.expression(body, at))
+        return applied(body, node, operator.getitem, text, untested.operand(body, at))
     ends = at.lower, at.upper, at.step
 
     def sliced(whole: str, *given: int) -> str:

@@ -19,7 +19,7 @@ from ..ir.types import (
     is_tuple,
     tuple_of,
 )
-from . import construct, eager, expressions
+from . import construct, eager, expressions, untested
 from .context import Body
 from .typing_rules import describe
 
@@ -186,7 +186,7 @@ def unstarred(body: Body, call: ast.Call) -> ast.Call:
     args: list[ast.expr] = []
     for one in call.args:
         if isinstance(one, ast.Starred) and is_positional(
-            (whole := expressions.expression(body, one.value)).type
+            (whole := untested.operand(body, one.value)).type
         ):
             for at in range(len(parts(whole))):
                 item = ast.copy_location(
@@ -225,7 +225,7 @@ def subscript(body: Body, whole: Expr, node: ast.Subscript) -> Expr:
 def _known(body: Body, node: ast.expr | None) -> int | None:
     if node is None:
         return None
-    end = expressions.int_expression(body, node)
+    end = expressions.end_expression(body, node)
     if not (isinstance(end, Const) and isinstance(end.value, int)):
         advice = "declare it as `tuple[T, ...]`"
         body.fail(Code.TYPE, "a tuple of fixed length is sliced at constants only", node, advice)

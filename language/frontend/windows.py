@@ -111,7 +111,7 @@ def _islice(block: lowering.Block, node: ast.Call) -> streams.Stream:
     items = _items(block, given["iterable"], binders)
     for name, cut in (("stop", block.take), ("start", block.drop)):
         if name in given and not expressions.is_none(given[name]):
-            end = expressions.int_expression(body, given[name])
+            end = expressions.end_expression(body, given[name])
             if lowering.bounds(end).low < 0:
                 advice = f"write `max(0, {ast.unparse(given[name])})`"
                 body.fail(Code.TYPE, "this index may be negative", given[name], advice)

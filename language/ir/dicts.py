@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import Any, TypeVar
 
-from .nodes import Apply, Expr, Op, Span
+from .nodes import UNTESTED, Apply, Expr, Op, Span
 from .room import is_open
 from .types import (
     BOOL,
@@ -139,6 +139,8 @@ def is_item(expr: object, family: str = "dict") -> bool:
 
 def is_needed(expr: object) -> bool:
     """True for a read that must happen even if its value is unused: it may trap, or insert."""
+    if isinstance(expr, Apply) and expr.label.startswith(UNTESTED):
+        return True
     return is_item(expr) or is_item(expr, "defaultdict")
 
 

@@ -27,6 +27,10 @@ class Span:
     end_column: int
 
 
+UNTESTED = "untested: "
+"""Starts the label of a NARROW that follows no test. The message of its trap comes next."""
+
+
 class Op(Enum):
     """Operators. The comment gives arity and types; `signatures.py` has the rules."""
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ..labels import Trap
 from .nodes import (
+    UNTESTED,
     Apply,
     Assign,
     Comprehension,
@@ -90,6 +91,9 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
         return failed_check(kind, subject, line)
     if kind is TrapKind.NARROW and subject.startswith(UNBOUND):
         return unbound(subject.removeprefix(UNBOUND), line)
+    if kind is TrapKind.NARROW and subject.startswith(UNTESTED):
+        where = "" if line is None else f" in line {line}"
+        return Trap(kind, "None", subject.removeprefix(UNTESTED) + where, line)
     if kind is TrapKind.NARROW and subject.startswith(NO_KEY):
         subject = subject.removeprefix(NO_KEY)
         return Trap(TrapKind.MISSING, subject, f"{subject} has no such key", line)

@@ -1,0 +1,106 @@
+"""Questions about the class of a record: `type(x) is C`, `hasattr`, `getattr`."""
+
+from __future__ import annotations
+
+import ast
+from enum import Enum
+from types import NoneType
+
+from ..diagnostics import Code
+from ..ir.nodes import Apply, Expr, Op
+from ..ir.types import BOOL, OptionType, UnionType
+from ..mutable import original
+from ..rows import field_names, is_record_class
+from . import aliases, construct, expressions, lowering, members
+from .context import Body, Constant
+from .syntax import located
+from .typing_rules import describe
+
+Cases = dict[type, Expr]
+"""The classes that a value may have, each with its test."""
+
+
+def subject_of(body: Body, node: ast.expr) -> ast.expr | None:
+    """The `x` of `type(x)` or `x.__class__`."""
+    match node:
+        case ast.Attribute(subject, "__class__"):
+            return subject
+        case ast.Call(function, [subject], []):
+            found = expressions.meaning(body, function)
+            return subject if isinstance(found, Constant) and found.value is type else None
+    return None
+
+
+def same(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr:
+    """The test that two expressions give one class."""
+    block = lowering.Block(body, node)
+    one, other = _written(block, left), _written(block, right)
+    both = [construct.junction(Op.AND, [one[cls], other[cls]]) for cls in one if cls in other]
+    return block.done(construct.junction(Op.OR, both, block.span))
+
+
+def attribute(body: Body, function: object, node: ast.Call) -> Expr:
+    """`hasattr(x, "field")` or `getattr(x, "field", default)`, of records."""
+    match node.args:
+        case [subject, ast.Constant(str(name)), *rest] if not node.keywords and len(rest) <= (
+            function is getattr
+        ):
+            pass
+        case _:
+            advice = "write `x.field`, or keep the values in a dict"
+            body.fail(Code.SUBSET, "this takes a record and a literal name", node, advice)
+    block = lowering.Block(body, node)
+    value = block.let(expressions.expression(body, subject))
+    tests = []
+    for cls, test in _cases(body, value, subject).items():
+        if is_record_class(cls) and name in field_names(cls):
+            tests.append(test)
+        elif hasattr(cls, name) or hasattr(cls, "__getattr__") or issubclass(cls, Enum):
+            advice = f"write `isinstance({ast.unparse(subject)}, {cls.__name__})`"
+            body.fail(Code.SUBSET, f"{name!r} is not a field of {cls.__name__}", node, advice)
+    has = construct.junction(Op.OR, tests, block.span)
+    if function is hasattr:
+        return block.done(has)
+    default = rest[0] if rest else None
+    if default and not isinstance(default, ast.Constant):
+        default = lowering.named(body, block.let(expressions.expression(body, default)), node)
+    read: ast.expr = ast.Attribute(lowering.named(body, value, node), name, ast.Load())
+    if default:
+        read = ast.IfExp(lowering.named(body, has, node), read, default) if tests else default
+    made = expressions.expression(body, located(read, node))
+    if aliases.holds_live(made.type) or aliases.may_be_live(made.type):
+        advice = f"write `{ast.unparse(subject)}.{name}` under a test with `hasattr`"
+        body.fail(Code.ALIAS, "getattr() is for fields that cannot change", node, advice)
+    return block.done(made)
+
+
+def _written(block: lowering.Block, node: ast.expr) -> Cases:
+    body = block.body
+    if subject := subject_of(body, node):
+        if expressions.is_none(subject):
+            return {NoneType: construct.truth(True)}
+        return _cases(body, block.let(expressions.expression(body, subject)), subject)
+    found = expressions.meaning(body, node)
+    if not (isinstance(found, Constant) and isinstance(found.value, type)):
+        advice = f"write `isinstance(x, {ast.unparse(node)})` for a union"
+        body.fail(Code.TYPE, f"{ast.unparse(node)} is not a class", node, advice)
+    return {original(found.value): construct.truth(True)}
+
+
+def _cases(body: Body, value: Expr, node: ast.expr) -> Cases:
+    kind = value.type
+    if isinstance(kind, OptionType):
+        absent = Apply(BOOL, Op.IS_NONE, (value,))
+        inner = _cases(body, Apply(kind.inner, Op.NARROW, (value,)), node)
+        there = construct.negation(absent)
+        guarded = {cls: construct.junction(Op.AND, [there, test]) for cls, test in inner.items()}
+        return {NoneType: absent, **guarded}
+    cases: Cases = {}
+    for one in kind.variants if isinstance(kind, UnionType) else (kind,):
+        cls = members.class_of(body, one)
+        if cls is None or getattr(one, "spelled", "") in ("plain", "TypedDict"):
+            advice = f"write `isinstance({ast.unparse(node)}, ...)`, or test for None"
+            body.fail(Code.TYPE, f"a record is needed, this is {describe(kind)}", node, advice)
+        test = Apply(BOOL, Op.IS, (value,), name=getattr(one, "name", ""))
+        cases[cls] = construct.truth(True) if one is kind else test
+    return cases
