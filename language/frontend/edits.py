@@ -146,17 +146,18 @@ def _through(
 ) -> list[Stmt]:
     """Make a change at the place that a path stands for, or at either of two."""
     tables.refuse_change(body, path)
+    first = untested.checked_path(body, path if itself else getattr(path, "value", path))
     path = links.followed(body, path)
     root = links.root_of(path)
     if not isinstance(root, ast.IfExp):
         whole = path if itself else getattr(path, "value", path)
-        return [*untested.checked_path(body, whole), *make(path)]
+        return [*first, *untested.checked_path(body, whole), *make(path)]
     test, narrowed = expressions.condition(body, root.test), dict(body.narrowed)
     then = _through(body, links.with_root(path, root.body), make, itself)
     kept, body.narrowed = body.narrowed, narrowed
     orelse = _through(body, links.with_root(path, root.orelse), make, itself)
     body.narrowed = {key: kind for key, kind in body.narrowed.items() if kept.get(key) == kind}
-    return [If(test, tuple(then), tuple(orelse), body.span(path))]
+    return [*first, If(test, tuple(then), tuple(orelse), body.span(path))]
 
 
 @contextlib.contextmanager
