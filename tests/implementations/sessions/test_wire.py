@@ -89,12 +89,13 @@ TRANSLATION = Translation.of(Types, {"sites": 2, "judges": 2})
 S1, S2, J1, J2 = TRANSLATION.nodes.values()
 
 
-def test_nodes_go_by_name_and_are_ordered_where_the_spec_says_so() -> None:
+def test_nodes_go_by_name_and_are_ordered_within_their_set() -> None:
     assert list(TRANSLATION.nodes) == ["site1", "site2", "judge1", "judge2"]
     assert isinstance(J1, Judge)
     assert J1 < J2
-    with pytest.raises(TypeError, match="interchangeable"):
-        S1 < S2  # noqa: B015 - the comparison itself raises
+    assert S1 < S2
+    with pytest.raises(TypeError, match="have no order"):
+        S1 < J2  # noqa: B015 - the comparison itself raises
 
 
 @pytest.mark.parametrize(
