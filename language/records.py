@@ -16,7 +16,7 @@ from .rows import field_names, is_record_class
 
 _FIXED = (
     "__init__", "__new__", "__post_init__", "__eq__", "__ne__", "__lt__", "__le__", "__gt__",
-    "__ge__", "__hash__", "__bool__", "__len__", "__iter__", "__getitem__", "__contains__",
+    "__ge__", "__hash__", "__bool__", "__len__", "__iter__", "__getitem__",
     "__add__", "__getattr__", "__getattribute__", "__setattr__",
 )  # fmt: skip
 """Methods that Python calls implicitly, so that the translation would not see them."""
@@ -47,7 +47,7 @@ def objection(cls: Any) -> tuple[str, str] | None:
             if hasattr(mutable.FrozenEntries, key) or not key.isidentifier()
         ]
         return (f"{name} cannot have the key {taken[0]!r}", "rename it") if taken else None
-    for method in _FIXED:
+    for method in (*_FIXED, "__contains__") if issubclass(cls, tuple) else _FIXED:
         code = getattr(getattr(cls, method, None), "__code__", None)
         if code is not None and code.co_filename not in ("<string>", __file__):
             advice = "give the method a name of your own, and call it"

@@ -181,7 +181,9 @@ def _argument(
         if argument is None:
             return Const(said, None)
     if not isinstance(argument, ast.AST):
-        if not rebound:
+        # Only the annotation gives an empty default its type.
+        blank = annotation is not None and type(argument) is frozenset and not argument
+        if not (rebound or blank):
             return Constant(argument)
         hint = None if annotation is None else child.hint(annotation)
         return bind_local(child, name, constant(body, argument, node, hint), binds, node)

@@ -30,7 +30,9 @@ def defined(body: Body, kind: Type, name: str) -> Any:
     cls = class_of(body, kind)
     if cls is None or (isinstance(kind, RecordType) and kind.field(name) is not None):
         return None
-    if name in ("_replace", "_asdict", "_make", "_fields") or name.startswith("__"):
+    if name in ("_replace", "_asdict", "_make", "_fields"):
+        return None
+    if name.startswith("__") and name != "__contains__":
         return None
     found = inspect.getattr_static(cls, name, None)
     known = FunctionType, property, staticmethod, classmethod, int, str, Enum
@@ -60,6 +62,14 @@ def use(body: Body, base: Expr, node: ast.Attribute, call: ast.Call | None = Non
         test = Apply(BOOL, Op.IS, (base,), name=variant.name, span=span)
         result = construct.conditional(test, *unify(body, arm, result, node), span)
     return result
+
+
+def contains(body: Body, base: Expr, item: ast.expr, node: ast.expr) -> Expr | None:
+    """The result of a record's own `__contains__`; None if it has none."""
+    if not isinstance(base.type, RecordType):
+        return None
+    method = ast.copy_location(ast.Attribute(node, "__contains__", ast.Load()), node)
+    return use(body, base, method, ast.copy_location(ast.Call(method, [item], []), node))
 
 
 def only_in(body: Body, union: UnionType, able: list[RecordType], name: str) -> bool:

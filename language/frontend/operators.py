@@ -273,7 +273,7 @@ def _needs_hint(node: ast.expr) -> bool:
 
 
 def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr:
-    from . import streams, text_operations
+    from . import members, streams, text_operations, truths
 
     span = body.span(node)
     if isinstance(right, ast.Tuple | ast.Set | ast.List):
@@ -304,6 +304,8 @@ def _membership(body: Body, left: ast.expr, right: ast.expr, node: ast.expr) -> 
             return contains(body, collection, element, value, left, node)
     if is_string(collection.type):
         return text_operations.applied(body, node, lambda a, b: a in b, value, collection)
+    if (own := members.contains(body, collection, left, right)) is not None:
+        return eager.after(body, [value], truths.truth_of(body, own, node))
     body.fail(Code.TYPE, f"{describe(collection.type)} is not a collection", right)
 
 

@@ -99,6 +99,31 @@ def test_the_translation_computes_what_python_does(body: str, right: int) -> Non
         assert [state[0] for state in reference_search(semantics).states] == [-1, right]
 
 
+HELPERS = """
+from dataclasses import dataclass
+@dataclass(frozen=True)
+class Below:
+    end: Small
+    def __contains__(self, x): return max(self.end - x, 0)
+def joined(node, seen: frozenset[Node] = frozenset()):
+    return seen if node in seen else seen | {node}
+"""
+
+
+@pytest.mark.parametrize(
+    ("body", "right"),
+    [
+        ("self.out = sum(x in Below(2) for x in self.log)", 1),
+        ("self.out = sum(x not in Below(2) for x in self.log)", 2),
+        ("self.out = max(len(joined(n)) for n in self.nodes)", 1),
+    ],
+)
+def test_membership_in_a_record_and_in_an_empty_default(body: str, right: int) -> None:
+    made = instance(body, HELPERS)
+    for semantics in (made.reference(), made.evaluator()):
+        assert [state[0] for state in reference_search(semantics).states] == [-1, right]
+
+
 @pytest.mark.parametrize(
     ("body", "reason"),
     [
