@@ -18,6 +18,7 @@ from ..hashing import ADVICE, freezes, unhashable_part
 from ..ir.nodes import Apply, Do, Expr, Local, Op, Var
 from ..ir.types import DictType, OptionType, RecordType, SeqType, SetType, Type, is_tuple
 from .context import Body, Unit
+from .typing_rules import fits
 
 Tags = frozenset[str]
 
@@ -253,8 +254,64 @@ def check_comparison(body: Body, node: ast.Compare) -> None:
         if left in seen and right in seen:
             if isinstance(sign, ast.In | ast.NotIn):
                 require_element(body, seen[right][0], left)
-            else:
-                require_alike(body, seen[left][0], seen[right][0], "compare", node)
+                _require_one_class(body, _inside(seen[right][0].type), node)
+                continue
+            require_alike(body, seen[left][0], seen[right][0], "compare", node)
+            for value, tags in (seen[left], seen[right]):
+                doubtful = _inside(value.type) if tags & _SEQUENCES else _sequences(value.type)
+                _require_one_class(body, doubtful, node)
+        elif left in seen and isinstance(right, ast.List | ast.Tuple):
+            _require_one_class(body, _sequences(seen[left][0].type), node)
+
+
+def check_search(body: Body, node: ast.AST) -> None:
+    """Check a translated call that compares its argument with the elements of a list."""
+    match node:
+        case ast.Call(ast.Attribute(whole, "count" | "index" | "remove"), [item, *_]):
+            for part, doubtful in ((whole, _inside), (item, _sequences)):
+                if found := body.unit.classes.get(part):
+                    _require_one_class(body, doubtful(found[0].type), node)
+
+
+def _inside(kind: Type) -> list[SeqType]:
+    """The sequences in a value whose class is not tracked. Those in sets and keys are tuples."""
+    match kind:
+        case OptionType(inner):
+            return _inside(inner)
+        case SeqType(element):
+            return _sequences(element)
+        case DictType():
+            return _sequences(kind.value)
+        case RecordType(fields=fields) if is_tuple(kind):
+            return [one for _, field in fields for one in _sequences(field)]
+    return []
+
+
+def _sequences(kind: Type) -> list[SeqType]:
+    kind = kind.inner if isinstance(kind, OptionType) else kind
+    return [kind, *_inside(kind)] if isinstance(kind, SeqType) else _inside(kind)
+
+
+def _require_one_class(body: Body, doubtful: list[SeqType], node: ast.AST) -> None:
+    """Refuse to compare sequences of unknown class, if the unit has such ones of two classes."""
+    for kind in doubtful:
+        found: set[str] = set()
+        for value, tags in body.unit.classes.values():
+            nested = ((one, _declared(one)) for one in _inside(value.type))
+            for other, names in ((value.type, tags), *nested):
+                if names & _SEQUENCES and _may_equal(kind, other):
+                    found |= names & _SEQUENCES - {"~dict_values"}
+        if len(found) > 1:
+            first, second, *_ = sorted(found)
+            message = f"this may compare a {first[1:]} with a {second[1:]}, which are never equal"
+            advice = "use one class for both, or compare `list(a) == list(b)` for each item"
+            body.fail(Code.TYPE, message, node, advice)
+
+
+def _may_equal(kind: SeqType, other: Type) -> bool:
+    items = [other.element] if isinstance(other, SeqType) else []
+    items += [field for _, field in getattr(other, "fields", ())]
+    return all(fits(one, kind.element) or fits(kind.element, one) for one in items)
 
 
 def require_indexed(body: Body, value: Expr, node: ast.expr) -> None:

@@ -259,6 +259,7 @@ def translate(body: Body, node: ast.expr, expected: Type | None) -> Expr:
         value = first = translator(body, node, expected)
         if type(node) in (ast.Set, ast.SetComp, ast.Dict, ast.DictComp, ast.Call):
             fields.require_hashable(body, value.type, node)
+            classes.check_search(body, node)
         value = _sized()(body, value) if isinstance(value.type, SetType) else value
         if type(value) is not Local and type(node) in (ast.Name, ast.Attribute, ast.Subscript):
             value = aliases.looked_up(body, value, node)

@@ -147,6 +147,7 @@ def statement(body: Body, node: ast.stmt) -> list[Stmt]:
         return block(body, parts, None)[0]
     made = edits.statement(body, node, _plain)
     classes.note_append(body, node)
+    classes.check_search(body, node.value if isinstance(node, ast.Expr) else node)
     return made
 
 
