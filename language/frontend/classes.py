@@ -296,7 +296,7 @@ def _require_one_class(body: Body, doubtful: list[SeqType], node: ast.AST) -> No
     """Refuse to compare sequences of unknown class, if the unit has such ones of two classes."""
     for kind in doubtful:
         found: set[str] = set()
-        for value, tags in body.unit.classes.values():
+        for value, tags in _origins(body, node):
             nested = ((one, _declared(one)) for one in _inside(value.type))
             for other, names in ((value.type, tags), *nested):
                 if names & _SEQUENCES and _may_equal(kind, other):
@@ -306,6 +306,18 @@ def _require_one_class(body: Body, doubtful: list[SeqType], node: ast.AST) -> No
             message = f"this may compare a {first[1:]} with a {second[1:]}, which are never equal"
             advice = "use one class for both, or compare `list(a) == list(b)` for each item"
             body.fail(Code.TYPE, message, node, advice)
+
+
+def _origins(body: Body, node: ast.AST) -> Iterable[tuple[Expr, Tags]]:
+    """The values that an operation may involve: any of the unit, unless it has only literals."""
+    seen = body.unit.classes
+    parts = [one for one in ast.walk(node) if one in seen]
+    literal = all(
+        isinstance(one, ast.List | ast.Tuple)
+        or (isinstance(one, ast.Name) and one.id not in body.names and _constant(body, one))
+        for one in parts
+    )
+    return [seen[one] for one in parts] if literal else seen.values()
 
 
 def _may_equal(kind: SeqType, other: Type) -> bool:
