@@ -1,42 +1,92 @@
-"""Memory of the machine, and of this process."""
+"""Memory of the machine, and of this process with its limits: control groups and `ulimit`."""
 
 from __future__ import annotations
 
+import errno
 import gc
 import os
+import resource
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
+
+_PROC = Path("/proc/self")
+_GROUPS = Path("/sys/fs/cgroup")
+
+_ADDRESS_LIMITS = {resource.RLIMIT_AS: "VmSize", resource.RLIMIT_DATA: "VmData"}
+"""`ulimit -v` and `ulimit -d`, and the figure that each is compared with."""
+
+_NO_MEMORY = ("out of memory", "failed to map segment", "cannot allocate memory", "bad_alloc")
+"""The words of Z3, the dynamic loader and C++, which raise no MemoryError."""
 
 
 def machine_memory() -> int:
-    """Bytes of memory of this machine, or of this process's control group where that is less."""
-    total = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-    for name in ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"):
-        try:
-            with open(name, encoding="ascii") as file:
-                text = file.read().strip()
-        except OSError:
-            continue
-        if text.isdigit():
-            total = min(total, int(text))
-    return total
+    """Bytes of memory of this machine, or of this process's control groups where that is less."""
+    physical = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
+    texts = (_read(file).strip() for file in _group_limits())
+    return min([physical, *(int(text) for text in texts if text.isdigit())])
+
+
+def _group_limits() -> Iterator[Path]:
+    """The files that may limit this process: those of its groups, and of all groups above them."""
+    groups = [line.split(":", 2) for line in _read(_PROC / "cgroup").splitlines()]
+    for controller, name in (("", "memory.max"), ("memory", "memory.limit_in_bytes")):
+        own = (path for _, controllers, path in groups if controller in controllers.split(","))
+        group = Path(next(own, "").lstrip("/"))
+        yield from (_GROUPS / controller / one / name for one in (group, *group.parents))
+
+
+def free_addresses() -> int | None:
+    """Bytes that this process may still map, touched or not. None where `ulimit` sets no limit."""
+    limits = ((resource.getrlimit(kind)[0], used) for kind, used in _ADDRESS_LIMITS.items())
+    left = [most - _status(used) for most, used in limits if most != resource.RLIM_INFINITY]
+    return max(min(left), 0) if left else None
+
+
+def free_memory() -> int:
+    """Bytes that this process may still take, within all its limits. Costs about 0.2 ms."""
+    free = max(machine_memory() - _status("VmRSS"), 0)
+    addresses = free_addresses()
+    return free if addresses is None else min(free, addresses)
+
+
+def is_out_of_memory(error: BaseException | None) -> bool:
+    """True if a lack of memory caused an exception, whatever its class."""
+    for _ in range(8):  # a chain of causes may be a circle
+        if error is None:
+            break
+        if isinstance(error, MemoryError) or getattr(error, "errno", None) == errno.ENOMEM:
+            return True
+        said = str(error).lower()
+        if any(words in said for words in _NO_MEMORY):
+            return True
+        if "can't start new thread" in said and free_addresses() is not None:
+            return True
+        error = error.__cause__ or error.__context__
+    return False
 
 
 def peak_memory() -> int:
     """The most memory this process has had resident, in bytes."""
-    try:
-        # Not getrusage: its figure starts at that of the process this one was started from.
-        with open("/proc/self/status", encoding="ascii") as file:
-            for line in file:
-                if line.startswith("VmHWM:"):
-                    return int(line.split()[1]) * 1024
-    except OSError:
-        pass  # not Linux
-    import resource
-
+    # Not getrusage on Linux: its figure starts at that of the process this one was started from.
+    if peak := _status("VmHWM"):
+        return peak
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
     return peak if sys.platform == "darwin" else peak * 1024
+
+
+def _status(figure: str) -> int:
+    """A figure of this process in bytes; 0 on other systems than Linux."""
+    _, found, rest = _read(_PROC / "status").partition(f"\n{figure}:")
+    return int(rest.split(maxsplit=1)[0]) * 1024 if found else 0
+
+
+def _read(file: Path) -> str:
+    try:
+        return os.fsdecode(file.read_bytes())
+    except OSError:
+        return ""
 
 
 @contextmanager
