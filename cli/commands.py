@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import importlib
 import io
-import sys
 from typing import Annotated, Any
 
 import typer
@@ -97,7 +96,7 @@ def run() -> None:
             say(told.getvalue())
             return Status.USAGE
         if status:
-            sys.exit(status)
+            raise KeyboardInterrupt  # all that Typer returns a status for
         return Status.HOLDS
 
     quit_with(outcome(command))

@@ -1,17 +1,72 @@
-"""Entry point of the `quorate` command."""
+"""Entry point of the `quorate` command. However the process fails, its status is never 1."""
 
 from __future__ import annotations
 
+import contextlib
 import gc
+import os
+import signal
+import sys
+from collections.abc import Iterator
+from typing import NoReturn
 
 from .interrupts import hold
+
+_NO_MEMORY = 3, b"out of memory: inconclusive\n"
+_M_ARENA_MAX = -8  # of mallopt
 
 
 def main() -> None:
     """Run the command and end the process with its status."""
     hold()
     gc.set_threshold(20_000)  # imports and translation make many objects, but few cycles
-    from ..language.stack import on_large_stack
-    from .commands import run
+    limited = True
+    try:
+        from ..checkers.memory import free_addresses
+        from ..language.stack import on_large_stack
 
-    on_large_stack(run)
+        limited = free_addresses() is not None
+        with _native_code(limited=limited):
+            from .commands import run
+
+            on_large_stack(run)
+    except Exception as error:  # noqa: BLE001 - `status` failed to load, or to report an error
+        if limited and isinstance(error, MemoryError | ImportError | OSError | SystemError):
+            _end(*_NO_MEMORY)
+        _end(4, f"internal error: {error!a}\n".encode())
+
+
+def _end(status: int, message: bytes) -> NoReturn:
+    with contextlib.suppress(OSError):
+        os.write(2, message)
+    os._exit(status)
+
+
+@contextlib.contextmanager
+def _native_code(*, limited: bool) -> Iterator[None]:
+    """Keep native libraries within `ulimit -v`, and report one that ends the process.
+
+    Without memory, OpenBLAS calls `exit(1)` and LLVM `abort()`. The hooks need glibc.
+    """
+    import ctypes
+
+    if limited:  # NumPy maps 40 MB for each core, and we multiply no matrices
+        os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+    library = ctypes.CDLL(None)
+    if sys.platform != "linux" or not hasattr(library, "gnu_get_libc_version"):
+        yield
+        return
+    running = True
+    ending = _NO_MEMORY if limited else (4, b"internal error: native code ended the process\n")
+    hook = ctypes.CFUNCTYPE(None, ctypes.c_void_p)(lambda _: _end(*ending) if running else None)
+    library["__cxa_atexit"](hook, None, hook)
+    if limited:
+        library.mallopt(_M_ARENA_MAX, 1)  # malloc maps 64 MB for each thread
+        library.signal(signal.SIGABRT, hook)
+    try:
+        yield
+    finally:
+        running = False  # The hooks cannot run once Python has shut down.
+        library["__cxa_finalize"](hook)
+        if limited:
+            library.signal(signal.SIGABRT, None)

@@ -13,6 +13,7 @@ from enum import IntEnum
 from typing import NoReturn, ParamSpec
 
 from ..checkers.errors import SpecProblem
+from ..checkers.memory import is_out_of_memory
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
 from ..language.ir.room import LimitError, OutOfRoom
@@ -103,6 +104,10 @@ def _drop_stdout() -> None:
     os.close(null)
 
 
+class _Quit(SystemExit):
+    """Ends the process with a `Status`. Any other SystemExit would give a status no meaning."""
+
+
 def quit_with(status: Status) -> NoReturn:
     """Exit. Success becomes a usage error if the command's only output was lost."""
     end()
@@ -113,7 +118,7 @@ def quit_with(status: Status) -> NoReturn:
         status = Status.USAGE
     _lost.clear()
     _files.clear()
-    sys.exit(int(status))
+    raise _Quit(int(status))
 
 
 def guarded(
@@ -172,21 +177,34 @@ def outcome(command: Callable[[], Status]) -> Status:
         return Status.INCONCLUSIVE
     except BrokenPipeError:
         return Status.HOLDS
-    except Exception as error:  # noqa: BLE001 - the last resort: our bug, reported as such
+    except _Quit:
+        raise
+    except BaseException as error:  # noqa: BLE001 - the last resort: Python would exit with 1
         if debug:
             traceback.print_exc()
-        if isinstance(error, MemoryError):
-            say("out of memory: inconclusive")
-            return Status.INCONCLUSIVE
-        if isinstance(error, OSError) and error.errno in _FULL:  # the machine's fault, not ours
-            say(f"error: cannot write to {error.filename or 'stdout'}: {error.strerror}")
-            if error.filename is None:
-                _drop_stdout()
-            return Status.USAGE
-        frames = traceback.extract_tb(error.__traceback__)
-        place = f" at {frames[-1].filename}:{frames[-1].lineno}" if frames else ""
-        say(f"internal error: {type(error).__name__}: {error}{place}")
-        say("This is a bug in Quorate, not in your spec: please report it.")
-        if not debug:
-            say("With QUORATE_DEBUG=1 in the environment the whole traceback is shown.")
-        return Status.INTERNAL
+        return _unexpected(error, debug=debug)
+
+
+def _unexpected(error: BaseException, *, debug: bool) -> Status:
+    """Report an exception that is of none of our classes."""
+    if is_out_of_memory(error):
+        traceback.clear_frames(error.__traceback__)  # the message needs some memory
+        say("out of memory: inconclusive")
+        return Status.INCONCLUSIVE
+    if isinstance(error, OSError) and error.errno in _FULL:  # the machine's fault, not ours
+        say(f"error: cannot write to {error.filename or 'stdout'}: {error.strerror}")
+        if error.filename is None:
+            _drop_stdout()
+        return Status.USAGE
+    frames = traceback.extract_tb(error.__traceback__)
+    place = f" at {frames[-1].filename}:{frames[-1].lineno}" if frames else ""
+    if isinstance(error, SystemExit):
+        if isinstance(error.__context__, BrokenPipeError):  # Typer, on `--help | head`
+            return Status.HOLDS
+        say(f"error: sys.exit({error.code!r}) was called{place}")
+        return Status.USAGE
+    say(f"internal error: {type(error).__name__}: {error}{place}")
+    say("This is a bug in Quorate, not in your spec: please report it.")
+    if not debug:
+        say("With QUORATE_DEBUG=1 in the environment the whole traceback is shown.")
+    return Status.INTERNAL
