@@ -148,7 +148,8 @@ class CheckResult:
     9. `unreduced` explains why a requested symmetry reduction was not applied.
     10. `left_out` counts the steps that each model bound (`within`) cut off, if the engine knows.
     11. `proposed_bounds` has annotations for the variables and record fields without bounds, after
-        a complete search. After one that reached a limit, `growing` names those that kept growing.
+        a complete search. After one that reached a limit, `growing` names those that kept growing,
+        and `growth_limits` has for each a condition that would stop it (see `growth.py`).
     12. `fair_runs` tells for a claim of progress if any run satisfies its assumptions. A claim is
         missing if the engine does not know. `assumed` has these assumptions in words; commands
         add them.
@@ -190,6 +191,7 @@ class CheckResult:
     assumed: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     skipped_steps: int | None = None
     unskipped: str = ""
+    growth_limits: Mapping[str, str] = field(default_factory=dict)
 
     def is_open_for(self, names: Iterable[str]) -> bool:
         """True if the reason is about one of these properties, and not a limit of the search."""

@@ -9,6 +9,7 @@ from typing import IO
 from rich.console import Console
 from rich.text import Text
 
+from ..checkers.growth import keeps_growing
 from ..checkers.result import CheckResult, Reach, Verdict, Violation, premises
 from ..language.counting import counted
 from ..traces.printing import printed
@@ -16,7 +17,7 @@ from ..traces.render import console_for, render
 from ..traces.trace import Setting
 from .expectations import surprises
 from .named_code import replay_command
-from .progress import keeps_growing, not_reduced, size
+from .progress import not_reduced, size
 from .registry import Model
 from .results import CheckReport
 from .settings import Settings, chosen
@@ -47,7 +48,7 @@ def present(report: CheckReport, file: IO[str]) -> None:
         saving = f"skipped {result.skipped_steps:,} of {steps} out of the visited states"
         console.print(Text(f"partial order reduction {saving}"))
     if result.growing:
-        console.print(Text(keeps_growing(result.growing), style="yellow"))
+        console.print(Text(keeps_growing(result.growing, result.growth_limits), style="yellow"))
     for lines in (_properties(report), _coverage(result), _bounds(result)):
         for line in lines:
             console.print(line)

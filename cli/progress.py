@@ -9,6 +9,7 @@ import time
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
+from ..checkers.growth import keeps_growing
 from ..language.files import from_here
 from ..language.plain import plain
 from .doing import shown, speaks
@@ -76,7 +77,7 @@ class Progress:
                 self.tell(not_reduced(note))
         if not self._growing.issuperset(figures.growing):
             self._growing.update(figures.growing)
-            self.tell(keeps_growing(figures.growing))
+            self.tell(keeps_growing(figures.growing, figures.growth_limits))
         self._write(line(figures))
 
     def _write(self, text: str) -> None:
@@ -101,14 +102,6 @@ def line(figures: Figures) -> str:
         f"{figures.distinct:,} states, {figures.generated:,} generated, depth {figures.depth}, "
         f"queue {figures.frontier:,}, {figures.rate:,.0f}/s, {size(figures.memory_bytes)}, "
         f"{figures.seconds:.0f} s"
-    )
-
-
-def keeps_growing(names: tuple[str, ...]) -> str:
-    """Format a note on variables that may make a search endless."""
-    return (
-        f"still growing: {', '.join(names)}; if nothing stops that, the search cannot end: "
-        'add a limit such as `within(self.count < 3, "higher counts")`, or a @constraint'
     )
 
 

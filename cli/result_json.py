@@ -124,6 +124,7 @@ def _document(
         "left_out": dict(result.left_out),
         "proposed_bounds": dict(result.proposed_bounds),
         "growing": list(result.growing),
+        "growth_limits": dict(result.growth_limits),
         "not_checked": list(not_checked),
         "command": about["command"],
     }

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from ..checkers.conformance import Conformance
+from ..checkers.growth import keeps_growing
 from ..checkers.result import CheckResult, Verdict, Violation
 from ..language.failures import UsageError
 from ..language.spec import Spec
@@ -107,6 +108,8 @@ def _told(report: CheckReport, violates: str | None) -> Iterator[str]:
     wanted = "to hold" if violates is None else f"to violate {violates}"
     reason = f" ({result.reason})" if result.reason else ""
     yield f"{report.model.name} is expected {wanted}: {result.verdict.value}{reason}"
+    if result.growing:
+        yield keeps_growing(result.growing, result.growth_limits)
     for violation in result.violations:
         yield from _violation(report, violation)
     yield f"check again: {report.command}"

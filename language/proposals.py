@@ -39,14 +39,6 @@ class Seen:
         names = {site[0] for site in self.ranges}
         return {n: self._text(hint, (n,)) for n, hint in self._written.items() if n in names}
 
-    def beyond(self, earlier: Seen) -> set[str]:
-        """The variables and fields that have larger numbers or sizes than in earlier states."""
-        return {
-            str(site[0])
-            for site, ends in self.ranges.items()
-            if max(map(abs, ends)) > max(map(abs, earlier.ranges.get(site, ends)))
-        }
-
     def _note(self, site: Site, number: int) -> None:
         low, high = self.ranges.get(site, (number, number))
         self.ranges[site] = min(low, number), max(high, number)

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from ..checkers.growth import keeps_growing
 from ..language.counting import counted
 from ..traces.document import Document, read_document
 from ..traces.generic import as_trace
@@ -70,6 +71,8 @@ def findings(judged: Iterable[Judged]) -> Iterator[ReportedFinding]:
                 yield ReportedFinding(one, INSTANCE, f"cannot be judged: {one.problem}", one.place)
             case Standing.INCONCLUSIVE:
                 reason = f"inconclusive: {one.document['reason']}"
+                if names := one.document.get("growing"):
+                    reason += f"\n{keeps_growing(names, one.document.get('growth_limits'))}"
                 yield ReportedFinding(one, INSTANCE, reason, _place(one, one.violates), open=True)
             case Standing.SURPRISING:
                 yield from _surprising(one)

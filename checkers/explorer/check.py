@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import math
+import sys
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
@@ -15,13 +17,13 @@ from ...language.instance import Instance
 from ...language.ir.bounds import bounds_of
 from ...language.ir.evaluator import Evaluator
 from ...language.ir.nodes import Fairness, For, Property, PropertyKind
-from ...language.ir.room import OutOfRoom, is_open
+from ...language.ir.room import OutOfRoom, has_built_strings, is_open
 from ...language.ir.traps import ASSERTIONS
 from ...language.ir.walk import parts_of
 from ...traces.trace import Trace
 from .. import assertions
 from ..errors import InternalDisagreement, UsageError
-from ..memory import peak_memory
+from ..memory import free_memory, peak_memory
 from ..result import (
     BEYOND_CONSTRAINT,
     EVERY_STATE,
@@ -52,6 +54,12 @@ DEEPEST = 1_000_000
 
 LOOK_AFTER = 3.0
 """Seconds of a search before it first looks for values that keep growing."""
+
+_LONG_RUN = 16
+"""Levels of a search that runs out of capacity, from which on it looks for growth."""
+
+_NUMPY = 112 << 20
+"""Bytes that the import of NumPy maps, with one thread."""
 
 _REASONS = {
     Reason.MAX_STATES: "the limit of {states} was reached",
@@ -131,7 +139,7 @@ class Check:
         self.remarks: list[str] = []
         self.fair_runs: dict[str, bool] = {}
         self.proposed: dict[str, str] = {}
-        self.growing: tuple[str, ...] = ()
+        self.growing: dict[str, str] = {}
         self._next_look = LOOK_AFTER
 
     def run(self) -> CheckResult:
@@ -152,6 +160,8 @@ class Check:
             if reason is not Reason.INTERRUPTED:
                 self.upgrade.settle()
         except OutOfRoom as short:
+            if self.search.figures.depth > _LONG_RUN:  # this may be the last attempt
+                self._measure(complete=False)
             self._decide(Reason.MEMORY)
             short.so_far = self._result(Reason.MEMORY)
             raise
@@ -179,19 +189,32 @@ class Check:
         if figures.seconds > self._next_look and not figures.stage:
             self._next_look = 2 * figures.seconds
             self._measure(complete=False)
-        self.options.progress(replace(figures, unreduced=self._unreduced(), growing=self.growing))
+        self.options.progress(
+            replace(
+                figures,
+                unreduced=self._unreduced(),
+                growing=tuple(sorted(self.growing)),
+                growth_limits=self.growing,
+            )
+        )
 
     def _measure(self, *, complete: bool) -> None:
         """Look at the values of the variables without bounds."""
         instance = self.compiled.instance
-        unbounded = any(is_open(one.type) for one in instance.ir.variables)
+        types = [one.type for one in instance.ir.variables]
+        unbounded = any(map(is_open, types)) or (
+            not complete and any(map(has_built_strings, types))
+        )
         if self.options.once or instance.shape is None or not unbounded:
             return
+        if "numpy" not in sys.modules and free_memory() < _NUMPY:
+            return  # advice is not worth the verdict
         from .extremes import proposed, still_growing  # needs NumPy, which is slow to import
 
-        self.growing = () if complete else still_growing(self.compiled, self.search)
-        if complete and not self.search.figures.skipped:
-            self.proposed = proposed(self.compiled, self.search)
+        with contextlib.suppress(MemoryError):
+            self.growing = {} if complete else still_growing(self.compiled, self.search)
+            if complete and not self.search.figures.skipped:
+                self.proposed = proposed(self.compiled, self.search)
 
     def _unreduced(self) -> tuple[str, ...]:
         reduction = self.compiled.reduction
@@ -377,6 +400,7 @@ class Check:
     def _result(self, reason: Reason) -> CheckResult:
         verdict, why = self._verdict(reason)
         figures = self.search.figures
+        growing = self.growing if verdict is Verdict.INCONCLUSIVE else {}
         actions = [action.name for action in self.compiled.native.spec.actions]
         order = [
             *names_of(self.compiled.properties, self.compiled.refinements),
@@ -408,7 +432,8 @@ class Check:
             fair_runs=self.fair_runs,
             left_out=self._left_out,
             proposed_bounds=self.proposed,
-            growing=self.growing if verdict is Verdict.INCONCLUSIVE else (),
+            growing=tuple(sorted(growing)),
+            growth_limits=growing,
         )
 
     def _verdict(self, reason: Reason) -> tuple[Verdict, str]:

@@ -10,9 +10,11 @@ import ctypes
 import numpy as np
 from numpy.typing import NDArray
 
-from ...language.ir.room import is_open
+from ...language.ir.room import has_built_strings, is_open
 from ...language.ir.types import RecordType, SetType, UnionType
 from ...language.proposals import Seen
+from ...language.values import State
+from ..growth import growing, is_far
 from . import control as c
 from .compiled import Compiled
 from .expansion import Expansion, Rows
@@ -37,22 +39,30 @@ def proposed(compiled: Compiled, search: Search) -> dict[str, str]:
     return scan.seen().annotations()
 
 
-def still_growing(compiled: Compiled, search: Search) -> tuple[str, ...]:
-    """The variables and fields that reached new sizes in both the later thirds of the levels.
+def still_growing(compiled: Compiled, search: Search) -> dict[str, str]:
+    """The variables without bounds that keep growing: see `growth.growing`.
 
     It looks at a sample of the states, so that it can be asked during a search.
     """
     scan, thirds = _Scan(compiled), []
     depth = len(search.crew.workers[0].levels) - 1
-    if depth < 6:
-        return ()
+    if not is_far(depth, search.figures.distinct):
+        return {}
+    free = {
+        one.name: at
+        for at, one in enumerate(compiled.instance.ir.variables)
+        if is_open(one.type) or has_built_strings(one.type)
+    }
     for third in (1, 2, 3):
+        latest = []  # the scan does not know the length of a string
         for worker in search.crew.workers:
             first, last = worker.range(depth * third // 3)
+            latest += [compiled.unpack(worker.state(last - 1))] if last > first else []
             for start in (0, first):
                 scan.add(_stored(compiled, worker)[start : last : 1 + (last - start) // _PART])
-        thirds.append(scan.seen())
-    return tuple(sorted(thirds[1].beyond(thirds[0]) & thirds[2].beyond(thirds[1])))
+        states = (*scan.states(), *latest)
+        thirds.append([{name: state[at] for name, at in free.items()} for state in states])
+    return growing(thirds)
 
 
 def _stored(compiled: Compiled, worker: Worker) -> Rows:
@@ -81,7 +91,10 @@ class _Scan:
     def seen(self) -> Seen:
         shape = self._compiled.instance.shape
         assert shape is not None
-        return Seen(shape, map(self._compiled.unpack, {row for _, row in self._best.values()}))
+        return Seen(shape, self.states())
+
+    def states(self) -> list[State]:
+        return [self._compiled.unpack(row) for row in {row for _, row in self._best.values()}]
 
     def _codes(self, part: Part, among: Places) -> Rows:
         words: Rows = self._rows[:, part.word]

@@ -4,21 +4,21 @@ from __future__ import annotations
 
 import ctypes
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 from itertools import pairwise
 
-from ..memory import machine_memory, peak_memory
+from ..memory import peak_memory
 from . import control as c
 from .functions import Functions
+from .memory import budget
 from .workers import MOST_LEVELS, Crew, Words
 
 _SLICE = 0.05  # seconds that kernels run before Python looks around
 _QUANTUM = 1 << 14  # states that a worker expands in the first call of the kernels
 _FEW = 64  # states left to the limit that one worker alone may add
 _EVERY = 0.2  # seconds between reports of progress
-_DEFAULT_SHARE = 0.7  # of the machine's memory
 
 
 class Reason(Enum):
@@ -37,7 +37,7 @@ class Reason(Enum):
 class Progress:
     """Figures of a running search. `frontier` counts the states still to expand on this level.
     `unreduced` is that of the result. `stage` says what is done once all states are found.
-    `growing` names what has no bounds and keeps growing.
+    `growing` names what has no bounds and keeps growing, and `growth_limits` would stop it.
     """
 
     distinct: int
@@ -50,6 +50,7 @@ class Progress:
     unreduced: tuple[str, ...] = ()
     stage: str = ""
     growing: tuple[str, ...] = ()
+    growth_limits: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -144,7 +145,7 @@ class Search:
         self.functions = functions
         self.goals = goals
         self.limits = limits or Limits()
-        self._budget = self.limits.memory_bytes or int(machine_memory() * _DEFAULT_SHARE)
+        self._budget = budget(workers, self.limits.memory_bytes)
         self.crew = Crew(functions, workers, self._budget)
         self.figures = Figures()
         self._allowed = 0  # states that the limit left to the latest call of the kernels

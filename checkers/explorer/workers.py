@@ -37,6 +37,14 @@ def index_bits(states: int) -> int:
     return states.bit_length()
 
 
+def _table_bytes(budget: int, words: int) -> int:
+    """The size of the largest visited set that fits into a budget together with its states."""
+    buckets = c.FIRST_BUCKETS
+    while 64 * (2 * buckets + c.PAD) + 8 * words * (2 * buckets * c.FULL // 16) <= budget:
+        buckets *= 2
+    return 64 * (buckets + c.PAD)
+
+
 class Worker:
     """One worker: `worker[FIELD]` reads and sets its control block."""
 
@@ -48,8 +56,8 @@ class Worker:
         self._keep: dict[int, ctypes.Array[ctypes.c_int64]] = {}
         self.levels: list[int] = [0]  # where each level begins in the arena
         self[c.WORKER], self[c.WORKERS], self[c.WORDS] = number, workers, words
-        self.arena = Region(budget, large_pages=True)
-        self.table = Region(budget + 64 * (c.FIRST_BUCKETS + c.PAD), large_pages=True)
+        self.table = Region(_table_bytes(budget, words), large_pages=True)
+        self.arena = Region(budget - _table_bytes(budget, words), large_pages=True)
         self[c.ARENA] = self.arena.address
         self[c.LIMIT] = self.arena_states = self.arena.size // (8 * words)
         self[c.TABLE] = self.table.address
@@ -197,8 +205,9 @@ class Worker:
         return self._words_of(c.COVERAGE, self._counters)[self._actions :]
 
     def drop_table(self) -> None:
-        """Free the visited set, once the search is over. Paths need only the arena."""
+        """Free the visited set, once the search is over. Paths need only the states."""
         self.table.release()
+        self.arena.trim(8 * self._words * (self[c.COUNT] + c.BATCH))
 
     def bytes(self) -> int:
         """Memory in use: visited set, arena and buffers."""

@@ -40,7 +40,7 @@ from ...language.values import Value
 from ...traces.itf_values import fail
 from ...traces.log_map import Line, LogMap
 from ...traces.trace import TraceError
-from ..memory import machine_memory, peak_memory, without_collector
+from ..memory import free_memory, without_collector
 from .patterns import Exact, Fields, Includes, Pattern, Reader, addressed, hides_adds
 
 UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
@@ -148,9 +148,9 @@ def read_log(
 
 
 def _objects(lines: Iterable[str], name: str) -> Iterator[tuple[tuple[str, int], Line]]:
-    most = int(machine_memory() * _SHARE)
+    spare = free_memory() * (1 - _SHARE)
     for number, text in enumerate(lines, 1):
-        if number % _EVERY == 0 and peak_memory() > most:
+        if number % _EVERY == 0 and free_memory() < spare:
             raise MemoryError
         if not text.strip():
             continue

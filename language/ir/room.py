@@ -95,7 +95,8 @@ class OutOfRoom(BaseException):
 
     def __str__(self) -> str:
         if self.room.key.startswith(STORED):
-            return f"the spec builds a further string, {self.room.key.removeprefix(STORED)!r}"
+            text = self.room.key.removeprefix(STORED)
+            return f"the spec builds a further string, {text[:40]!r}{'...' * (len(text) > 40)}"
         if self.room.key == JOINS:
             return "a `+` gives a new string that is not stored, which needs a table of all sums"
         return f"{self.subject or 'a collection'} grows to {self.needed:,} elements"

@@ -167,3 +167,79 @@ def test_the_answer_does_not_depend_on_who_reads_it(lock: str, tmp_path: Path) -
     other = tmp_path / "other.itf.json"
     other.write_text(text.replace('"outcome": "reproduced"', '"outcome": "not_reproduced"'))
     assert run_unread("replay", trace, other, "--model", lock) == (1, b"")
+
+
+@pytest.mark.parametrize(
+    ("error", "status", "said"),
+    [
+        (SystemExit(1), 2, "sys.exit(1) was called at "),
+        (GeneratorExit(), 4, "internal error: GeneratorExit"),
+        (ImportError("x.so: failed to map segment from shared object"), 3, "out of memory"),
+    ],
+)
+def test_no_exception_ends_with_the_status_of_a_violation(error, status, said, capsys) -> None:
+    assert fail(error) == status
+    assert said in capsys.readouterr().err
+
+
+def test_nobody_reads_the_help() -> None:
+    assert run_unread("--help") == (0, b"")
+
+
+COUNTERS = """
+from quorate.language import *
+
+class Ring(Spec):
+    x: int = 0
+
+    @action
+    def step(self) -> None:
+        self.x = (self.x + 1) % 5
+
+    fair = weak_fairness(step)
+
+    @always_eventually
+    def returns(self) -> bool:
+        return self.x == 0
+
+class Endless(Spec):
+    terms: list[int] = [0] * 4
+
+    @action
+    def tick(self, i: int) -> None:
+        require(0 <= i < 4)
+        self.terms[i] += 1
+"""
+on_linux = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux's limits, and glibc")
+
+
+def check_within(megabytes: int | None, folder: Path, text: str, name: str) -> tuple[int, str]:
+    """The status and output of a check under `ulimit -v`."""
+    (folder / "s.py").write_text(text)
+    limit = f"ulimit -v {megabytes << 10}; " if megabytes else ""
+    words = ["sh", "-c", f'{limit}exec "$0" check s.py:{name} 2>&1', PROGRAM]
+    ran = subprocess.run(words, cwd=folder, capture_output=True, text=True, check=False)
+    return ran.returncode, ran.stdout
+
+
+@on_linux
+def test_a_small_spec_holds_in_a_small_address_space(tmp_path: Path) -> None:
+    status, said = check_within(600, tmp_path, COUNTERS, "Ring")
+    assert (status, "between(0, 4)" in said) == (0, True), said
+
+
+@on_linux
+def test_an_infinite_spec_fills_the_address_space_and_names_its_variable(tmp_path: Path) -> None:
+    status, said = check_within(500, tmp_path, COUNTERS, "Endless")
+    assert status == 3, said
+    assert "inconclusive: the memory limit was reached" in said
+    assert "`within(all(x < 3 for x in self.terms))`" in said
+
+
+@on_linux
+@pytest.mark.parametrize(
+    ("megabytes", "call", "status"), [(None, "exit(1)", 4), (900, "abort()", 3)]
+)
+def test_native_code_that_gives_up_is_no_violation(tmp_path: Path, megabytes, call, status) -> None:
+    text = f"import ctypes\nctypes.CDLL(None).{call}\n"
+    assert check_within(megabytes, tmp_path, text, "S")[0] == status

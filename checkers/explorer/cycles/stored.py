@@ -17,7 +17,7 @@ from ..codegen import FAST, QUICK
 from ..kernels.graph import fields as f
 from ..lowering.claims import Role, key_words
 from ..machine import kernels_of
-from ..memory import Region
+from ..memory import Region, affordable
 from ..search import Found, Search, SearchHit
 from ..workers import Words
 
@@ -75,9 +75,12 @@ class StoredGraph:
         self._pool = ThreadPoolExecutor(len(workers))
         self._describe()
         self[f.KEY_WORDS] = key_words(roles)
-        self._entries = (self[f.RAW_LIMIT] + _MOST_CUTS) * len({one.fairness for one in roles})
-        for number, worker in enumerate(workers):
+        for worker in workers:
             worker.drop_table()
+        assumed = len({one.fairness for one in roles})
+        each = 8 * (f.ENTRY_KEY + self[f.KEY_WORDS]) * assumed * len(workers)
+        self._entries = (self[f.RAW_LIMIT] + affordable(_MOST_CUTS, each)) * assumed
+        for number in range(len(workers)):
             self._equip(number)
         self._reserve(f.MARKS, 8 * self.states, whole=True)
 
@@ -119,6 +122,7 @@ class StoredGraph:
         block[f.INITIAL_END] = self._firsts[number] + worker.range(1)[1]
 
     def _region(self, key: object, size: int, *, whole: bool = False) -> int:
+        self._kept.pop(key, None)
         region = self._kept[key] = Region(size, large_pages=whole)
         if region.size < size:
             raise MemoryError
@@ -140,8 +144,9 @@ class StoredGraph:
         self[f.RING_HEAD] = self[f.RESOLVED] = 2 * size  # so 0 in the directory is out of date
         self._reserve(f.DIRECTORY, size)
         self._reserve(f.CHAINS, size)
-        self._reserve(f.DUTIES, 8 * (f.DUTY_KEY + self[f.KEY_WORDS]) * _MOST_DUTIES)
-        self[f.DUTY_COUNT], self[f.DUTY_LIMIT] = 0, _MOST_DUTIES
+        each = 8 * (f.DUTY_KEY + self[f.KEY_WORDS])
+        self[f.DUTY_COUNT], self[f.DUTY_LIMIT] = 0, affordable(_MOST_DUTIES, each)
+        self._reserve(f.DUTIES, each * self[f.DUTY_LIMIT])
 
     def begin(self, *, ranked: bool = True) -> None:
         """Prepare a traversal. The work space of the last one is returned to the system."""
