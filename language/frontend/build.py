@@ -49,7 +49,7 @@ from . import (
     set_loops,
     starting,
 )
-from .context import Body, Restart, Skip, SpecObject, Unit, open_body
+from .context import Body, Restart, Skip, SpecObject, TooLarge, Unit, open_body
 from .dict_encoding import encoded
 from .effects import is_helper
 from .initial import plain_value
@@ -89,7 +89,7 @@ class Builder:
         self.sources.helpers, self.sources.spec = self.helpers, self.shape.spec
         unit = Unit(self.ruled_out)
         result, sink = self._built(unit, build)
-        if unit.is_step and sink.all():
+        if unit.is_step and sink.all() and not unit.too_large:
             again = Unit(self.ruled_out)
             again.lost = {error.span for error in sink.all()}
             other, left = self._built(again, build)
@@ -319,6 +319,10 @@ def _round(unit: Unit, build: Callable[[Unit, Diagnostics], R]) -> tuple[R | Non
     except Restart:
         unit.types, unit.hints, unit.followed = {}, {}, {}
         return _round(unit, build)
+    except TooLarge as error:
+        message, span = error.args
+        sink.error(Code.SIZE, message, span, "call a helper in one place, in a loop if need be")
+        unit.too_large, unit.grown = True, []  # no further round
     except RecursionError:
         advice = "split it: use locals and helpers"
         sink.error(Code.SIZE, "this is nested too deeply", unit.place, advice)

@@ -38,6 +38,10 @@ class Skip(Exception):
     """The statement at hand has an error (already noted): go on with the next one."""
 
 
+class TooLarge(Exception):
+    """The helpers of a unit take too many copies: nothing more of it is translated."""
+
+
 _TYPES = "a value keeps one type: convert it, or correct the annotation that it comes from"
 
 
@@ -102,7 +106,7 @@ class Unit:
         self.filled: dict[object, Type] = {}  # see `blanks.py`
         self.revised: dict[ast.FunctionDef, ast.FunctionDef] = {}  # see `revisions.py`
         self.is_claim = False  # the unit is a property that ends the search where it is False
-        self.is_step = False
+        self.is_step = self.too_large = False
         self.lost: set[Span | None] | None = None  # refused places; None unless addresses are used
         self.routes: list[Expr] = []  # see `addresses.py`
         self.demanding: dict[tuple[ast.FunctionDef, bool], ast.FunctionDef] = {}  # `demands.py`
@@ -120,6 +124,7 @@ class Unit:
         self.late: dict[str, ast.Name] = {}  # locals that may have no value, each with a read
         self.late_reads = 0
         self.assertions = 0
+        self.inlined = 0  # copies of helpers
         self.unrolled = 0  # of recursive helpers
         self.claiming: dict[ast.AST, Expr] = {}  # expressions with assertions in their helpers
         self.defined: set[str] = set()

@@ -21,13 +21,15 @@ from . import aliases, tuples
 from .aliases import note_alias
 from .classes import copied
 from .closures import capture
-from .context import Body, Constant, Meaning, SpecObject, open_body
+from .context import Body, Constant, Meaning, SpecObject, TooLarge, open_body
 from .effects import effects_of, is_helper, record_methods
 from .expressions import condition, constant, expression, expression_hinted, is_none, meaning
 from .scopes import assigned_names
 from .typing_rules import has_blank
 
 MAX_DEPTH = 24
+MOST_INLINED = 10_000
+"""Copies of helpers in one action or property. Each level of nested calls can double them."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -96,6 +98,11 @@ def child_body(body: Body, target: Target, node: ast.Call, *, generator: bool = 
     if len(set(body.calls)) > MAX_DEPTH:
         message = f"helpers call each other more than {MAX_DEPTH} deep"
         body.fail(Code.RECURSION, message, node, "write some of them into their callers")
+    body.unit.inlined += 1
+    if body.unit.inlined > MOST_INLINED:
+        name = (*body.calls, target.function)[:2][-1].__name__
+        message = f"the calls in {name}() take over {MOST_INLINED:,} copies of helpers to compile"
+        raise TooLarge(message, (*body.site, body.span(node))[0])
     child = open_body(
         body.shape,
         body.sources,
