@@ -1,6 +1,9 @@
-"""Escapes terminal control characters in user-supplied text."""
+"""Escapes terminal control characters and workflow commands in user-supplied text."""
 
 from __future__ import annotations
+
+import os
+import re
 
 _SIGNS = {
     **{code: 0x2400 + code for code in range(0x20) if chr(code) not in "\t\n"},  # ␀ to ␟
@@ -12,7 +15,17 @@ _SIGNS = {
     **dict.fromkeys(range(0xD800, 0xE000), 0xFFFD),  # halves of characters, which nothing encodes
 }
 
+_COMMAND = re.compile(r"^[^\S\n]*(?=::)|##(?=\[)", re.MULTILINE)
+"""The two spellings of a command to GitHub Actions, up to the place for a backslash."""
+
 
 def plain(text: str) -> str:
-    """The text with a sign for each control character, but for tabs and ends of lines."""
-    return text if text.isascii() and text.isprintable() else text.translate(_SIGNS)
+    """The text with a sign for each control character, but for tabs and ends of lines.
+
+    In GitHub Actions, a backslash also keeps a line such as `::warning::` from being obeyed.
+    """
+    if not (text.isascii() and text.isprintable()):
+        text = text.translate(_SIGNS)
+    if ("::" in text or "##[" in text) and os.environ.get("GITHUB_ACTIONS") == "true":
+        return _COMMAND.sub(r"\g<0>\\", text)
+    return text

@@ -111,3 +111,16 @@ def test_annotations_have_no_control_characters(tmp_path: Path) -> None:
     assert not re.search("[\x00-\x08\x0b-\x1f]", markdown([problem]))
     assert "a␛[2J.toml" in workflow_commands([problem])
     assert "wrong␍%0A::error::␇\n" in workflow_commands([problem])
+
+
+@pytest.mark.parametrize("command", ["check", "list"])
+def test_text_of_a_spec_is_no_workflow_command(quorate, monkeypatch, command: str) -> None:
+    monkeypatch.setenv("GITHUB_ACTIONS", "true")
+    said = "\\n ::warning::a ##[error]b"
+    text = SPEC.replace("not self.said", "True").replace(
+        "= True", f'= True; assert 1 > 2, "{said}"'
+    )
+    write(Path(), "odd.py", text.replace('"a \x1b[8mhidden\x1b[0m flaw"', f'"{said}"'))
+    shown = quorate(command, "odd.py:Odd").out
+    assert "::warning::a" in shown
+    assert not re.search(r"^\s*::|##\[", shown, re.MULTILINE)

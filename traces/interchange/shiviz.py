@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 
 from ...language.labels import Label
+from ...language.plain import plain
 from ...language.values import FrozenMap, State, Value
 from ..events import Participants, events
 from ..show import is_record, record_fields
@@ -22,14 +23,14 @@ def shiviz(trace: Trace, *, participants: Participants | None = None) -> str:
     latest: dict[str, Clock] = {}
     lines: list[str] = []
     for index, event in enumerate(events(trace.labels, participants)):
-        host = "_".join(event.target.split())
+        host = plain("_".join(event.target.split()))
         clock = dict(latest.get(host, {}))
         for other, count in _cause(trace, index, clocks).items():
             clock[other] = max(clock.get(other, 0), count)
         clock[host] = clock.get(host, 0) + 1
         latest[host] = clock
         clocks.append(clock)
-        text = event.text + trace.remark(index + 1)
+        text = plain(" ".join((event.text + trace.remark(index + 1)).splitlines()))
         lines += [text, f"{host} {json.dumps(dict(sorted(clock.items())))}"]
     return "\n".join([*lines, ""])
 
