@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from ..language.frozen_dicts import OrderedItems
 from ..language.ir.nodes import SpecIR
@@ -12,10 +12,10 @@ from ..language.semantics import Semantics
 from ..language.values import FrozenBag, Node, Universe, Value
 from ..traces.adapter import Named
 from ..traces.compare import Difference
-from ..traces.events import SYSTEM, Event, events, lanes
+from ..traces.events import SYSTEM, Event, events_of, lanes, sent_in
 from ..traces.reading import Reading
 from ..traces.replay import IMPLEMENTATION, PARTED, ReplayResult
-from ..traces.show import is_record, show, sorted_values, step_text
+from ..traces.show import show, sorted_values, step_text
 from ..traces.trace import Outcome, Trace
 from ..traces.truths import Truth, truths
 
@@ -100,8 +100,7 @@ def counterexample(
     labels = list(trace.labels)
     if trace.meta.trap is not None:
         labels.append(trace.meta.trap.label)
-    sent = _sent_in(trace, labels)
-    found = _from_senders(events(labels), sent)
+    sent, found = sent_in(trace, labels), events_of(trace)
     properties = truths(trace, semantics, ir, universe)
     return Counterexample(
         property=trace.meta.property,
@@ -137,29 +136,6 @@ def _steps(
             changes = tuple(_changes(trace.named(number - 1), trace.named(number)))
             truth = _truth(properties, number)
         yield Step(number, step_text(label), event, changes, truth, sent[number - 1])
-
-
-def _sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
-    """For each step, the last one before it that sent the message which it is about."""
-    sent: dict[Value, int] = {}
-    found = []
-    for number, label in enumerate(labels, start=1):
-        message = next((value for _, value in label.parameters if is_record(value)), None)
-        found.append(sent.get(message))
-        if number < len(trace):
-            new = _sent(trace.named(number - 1), trace.named(number))
-            sent |= dict.fromkeys(new, number)
-    return found
-
-
-def _from_senders(found: Sequence[Event], sent: Sequence[int | None]) -> list[Event]:
-    """Messages that do not name their sender come from where they were sent."""
-    return [
-        event
-        if event.source != SYSTEM or step is None
-        else replace(event, source=found[step - 1].target)
-        for event, step in zip(found, sent, strict=True)
-    ]
 
 
 def _is_map(value: Value) -> bool:
@@ -230,17 +206,6 @@ def _changes(before: Named, after: Named) -> Iterator[Difference]:
         gone = tuple(one for one in here if one not in there)
         new = tuple(one for one in there if one not in here)
         yield Difference(name, gone, new, elements=True)
-
-
-def _sent(before: Named, after: Named) -> Iterator[Value]:
-    """Yield the elements that a step added to sets and bags, which include its messages."""
-    old = dict(_cells(before))
-    for name, value in _cells(after):
-        match value, old.get(name):
-            case FrozenBag(), FrozenBag() as earlier:
-                yield from (one for one in value if value[one] > earlier.get(one, 0))
-            case frozenset(), frozenset() as earlier:
-                yield from value - earlier
 
 
 def _nodes(state: Named) -> Iterator[str]:

@@ -8,9 +8,10 @@ from dataclasses import dataclass
 
 from ..language.frozen_dicts import OrderedItems
 from ..language.mutable import original
+from ..language.rows import is_row
 from ..language.values import FrozenBag, Value
 from .adapter import IGNORE, AnyOf, Named
-from .show import record_fields, record_name, show, sorted_values
+from .show import FEW, record_fields, record_name, show, sorted_values
 
 
 @dataclass(frozen=True)
@@ -39,7 +40,9 @@ def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
         case FrozenBag(), Mapping():
             yield from _bags(left, right, field)
         case OrderedItems(), OrderedItems() | OrderedDict() if list(left) != list(right):
-            yield Difference(field, (show(left),), (show(OrderedItems.of(right)),))
+            shared = [key for key in left if key in right], [key for key in right if key in left]
+            by_key = len(left) > FEW and shared[0] == shared[1] and [*_keys(left, right, field)]
+            yield from by_key or [Difference(field, (show(left),), (show(OrderedItems.of(right)),))]
         case Mapping(), Mapping():
             yield from _keys(left, right, field)
         case frozenset(), frozenset() | set():
@@ -51,6 +54,10 @@ def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
         ):
             for position, (one, other) in enumerate(zip(left, right, strict=True)):
                 yield from differences(one, other, f"{field}[{position}]")
+        case tuple(), tuple() | list() | deque() if len(left) > FEW and not (
+            is_row(left) or record_fields(right)
+        ):
+            yield from _spliced(left, tuple(right), field)
         case _ if record_fields(left) and original(type(left)) is original(type(right)):
             yield from _records(left, right, field)
         case _:
@@ -106,6 +113,25 @@ def _keys(left: Mapping[Value, Value], right: Named, field: str) -> Iterator[Dif
     for key in sorted_values(one for one in right if one not in left):
         if right[key] is not IGNORE:
             yield Difference(f"{field}[{show(key)}]", (), (show(right[key]),))
+
+
+def _spliced(left: Sequence[Value], right: Sequence[Value], field: str) -> Iterator[Difference]:
+    """The elements of two long sequences that lie between their common start and end."""
+    start = _common(left, right)
+    end = _common(left[start:][::-1], right[start:][::-1])
+    ours, theirs = left[start : len(left) - end], right[start : len(right) - end]
+    if not (start or end):
+        yield Difference(field, *_apart([left], [right]))
+        return
+    yield from (Difference(f"{field}[{at}]", (show(v),), ()) for at, v in enumerate(ours, start))
+    yield from (Difference(f"{field}[{at}]", (), (show(v),)) for at, v in enumerate(theirs, start))
+
+
+def _common(left: Sequence[Value], right: Sequence[Value]) -> int:
+    """The length of the common start."""
+    pairs = enumerate(zip(left, right, strict=False))
+    apart = (at for at, (one, other) in pairs if one != other and any(differences(one, other, "")))
+    return next(apart, min(len(left), len(right)))
 
 
 def _records(left: Value, right: Value, field: str) -> Iterator[Difference]:

@@ -6,7 +6,7 @@ import re
 
 from ..language.counting import counted
 from ..language.ir.nodes import Kind
-from .events import Event, Participants, events, lanes
+from .events import Event, Participants, events_of, lanes
 from .trace import Trace
 
 LIMIT = 60
@@ -22,10 +22,7 @@ def mermaid(trace: Trace, *, participants: Participants | None = None, limit: in
 
     The last step, or the loop of a lasso, is in a red box with the trace's claim.
     """
-    labels = [*trace.labels]
-    if trace.meta.trap is not None:
-        labels.append(trace.meta.trap.label)
-    found = events(labels, participants)
+    found = events_of(trace, participants)
     names = lanes(found) or ["system"]
     keys = {name: f"p{position}" for position, name in enumerate(names)}
     across = f"{keys[names[0]]},{keys[names[-1]]}" if len(names) > 1 else keys[names[0]]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator, Mapping
 from io import StringIO
+from itertools import pairwise
 from typing import IO
 
 from rich.console import Console, ConsoleOptions, RenderableType
@@ -15,11 +16,15 @@ from ..language.counting import counted
 from ..language.ir.nodes import Kind
 from ..language.plain import plain
 from .compare import Difference, state_differences
-from .events import Event, Participants, events, lanes
-from .show import show, step_text
+from .events import Event, Participants, events_of, lanes
+from .show import show, show_briefly, step_text
 from .trace import Trace
 
 OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"
+
+MOST_STEPS = 200
+"""Steps that are all printed. Of a longer trace, the start, the end and the loop's start are."""
+_AROUND = 25  # steps
 
 
 class _Console(Console):
@@ -58,7 +63,7 @@ def render(
     full: bool = False,
     printed: Mapping[int, list[str]] | None = None,
 ) -> None:
-    """Print a trace: header, steps, diagram, claim. `full` shows unchanged variables too.
+    """Print a trace: header, steps, diagram, claim. `full` shows every step and variable.
 
     `printed` has the spec's own output by step.
     """
@@ -66,7 +71,7 @@ def render(
     for line in (
         *_header(trace),
         *_steps(trace, full, printed or {}),
-        *_diagram(trace, participants, unicode),
+        *_diagram(trace, participants, full),
     ):
         if not unicode:
             line = _ascii(line)
@@ -82,7 +87,7 @@ def render_text(
 
 def diagram_text(trace: Trace) -> str:
     """Draw a trace as a plain-text sequence diagram."""
-    return _text(lambda console: console.print(*_diagram(trace, None, True), sep="\n"))
+    return _text(lambda console: console.print(*_diagram(trace, None, False), sep="\n"))
 
 
 def _text(draw: Callable[[Console], None]) -> str:
@@ -125,7 +130,15 @@ def _steps(trace: Trace, full: bool, printed: Mapping[int, list[str]]) -> Iterat
     width = max((len(name) for name in trace.variables), default=0)
     for name, value in trace.named(0).items():
         yield Text(f"  {name:<{width}}  {show(value)}")
+    gaps = {} if full else _gaps(trace)
+    skipped = {step for gap in gaps.values() for step in gap}
     for index, label in enumerate(trace.labels, start=1):
+        if index in gaps:
+            yield _left_out(gaps[index], f"; the trace file has them. After step {index}:")
+            for name, value in trace.named(index).items():
+                yield Text(f"       {name:<{width}}  {show_briefly(value)}")
+        if index in skipped:
+            continue
         if index - 1 == trace.loop:
             yield Text("the loop", style=BAD)
         yield Text.assemble((f"{index:>3}  ", FAINT), (step_text(label), STEP), _kind(label.kind))
@@ -141,6 +154,20 @@ def _steps(trace: Trace, full: bool, printed: Mapping[int, list[str]]) -> Iterat
         yield Text.assemble((f"{len(trace):>3}  ", FAINT), (step, BAD))
         yield Text("     the spec does not allow this step here", style=BAD)
     yield from _for_ever(trace)
+
+
+def _gaps(trace: Trace) -> dict[int, range]:
+    """The runs of steps that are left out, each by its last step."""
+    steps = len(trace.labels)
+    if steps <= MOST_STEPS:
+        return {}
+    marks = sorted({0, trace.loop or 0, steps})
+    between = (range(one + _AROUND + 1, other - _AROUND + 1) for one, other in pairwise(marks))
+    return {gap[-1]: gap for gap in between if len(gap) > _AROUND}
+
+
+def _left_out(gap: range, more: str = "") -> Text:
+    return Text(f"...  {counted(len(gap), 'step')} left out{more}", style=FAINT)
 
 
 def _for_ever(trace: Trace) -> Iterator[Text]:
@@ -185,13 +212,12 @@ def _change(found: Difference, width: int) -> Text:
 # -- the diagram ----------------------------------------------------------------------------------
 
 
-def _diagram(trace: Trace, participants: Participants | None, unicode: bool) -> Iterator[Text]:
-    labels = [*trace.labels]
-    if trace.meta.trap is not None:
-        labels.append(trace.meta.trap.label)
-    if not labels:
+def _diagram(trace: Trace, participants: Participants | None, full: bool) -> Iterator[Text]:
+    found = events_of(trace, participants)
+    if not found:
         return
-    found = events(labels, participants)
+    gaps = {} if full else _gaps(trace)
+    skipped = {step for gap in gaps.values() for step in gap}
     names = lanes(found)
     width = max(8, *(len(name) + 2 for name in names))
     yield Text("")
@@ -202,8 +228,11 @@ def _diagram(trace: Trace, participants: Participants | None, unicode: bool) -> 
         style = BAD if failing or trace.repeats(number) else ""
         if number - 1 == trace.loop:
             yield Text(f"     {'= the loop ='.center(width * len(names), '=')}", style=BAD)
-        row = _row(event, names, width, down)
-        yield Text.assemble((f"{number:>3}  ", FAINT), (row, style), "  ", (event.text, style))
+        if number in gaps:
+            yield _left_out(gaps[number])
+        elif number not in skipped:
+            row = _row(event, names, width, down)
+            yield Text.assemble((f"{number:>3}  ", FAINT), (row, style), "  ", (event.text, style))
         if event.kind is Kind.CRASH:
             down.add(event.target)
         elif event.kind is Kind.RESTART:

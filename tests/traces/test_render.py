@@ -15,12 +15,13 @@ from rich.console import Console
 from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import Sort
 from quorate.language.labels import Label
-from quorate.language.values import Node
+from quorate.language.values import Node, Text
 from quorate.tests.traces.support import UNIVERSE, VOTE, disagreement, run
 from quorate.traces import Trace, TraceMeta, itf
 from quorate.traces.document import parse_document
-from quorate.traces.events import Event, derive, events, lanes
+from quorate.traces.events import Event, derive, events, events_of, lanes
 from quorate.traces.generic import as_trace
+from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.mermaid import escape, mermaid
 from quorate.traces.render import console_for, render, render_text
 from quorate.traces.show import GenericRecord
@@ -272,3 +273,47 @@ def test_escaped_text_is_the_text(text: str) -> None:
 
 def test_a_loop_is_told() -> None:
     assert "back to state 1" in render_text(replace(disagreement(), loop=1))
+
+
+# -- long traces, and strings that are no processes ------------------------------------------------
+
+
+def appending(steps: int, loop: int | None = None) -> Trace:
+    states = tuple((tuple(range(size)),) for size in range(steps + 1))
+    labels = (Label("write", Kind.INTERNAL, ()),) * steps
+    if loop is not None:
+        states = (*states[:-1], states[loop])
+    return Trace(("log",), states, labels, TraceMeta("m"), loop=loop)
+
+
+def test_a_long_list_shows_only_what_changed() -> None:
+    assert lines_of_step(render_text(appending(12)), 12) == ["log[11]  + 11"]
+    states = ((tuple(range(12)),), (tuple(range(1, 12)),))
+    assert lines_of_step(render_text(replace(appending(1), states=states)), 1) == ["log[0]  - 0"]
+
+
+def test_the_middle_of_a_long_trace_is_left_out() -> None:
+    text = render_text(appending(300))
+    assert text.count("250 steps left out") == 2
+    assert "log  [275 elements, the last 274]" in text
+    assert text.count("write()") == 100
+    assert render_text(appending(300), full=True).count("write()") == 600
+    lasso = render_text(appending(300, loop=150))
+    assert "the loop\n151  write()" in lasso
+
+
+@pytest.mark.parametrize("text", [Text, str])
+def test_a_message_comes_from_the_step_that_sent_it(text) -> None:
+    message = GenericRecord("Msg", (("to", RM1), ("kind", text("ping"))))
+    labels = (
+        Label("put", Kind.REQUEST, (("node", RM2),)),
+        Label("get", Kind.DELIVER, (("message", message),)),
+    )
+    states = ((frozenset(),), (frozenset({message}),), (frozenset(),))
+    found = events_of(Trace(("net",), states, labels, TraceMeta("m")))
+    assert (found[1].source, found[1].target) == ("rm2", "rm1")
+
+
+def test_a_shiviz_record_has_two_lines_whatever_its_text() -> None:
+    label = Label("write", Kind.INTERNAL, (("text", "a\nb\rc\u2028d"),))
+    assert len(shiviz(replace(appending(1), labels=(label,))).splitlines()) == 2
