@@ -132,13 +132,14 @@ implementations.two_phase_commit.effects > implementations.contract:Persist,Send
 implementations.two_phase_commit.errors = implementations.contract.errors
 implementations.two_phase_commit.persistence > implementations.two_phase_commit.records:load,persist implementations.contract:RecordLog
 language.adopt:Place = language.adopt:Destination
-language.frontend.build:FAULTS = language.frontend.properties:FAULTS
-language.frontend.build:REPAIRS = language.frontend.properties:REPAIRS
+language.frontend.build:FAULTS = language.claims:FAULTS
+language.frontend.build:REPAIRS = language.claims:REPAIRS
 language.frontend.build:MAX_BINDINGS = language.frontend.parameters:MOST_TRIED
 language.frontend.calls:LONGEST = language.frontend.ranges:LONGEST
 language.frontend.expressions:field_of = language.frontend.attributes:field_of
 language.frontend.operators:ARITHMETIC = language.frontend.arithmetic:ARITHMETIC
 language.frontend.operators:bool_operator = language.frontend.truths:bool_operator
+language.frontend.properties > language.claims
 language.frontend.scopes:written_variables = language.ir.walk:state_written
 language.frontend.statements:returning = language.frontend.returns:returning
 language.frontend.typing_rules:within = language.ir.types:is_subtype
@@ -147,6 +148,7 @@ language.ir.definedness > language.ir.walk
 language.ir.definedness:bound_here = language.ir.walk:locals_bound
 language.ir.definedness:changed_in = language.ir.walk:state_written
 language.ir.evaluator > language.ir.drawing
+language.shape > language.members language.binding
 language.tla.bodies:touched = language.ir.walk:state_written
 models.consensus.spec = models.paxos.consensus
 models.distributed_lock.spec = models.locks.distributed

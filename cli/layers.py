@@ -14,8 +14,9 @@ from pathlib import Path
 
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
+from ..language.members import DeclarationErrors
 from ..language.settable import with_parameters
-from ..language.shape import DeclarationErrors, shape_of
+from ..language.shape import shape_of
 from ..traces.trace import Setting
 from .bounds import Bounds, bounds_of
 from .built_in import is_built_in, manifests_in

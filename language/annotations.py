@@ -11,7 +11,6 @@ import typing
 from collections import abc, deque
 from collections.abc import Mapping
 from enum import Enum, Flag
-from functools import lru_cache
 from itertools import combinations
 from typing import Annotated, Any
 
@@ -59,6 +58,9 @@ from .ir.types import (
     tuple_of,
 )
 from .ir.unions import family, is_mixed
+from .members import evaluated as evaluated
+from .members import member_class
+from .members import node_class_of as node_class_of
 from .plain_classes import admitted
 from .rows import Row, field_names
 from .values import Node
@@ -100,21 +102,6 @@ class AnnotationError(Exception):
         super().__init__(message)
         self.message = message
         self.advice = advice
-
-
-@lru_cache(maxsize=1024)
-def _compiled(annotation: str) -> types.CodeType:
-    return compile(annotation.lstrip(" \t"), "<string>", "eval")
-
-
-def evaluated(annotation: Any, scope: dict[str, Any], inner: Mapping[str, Any]) -> Any:
-    """An annotation with names in quotes, whole or inside (`Map["Item", bool]`), looked up."""
-    if isinstance(annotation, str):
-        annotation = eval(_compiled(annotation), scope, dict(inner))  # as typing does
-    if type(annotation) is type:
-        return annotation
-    written = types.SimpleNamespace(__annotations__={"it": annotation})
-    return typing.get_type_hints(written, scope, dict(inner), include_extras=True)["it"]
 
 
 class Resolver:
@@ -204,7 +191,7 @@ class Resolver:
             advice = "write Annotated[Bag[...], at_most(3, copies=2)]"
             raise AnnotationError("a Bag needs a bound", advice)
         if isinstance(origin or annotation, type) and issubclass(origin or annotation, Nodes):
-            return SetType(NodeType(self._sort(_node_class(annotation))))
+            return SetType(NodeType(self._sort(member_class(annotation))))
         if annotation is int and unbounded:
             return ANY_INT
         return self._plain(annotation)
@@ -640,19 +627,6 @@ def _hints(record: type) -> list[tuple[str, Any]]:
         message = f"the annotations of {record.__name__} cannot be evaluated: {error}"
         raise AnnotationError(message, advice) from None
     return [(name, hints.get(name)) for name in field_names(record)]
-
-
-def _node_class(annotation: Any) -> type[Node]:
-    arguments = typing.get_args(annotation)
-    return arguments[0] if arguments else Node
-
-
-def node_class_of(annotation: Any) -> type[Node] | None:
-    """The class of the members where an annotation is a node set; else None."""
-    origin = typing.get_origin(annotation) or annotation
-    if isinstance(origin, type) and issubclass(origin, Nodes):
-        return _node_class(annotation)
-    return None
 
 
 _INSTEAD = {

@@ -17,7 +17,7 @@ from .adopt import Destination, Each, Empty, Live, check, freeze
 from .collections import Set
 from .failures import Disabled, LeftOut, UsageError
 from .frozen import FrozenSeq
-from .ir.nodes import Durability, Kind, PropertyKind
+from .kinds import Durability, Kind, PropertyKind
 from .stand_ins import StandIn
 from .values import order_key
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 from .files import lines_of, read_python
-from .ir.nodes import Span
+from .kinds import Span
 from .plain import plain
 
 REDEFINE = "change the definition of "

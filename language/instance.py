@@ -29,9 +29,10 @@ from .ir.room import (
 )
 from .ir.walk import find
 from .limited import Limited
+from .members import DeclarationError, DeclarationErrors
 from .semantics import Semantics
 from .settable import with_parameters
-from .shape import DeclarationError, DeclarationErrors, Shape, flaws_of, shape_of
+from .shape import Shape, flaws_of, shape_of
 from .spec import Spec, sizes
 from .stack import on_large_stack
 from .survey import ENDED, LONGEST, new_strings, rearranged

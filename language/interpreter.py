@@ -25,9 +25,10 @@ from .ir.room import is_open
 from .ir.traps import unbound
 from .ir.types import Type, cardinality
 from .labels import Label, Transition, Trap, Trapped
+from .members import Method
 from .payloads import all_facts
 from .rows import is_record_class
-from .shape import Method, Shape
+from .shape import Shape
 from .values import State, Value
 
 R = TypeVar("R")

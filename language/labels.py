@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from .ir.nodes import Kind, TrapKind
+from .kinds import Kind, TrapKind
 from .values import State, Value
 
 

@@ -19,7 +19,7 @@ from .declarations import mark_of
 from .diagnostics import read_source
 from .failures import UsageError
 from .files import lines_of
-from .ir.nodes import PropertyKind
+from .kinds import PropertyKind
 from .part_bounds import require_own_bounds
 from .temporal import FairnessDeclaration
 

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import collections
 import dataclasses
 import dis
 import functools
 import inspect
-import os
 import sys
-from types import CodeType, FunctionType
+from types import FunctionType
 from typing import Any, is_typeddict
 
 from . import mutable
@@ -19,6 +17,8 @@ from .declarations import is_record, record_place
 from .diagnostics import REDEFINE
 from .ir import unions
 from .ir.types import BoolType, EnumType, IntType, NodeType, RecordType
+from .members import own_code as own_code
+from .members import own_method as own_method
 from .patches import patch_class
 from .plain_classes import admitted
 from .rows import field_names
@@ -32,19 +32,6 @@ _FIXED = (
 )  # fmt: skip
 """Methods that Python calls implicitly, and that the translation would not see."""
 _OF_TUPLES = *ORDERS, "__bool__", "__len__", "__iter__", "__getitem__", "__contains__"
-_LIBRARIES = os.path.dirname(__file__), os.path.dirname(os.__file__), collections.__path__[0]
-
-
-def own_method(cls: Any, name: str) -> FunctionType | None:
-    """A method of a class that the author wrote, unlike those of `dataclass` or the language."""
-    found = getattr(cls, name, None)
-    return found if isinstance(found, FunctionType) and own_code(found.__code__) else None
-
-
-def own_code(code: CodeType) -> bool:
-    """True for code that is neither generated, nor part of Python or of the language."""
-    path = code.co_filename
-    return not path.startswith("<") and os.path.dirname(path) not in _LIBRARIES
 
 
 def compares_fields(cls: Any) -> bool:

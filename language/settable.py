@@ -20,7 +20,8 @@ from .diagnostics import read_source
 from .failures import UsageError
 from .flaws import GENERATED, with_flaws
 from .inference.variables import is_changed, written_attributes
-from .shape import MISSING, parameter_attributes, spec_classes
+from .members import MISSING, spec_classes
+from .shape import parameter_attributes
 from .spec import Spec
 
 

@@ -12,8 +12,9 @@ from .computed import defer
 from .declarations import start
 from .ir.nodes import Durability
 from .ir.types import DictType, MapType, NodeType
+from .members import CONSTRUCTOR
 from .parts import mix_in
-from .shape import CONSTRUCTOR, Shape, shape_of, variable_attributes
+from .shape import Shape, shape_of, variable_attributes
 from .values import Node, State
 
 

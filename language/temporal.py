@@ -9,7 +9,7 @@ from typing import Any, TypedDict, Unpack, overload
 
 from .declarations import Condition, F, Mark, marker
 from .failures import UsageError
-from .ir.nodes import PropertyKind
+from .kinds import PropertyKind
 
 Steps = str | Callable[..., Any]
 """An action, its name, or the decorator of a kind of step."""

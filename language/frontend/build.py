@@ -32,9 +32,10 @@ from ..ir.nodes import (
     Variable,
 )
 from ..ir.types import BoolType, IntType, SetType, Sort
+from ..members import DeclarationError, DeclarationErrors, Method
 from ..parts import members_of
 from ..records import SPECIAL
-from ..shape import DeclarationError, DeclarationErrors, Method, Shape, shape_of
+from ..shape import Shape, shape_of
 from ..spec import Spec
 from . import (
     class_uses,

@@ -20,8 +20,9 @@ from ..diagnostics import Code, Diagnostics
 from ..hashing import ADVICE
 from ..ir.nodes import Span
 from ..ir.types import Type
+from ..members import spec_classes
 from ..records import has_identity
-from ..shape import Shape, spec_classes
+from ..shape import Shape
 from . import sharing
 from .context import Body, Unit
 from .tables import is_table

@@ -5,21 +5,21 @@ from __future__ import annotations
 import dataclasses
 import math
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
-from ..declarations import Condition, Mark, condition_of
+from ..claims import MistakeError, allowed_by, assumed_by, condition_for
+from ..declarations import Condition, Mark
 from ..diagnostics import Code, Diagnostics
-from ..ir.nodes import Expr, Kind, Parameter, Property, PropertyKind
+from ..ir.nodes import Expr, Parameter, Property, PropertyKind
 from ..ir.room import has_built_strings
 from ..ir.types import BoolType, EnumType, IntType, NodeType, cardinality
-from ..temporal import FairnessDeclaration, fairness_of
 from .context import Unit
 
 if TYPE_CHECKING:
     from .build import Builder
 
-FAULTS = frozenset(kind for kind in Kind if kind.is_fault)
-REPAIRS = frozenset({Kind.RESTART, Kind.HEAL})
+R = TypeVar("R")
+
 MOST_CASES = 256
 
 
@@ -84,51 +84,25 @@ class Stated:
     ) -> Expr | None:
         if condition is None:
             return None
-        spec = self.builder.shape.spec
-        if found := condition_of(spec, condition):
-            return self.builder.predicate(*found, given=given, ranks=option == "ranking")
-        shown = getattr(condition, "__name__", condition)
-        message = f"`{option}` names {shown!r}, which is not a method of {spec.__name__}"
-        value = "a set, a bool or an int" if option == "ranking" else "a bool"
-        self._unknown(message, f"give the name of a method that returns {value}")
-        return None
+        found = self._resolved(condition_for, option, condition)
+        return (
+            self.builder.predicate(*found, given=given, ranks=option == "ranking")
+            if found
+            else None
+        )
 
     def _fairness(self) -> tuple[str, ...]:
-        spec = self.builder.shape.spec
-        known = tuple(fairness_of(spec))
-        if self.mark.assuming is None:
-            return known
-        names = [self._name_of(one) for one in self.mark.assuming]
-        for name in names:
-            if name not in known:
-                advice = "declare one in the class body: `moves = weak_fairness(action)`"
-                advice = f"name one of {', '.join(known)}" if known else advice
-                foreign = isinstance(name, FairnessDeclaration)
-                shown = (
-                    "an item of `assuming`" if foreign else repr(getattr(name, "__name__", name))
-                )
-                self._unknown(f"{shown} is not a fairness of {spec.__name__}", advice)
-        return tuple(name for name in known if name in names)
-
-    def _name_of(self, given: object) -> object:
-        """The name that a fairness has for the claim's class. Others may bind it to other names."""
-        if not isinstance(given, FairnessDeclaration):
-            return given
-        owners = (*(self.owner or object).__mro__, *reversed(self.builder.shape.spec.__mro__))
-        return next((n for one in owners for n, v in vars(one).items() if v is given), given)
+        return self._resolved(assumed_by, self.owner, self.mark) or ()
 
     def _by(self) -> tuple[str, ...]:
-        shape = self.builder.shape
-        kinds = {m.name: m.mark.kind for m in shape.methods if m.mark.role == "action"}
-        if self.mark.by is None:
-            excluded = FAULTS if self.mark.repairs else FAULTS | REPAIRS
-            return tuple(name for name, kind in kinds.items() if kind not in excluded)
-        for action in self.mark.by:
-            if action not in kinds:
-                message = f"{action!r} is not an action of {shape.spec.__name__}"
-                self._unknown(message, f"actions: {', '.join(sorted(kinds))}")
-        return self.mark.by
+        kinds = {m.name: m.mark.kind for m in self.builder.shape.methods if m.mark.role == "action"}
+        return self._resolved(allowed_by, self.mark, kinds) or ()
 
-    def _unknown(self, message: str, advice: str) -> None:
-        span = self.builder.sources.attribute(self.owner, self.name) if self.owner else None
-        self.builder.sink.error(Code.NAME, f"{self.name}: {message}", span, advice)
+    def _resolved(self, resolve: Callable[..., R], *given: object) -> R | None:
+        try:
+            return resolve(self.builder.shape.spec, *given)
+        except MistakeError as mistake:
+            message, advice = mistake.args
+            span = self.builder.sources.attribute(self.owner, self.name) if self.owner else None
+            self.builder.sink.error(Code.NAME, f"{self.name}: {message}", span, advice)
+            return None

@@ -14,8 +14,8 @@ from ..computed import Computed
 from ..declarations import mark_of
 from ..frontend.effects import is_helper
 from ..frontend.source import SourceError, Sources
+from ..members import MISSING, Attribute, type_variables, unmarked_start
 from ..parts import members_of
-from ..shape import MISSING, Attribute, type_variables
 from . import library
 from .expressions import Bound, Closure, Scope, Self
 from .hints import has_gap, hint_of
@@ -33,7 +33,6 @@ from .values import (
     row,
     union,
 )
-from .variables import unmarked_start
 
 MOST_CALLS = 20_000
 """Calls of helpers that are followed from one step, at most."""

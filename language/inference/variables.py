@@ -9,7 +9,6 @@ import dis
 import inspect
 from collections.abc import Callable, Iterator
 from functools import lru_cache
-from types import CodeType
 from typing import TYPE_CHECKING, Any
 
 from ..adopt import Each
@@ -24,15 +23,17 @@ from ..declarations import (
     mark_of,
     volatile,
 )
-from ..records import has_identity
-from ..shape import (
+from ..members import (
     MISSING,
     Attribute,
     DeclarationError,
     annotated_attributes,
+    assigned,
+    instructions,
     spec_classes,
     value_of,
 )
+from ..records import has_identity
 from .hints import admitting, completed, has_gap, hint_of, written
 from .values import Known, Values, boxes, defaults_to_none, elements, is_bare, of_value, union
 
@@ -69,21 +70,6 @@ def is_changed(spec: type, name: str) -> bool:
     return _program(spec).usages[name].is_changed()
 
 
-def unmarked_start(spec: type) -> Callable[..., Any] | None:
-    """`def init(self)`, if no method calls it and it sets a variable without an initial value."""
-    init = value_of(spec, "init")
-    if not inspect.isfunction(init) or mark_of(init) or init.__code__.co_argcount != 1:
-        return None
-    methods = [m for one in spec_classes(spec) for m in vars(one).values() if inspect.isfunction(m)]
-    if init not in methods or any(m.role == "start" for m in map(mark_of, methods) if m):
-        return None
-    steps = (step for one in methods for step in _instructions(one.__code__))
-    if any(step.opcode in dis.hasname and step.argval == "init" for step in steps):
-        return None
-    unset = {one.name for one in annotated_attributes(spec) if one.value is MISSING}
-    return init if unset.intersection(_assigned(init.__code__)) else None
-
-
 def refusal(spec: type, one: Attribute, error: AnnotationError) -> DeclarationError:
     """The error for an inferred annotation that is not a type of the language."""
     if has_gap(one.annotation):
@@ -109,7 +95,7 @@ def _misspelled(spec: type) -> Iterator[DeclarationError]:
     members = {*program.slots, *dir(spec)}
     for owner in spec_classes(spec):
         for name, method in vars(owner).items():
-            for step in _instructions(method.__code__) if inspect.isfunction(method) else ():
+            for step in instructions(method.__code__) if inspect.isfunction(method) else ():
                 if step.opname == "LOAD_GLOBAL":
                     known = {*method.__globals__, *dir(builtins), *method.__code__.co_varnames}
                 elif step.opcode in dis.hasname and step.argval in program.used:
@@ -121,13 +107,6 @@ def _misspelled(spec: type) -> Iterator[DeclarationError]:
                     message = f"{step.argval!r} in line {step.positions.lineno} is not defined"
                     advice = f"did you mean {near[0]!r}?" if near else ""
                     yield DeclarationError(message, owner, name, advice)
-
-
-def _instructions(code: CodeType) -> Iterator[dis.Instruction]:
-    yield from dis.get_instructions(code)
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from _instructions(inner)
 
 
 def result_hint(spec: type, function: Callable[..., Any], line: int) -> Any:
@@ -220,10 +199,5 @@ def _may_start_more(spec: type, declared: set[str]) -> bool:
     """True if the spec has a `@start`, and a method assigns to an undeclared attribute."""
     methods = [m for one in spec_classes(spec) for m in vars(one).values() if inspect.isfunction(m)]
     return any(mark.role == "start" for mark in map(mark_of, methods) if mark) and any(
-        name not in declared for one in methods for name in _assigned(one.__code__)
+        name not in declared for one in methods for name in assigned(one.__code__)
     )
-
-
-def _assigned(code: CodeType) -> Iterator[str]:
-    if dis.opmap["STORE_ATTR"] in code.co_code[::2]:
-        yield from (one.argval for one in dis.get_instructions(code) if one.opname == "STORE_ATTR")

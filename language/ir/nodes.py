@@ -13,19 +13,12 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum
 
+from ..kinds import Durability as Durability
+from ..kinds import Kind as Kind
+from ..kinds import PropertyKind as PropertyKind
+from ..kinds import Span as Span
+from ..kinds import TrapKind as TrapKind
 from .types import Sort, Type
-
-
-@dataclass(frozen=True)
-class Span:
-    """A piece of a source file. Lines and columns count from 1; `end_column` is past it."""
-
-    file: str
-    line: int
-    column: int
-    end_line: int
-    end_column: int
-
 
 UNTESTED = "untested: "
 """Starts the label of a NARROW that follows no test. The message of its trap comes next."""
@@ -90,19 +83,6 @@ class Fold(Enum):
     MAX = "max"
     SET = "set"  # T -> set of T
     MAP = "map"  # V -> map; one binder, over the domain of the key type, without condition
-
-
-class TrapKind(Enum):
-    """The cause of a run-time failure. A trap ends the run with a trace."""
-
-    BOUND = "bound"  # a value outside its declared bound
-    INDEX = "index"  # a sequence index that is not there
-    EMPTY = "empty"  # the minimum or maximum of nothing
-    NARROW = "narrow"  # None, or another variant, where a value was needed
-    DIVISION = "division"  # division by zero
-    ASSERT = "assert"  # an `assert` that fails, or a `raise`: a violation, not an error
-    LIMIT = "limit"  # a `while` that exceeds its limit
-    MISSING = "missing"  # remove of an element that is not there, pop from an empty sequence
 
 
 @dataclass(frozen=True)
@@ -303,34 +283,6 @@ class Choose:
 Stmt = Assign | Mutate | Bind | Require | If | For | Choose
 
 
-class Kind(Enum):
-    """The kinds of steps, shared by specs, replays, logs and diagrams."""
-
-    INTERNAL = "internal"
-    REQUEST = "request"
-    DELIVER = "deliver"
-    DROP = "drop"
-    DUPLICATE = "duplicate"
-    TIMEOUT = "timeout"
-    CRASH = "crash"
-    RESTART = "restart"
-    PARTITION = "partition"
-    HEAL = "heal"
-
-    @property
-    def is_fault(self) -> bool:
-        """True for a crash, a loss, a duplication or a partition."""
-        return self in (Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION)
-
-
-class Durability(Enum):
-    """The fate of a variable in a crash. Plain variables belong to no process."""
-
-    PLAIN = "plain"
-    DURABLE = "durable"
-    VOLATILE = "volatile"
-
-
 @dataclass(frozen=True)
 class Variable:
     """A state variable with its initial value (which reads no other variable)."""
@@ -359,41 +311,6 @@ class Action:
     parameters: tuple[Parameter, ...]
     body: tuple[Stmt, ...]
     span: Span | None = field(default=None, compare=False)
-
-
-class PropertyKind(Enum):
-    """The temporal meaning of a predicate.
-
-    ALWAYS: in every reachable state. SOMETIMES: in some reachable state (a witness). STEP: on every
-    step (`Var.after` tells the states apart). SOMETIMES_STEP: on some step. ALWAYS_POSSIBLE: from
-    every reachable state a state in which it holds can be reached by the actions in `by` alone.
-    The rest are about every fair run: `<>P`, `[]<>P`, `<>[]P` and `when ~> P`.
-    """
-
-    ALWAYS = "always"
-    SOMETIMES = "sometimes"
-    STEP = "step"
-    SOMETIMES_STEP = "sometimes_step"
-    ALWAYS_POSSIBLE = "always_possible"
-    EVENTUALLY = "eventually"
-    ALWAYS_EVENTUALLY = "always_eventually"
-    EVENTUALLY_ALWAYS = "eventually_always"
-    LEADS_TO = "leads_to"
-
-    @property
-    def of_runs(self) -> bool:
-        """True for a claim of progress, whose counterexample is a lasso."""
-        return self in (
-            PropertyKind.EVENTUALLY,
-            PropertyKind.ALWAYS_EVENTUALLY,
-            PropertyKind.EVENTUALLY_ALWAYS,
-            PropertyKind.LEADS_TO,
-        )
-
-    @property
-    def of_steps(self) -> bool:
-        """True if the predicate takes the two states of a step."""
-        return self in (PropertyKind.STEP, PropertyKind.SOMETIMES_STEP)
 
 
 @dataclass(frozen=True)

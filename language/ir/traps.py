@@ -6,6 +6,7 @@ and the trace shows them anyway.
 
 from __future__ import annotations
 
+from ..kinds import ASSERTIONS as ASSERTIONS
 from ..labels import Trap
 from .nodes import (
     UNTESTED,
@@ -24,9 +25,6 @@ from .nodes import (
 )
 from .types import INT, IntType, is_subtype
 from .walk import find
-
-ASSERTIONS = "assertions"
-"""The name under which results and manifests list the assertions of a spec's steps."""
 
 NO_KEY, NO_ELEMENT = "key of ", "element of "
 """Beginnings of the label of a NARROW that stands for a look-up in a collection."""

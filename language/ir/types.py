@@ -16,6 +16,8 @@ from functools import lru_cache, wraps
 from math import comb
 from typing import TypeVar
 
+from ..kinds import Sort as Sort
+
 INT_MIN = -(2**31)
 INT_MAX = 2**31 - 1
 
@@ -39,17 +41,6 @@ class EnumType:
 
     name: str
     members: tuple[str, ...]
-
-
-@dataclass(frozen=True)
-class Sort:
-    """A set of nodes, fixed for an instance. `ordered` ones may be compared, and not permuted."""
-
-    name: str
-    size: int
-    ordered: bool = False
-    # Node sets with members of one class share a sort. These are their names and sizes, in order.
-    groups: tuple[tuple[str, int], ...] = dataclasses.field(default=(), compare=False, repr=False)
 
 
 @dataclass(frozen=True)
