@@ -161,6 +161,11 @@ def ci(
     if not (judged or cases):
         raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
     cases = cases[part.number - 1 :: part.of]
+    scripted = [one for _, one in known if isinstance(one, Manifest) and one.runs]
+    if scripted and part.number == 1:
+        from .robustness import wrong_runs  # few manifests have runs
+
+        judged += [unreadable(path, fault) for path, fault in wrong_runs(scripted)]
     judged += judge_cases(cases, configuration, cache=cache, quiet=writers.on_stdout)
     judged += judge_implementations(
         [manifest for _, manifest in known if isinstance(manifest, Manifest)],

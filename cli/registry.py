@@ -363,7 +363,8 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     """Combine a spec and its manifest, checking that every name in the manifest exists."""
     _known_flaws(manifest, spec)
     # A manifest that lists none leaves it to those of the specs that this one extends.
-    outside = _outside(manifest) if manifest.properties or manifest.invariants else _inherited(spec)
+    lists = manifest.properties or manifest.invariants or manifest.without
+    outside = _outside(manifest) if lists else _inherited(spec)
     model = Model(name, spec, manifest, outside)
     for key, names in (("asked_for", manifest.asked_for), ("inductive", manifest.inductive)):
         for named in names:
@@ -473,7 +474,8 @@ def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
     words = {name: {name, _subject(function)} for name, function in every.items()}
     for word in manifest.without:
         if not any(word in known for known in words.values()):
-            raise ManifestError(f"{where} without: {unknown('property', word, every)}")
+            hint = "" if every else "`without` lists exceptions to the modules in `invariants`"
+            raise ManifestError(f"{where} without: {unknown('property', word, every, hint)}")
     found = {name: every[name] for name in every if words[name].isdisjoint(manifest.without)}
     for entry in manifest.properties:
         place, name = loading.split(entry.target)

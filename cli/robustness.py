@@ -8,15 +8,19 @@ verifies them.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
 from ..checkers.confirmation import Confirmation
+from ..checkers.errors import InternalDisagreement, UsageError
+from ..checkers.processes import apart
 from ..language.counting import counted
+from ..language.diagnostics import SpecErrors
 from ..language.files import write_whole
 from ..language.growing import growing
 from ..language.instance import Instance
+from ..language.ir.room import LimitError
 from ..language.labels import Trap
 from ..traces import itf
 from ..traces.document import read_document
@@ -27,6 +31,7 @@ from .instances import build
 from .manifest import DefectEntry, Manifest, RunEntry
 from .registry import Model, from_manifest, manifests
 from .status import Status, outcome, quit_with
+from .suggest import unknown
 
 DOCUMENT = Path(__file__).resolve().parent.parent / "docs" / "robustness.md"
 RUNS = CORPUS.parent / "runs"
@@ -52,7 +57,9 @@ def follow(model: Model, entry: RunEntry) -> tuple[Trace, Instance]:
 
 @growing
 def _scripted(instance: Instance, model: Model, entry: RunEntry) -> tuple[Trace, Instance]:
-    item = next(one for one in instance.ir.properties if one.name == entry.violates)
+    known = {one.name: one for one in instance.ir.properties}
+    if (item := known.get(entry.violates)) is None:
+        raise TraceError(f"{entry.name}: violates: {unknown('property', entry.violates, known)}")
     if item.kind.of_runs:
         raise TraceError(f"{entry.name}: only a lasso violates {item.name}; use [[instances]]")
     confirmation = Confirmation(instance, "by hand", (item,))
@@ -67,6 +74,26 @@ def _scripted(instance: Instance, model: Model, entry: RunEntry) -> tuple[Trace,
     trace = confirmation.state(run, item, holds=False)
     meta = replace(trace.meta, model=model.name, instance=entry.name)
     return replace(trace, meta=meta), instance
+
+
+def wrong_runs(described: Iterable[Manifest]) -> Iterator[tuple[Path, str]]:
+    """Follow the scripted runs of manifests; yield the file and the fault of each that is wrong."""
+    runs = [(manifest, entry) for manifest in described for entry in manifest.runs]
+    for at, fault in apart(lambda run: _fault(*run), runs, 1):
+        if fault:
+            yield runs[at][0].path, f"[[runs]] {fault}"
+
+
+def _fault(manifest: Manifest, entry: RunEntry) -> str:
+    try:
+        follow(from_manifest(manifest), entry)
+    except TraceError as error:
+        return str(error)
+    except InternalDisagreement:
+        return f"{entry.name}: its last state does not violate {entry.violates}"
+    except (UsageError, SpecErrors, LimitError) as error:
+        return f"{entry.name}: {error}"
+    return ""
 
 
 def record(document: Path, runs: Path) -> Status:
