@@ -10,6 +10,7 @@ import ast
 import importlib
 import importlib.util
 import os
+import re
 import sys
 import traceback
 from pathlib import Path
@@ -182,7 +183,7 @@ def _import(name: str, what: str) -> ModuleType:
 
 def _import_error(error: BaseException, what: str) -> Exception:
     """Convert a failed import of user code to an error with file and line."""
-    if isinstance(error, UsageError | SpecErrors):
+    if isinstance(error, SpecErrors):
         return error
     if isinstance(error, SyntaxError) and error.filename:
         span = Span(
@@ -196,11 +197,24 @@ def _import_error(error: BaseException, what: str) -> Exception:
     frames = traceback.extract_tb(error.__traceback__)
     own = [f for f in frames if not f.filename.startswith("<") and f.filename != __file__]
     own = [f for f in own if f"{os.sep}importlib{os.sep}" not in f.filename]
+    authors = [f for f in own if _is_authors(f.filename)] or own
+    if isinstance(error, UsageError) and (not own or f"{authors[-1].filename}:" in str(error)):
+        return error
     if not own:
         return UsageError(f"{what} cannot be imported: {error}")
-    place = f"{own[-1].filename}:{own[-1].lineno}"
-    line = f"\n  {own[-1].line}" if own[-1].line else ""
-    if advice := advice_at(own[-1].filename, own[-1].lineno or 0):
-        line += f"\n  help: {advice}"
-    kind = type(error).__name__
-    return UsageError(f"{what} cannot be imported: {kind}: {error}\n  at {place}{line}")
+    file, number, text = authors[-1].filename, authors[-1].lineno or 0, authors[-1].line or ""
+    place = f"\n  at {file}:{number}" + (f"\n  {text}" if text else "")
+    if isinstance(error, UsageError):
+        return UsageError(f"{error}{place}")
+    if re.search(r"\bpart\([\w.]+(\[.*\])?\(", text):
+        place += "\n  help: part() takes a class, not an instance: leave out the inner parentheses"
+    elif advice := advice_at(file, number):
+        place += f"\n  help: {advice}"
+    return UsageError(f"{what} cannot be imported: {type(error).__name__}: {error}{place}")
+
+
+def _is_authors(file: str) -> bool:
+    """False for a file of the spec language or of the standard library."""
+    path = Path(file)
+    standard = path.is_relative_to(Path(os.__file__).parent) and "site-packages" not in path.parts
+    return not (standard or path.resolve().is_relative_to(SUITE / "language"))

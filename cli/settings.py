@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from enum import Enum
 from typing import Any
 
 from ..language.failures import UsageError
@@ -253,7 +255,15 @@ def _parameter(model: Model, name: str) -> Parameter:
     if found := model.settable(name):
         return found
     hint = has_it(owners(model, lambda other: name in other.parameters))
-    raise unknown(f"parameter of {model.name}", name, model.parameters, hint)
+    raise unknown(f"parameter of {model.name}", name, [*model.parameters, *_plain(model)], hint)
+
+
+def _plain(model: Model) -> Iterator[str]:
+    """The plain attributes that `--set` can make parameters of, such as `limit = 3`."""
+    for name in dir(model.spec):
+        if isinstance(getattr(model.spec, name, None), int | Enum) and name not in model.flaws:
+            with contextlib.suppress(UsageError):
+                yield from [name] if name not in model.parameters and model.settable(name) else []
 
 
 def _setting(parameter: Parameter, text: str) -> Setting:
@@ -267,6 +277,8 @@ def _setting(parameter: Parameter, text: str) -> Setting:
         return _member(parameter, text)
     if re.fullmatch(r"[+-]?[0-9]{1,18}", text):  # int() would also take 1_000 and other digits
         return int(text)
+    if re.fullmatch(r"[+-]?[0-9]+", text):
+        raise UsageError(f"{parameter.name}={brief(text)}: too large; give at most 18 digits")
     what = "a size (a node set is given by its size)" if parameter.kind == "nodes" else "an int"
     raise UsageError(f"{parameter.name}={brief(text)}: {parameter.name} is {what}")
 

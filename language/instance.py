@@ -30,6 +30,7 @@ from .ir.room import (
 from .ir.walk import find
 from .limited import Limited
 from .members import DeclarationError, DeclarationErrors
+from .mistakes import explained, require_no_mistakes
 from .semantics import Semantics
 from .settable import with_parameters
 from .shape import Shape, flaws_of, shape_of
@@ -173,7 +174,11 @@ def instantiate(
     for parameters or flaws that are not allowed, SpecErrors for a spec that is wrong.
     """
     given = dict(parameters or {}), flaws, dict(properties or {})
-    return _Request(spec, *given, followed, Sources()).translated(Rooms())
+    require_no_mistakes(spec)
+    try:
+        return _Request(spec, *given, followed, Sources()).translated(Rooms())
+    except SpecErrors as errors:
+        raise explained(spec, errors) from None
 
 
 @dataclass(frozen=True)
@@ -237,6 +242,7 @@ def _ranges_over_strings(ir: SpecIR) -> bool:
 
 def require_annotations(spec: type[Spec]) -> None:
     """Raise SpecErrors where an annotation of a spec's attributes has no value."""
+    require_no_mistakes(spec)
     with _declarations(Sources(), Diagnostics()):
         flaws_of(spec)
 

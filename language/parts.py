@@ -38,6 +38,10 @@ def part(mixin: type[S]) -> S:
     return typing.cast(S, Part(mixin))
 
 
+class _TooEarlyError(UsageError, AttributeError):
+    """A part has its members only once the class of the spec exists."""
+
+
 class Part:
     """A part in the body of a spec class. `members` are the names that its mixin declares."""
 
@@ -51,6 +55,13 @@ class Part:
         names = (*vars(self.mixin), *inspect.get_annotations(self.mixin))
         self.members = frozenset(name for name in names if not name.startswith("__"))
         self.prefix = ""
+
+    def __getattr__(self, name: str) -> Any:
+        if name not in vars(self).get("members", ()):
+            raise AttributeError(f"the part has no {name!r}")
+        names = (key for key, one in sys._getframe(1).f_locals.items() if one is self)
+        full = f"{next(names, 'PART')}_{name}"
+        raise _TooEarlyError(f'a class body names a member of a part in quotes: write "{full}"')
 
     def __get__(self, spec: object, owner: type) -> Any:
         return self if spec is None else _View(spec, self.prefix)

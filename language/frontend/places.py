@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import difflib
 import inspect
 from dataclasses import replace
 from enum import Enum
@@ -121,6 +122,8 @@ def _variable(body: Body, found: SpecObject, name: str, node: ast.expr) -> Path:
         known = ", ".join(body.shape.variables)
         what = "a parameter" if name in body.shape.parameters else "not a variable"
         advice = f"the variables are: {known}" if known else "there are no variables"
+        if near := difflib.get_close_matches(name, dir(body.shape.spec), 1, 0.75):
+            advice = advice if near[0] == name else f"did you mean {near[0]!r}?"
         if hasattr(body.shape.spec, name) and name not in body.shape.parameters:
             line = tables.declaration(name, getattr(body.shape.spec, name))
             advice = f"declare it in the spec as `{line}`"
