@@ -21,7 +21,7 @@ from .status import Status, guarded, tell, unread
 from .status import say as warn
 from .suggest import unknown
 
-_UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE)
+_UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE, Outcome.RAISED)
 _VERDICTS = {
     Status.HOLDS: "reproduced",
     Status.VIOLATED: "not_reproduced",

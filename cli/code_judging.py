@@ -17,7 +17,7 @@ from ..language.instance import Instance
 from ..language.ir.room import RoomLimitError
 from ..reports.judged import Judged, SourceLine, Standing
 from ..traces.adapter import Control
-from ..traces.compared import unshown_lines
+from ..traces.compared import pending_lines, unshown_lines
 from ..traces.document import Document
 from ..traces.reading import Mark, Reading, of_correct, reading
 from ..traces.replay import ReplayResult
@@ -192,7 +192,8 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
     )
     report, unsaved = conform.run(model, settings, asked, trace_dir, quiet=True)
     result = report.result
-    reason = "; ".join(result.reasons or unshown_lines(result.never_shown))
+    gaps = *unshown_lines(result.never_shown), *pending_lines(result.pending)
+    reason = "; ".join(result.reasons or gaps)
     document = {**conform.document(report), "reason": reason}
     if document["verdict"] == "error":
         return case.failed(f"the adapter failed: {result.groups[0].first.reason}")
@@ -225,8 +226,7 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
 def differs(report: conform.ConformanceReport) -> Iterator[str]:
     """Describe the divergences from the spec, shortest first."""
     result = report.result
-    steps = "1 step" if len(result.divergences) == 1 else f"{len(result.divergences):,} steps"
-    yield f"{report.asked.against} differs from the spec on {steps}"
+    yield conform.difference(report)
     for number, group in enumerate(result.groups):
         first = group.first
         what = first.outcome.value.replace("_", " ")

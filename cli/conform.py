@@ -16,9 +16,9 @@ import typer
 from ..language.counting import counted
 from ..language.failures import UsageError
 from ..language.ir.bounds import bounds
-from ..traces.compared import unshown_lines
+from ..traces.compared import pending_lines, unshown_lines
 from ..traces.show import step_text
-from ..traces.trace import Setting
+from ..traces.trace import Outcome, Setting
 from .instances import CORRECT, build, implementation
 from .layers import counterpart, select
 from .manifest import ImplementationEntry
@@ -64,6 +64,7 @@ SECONDS, STATES = 45.0, 100_000
 """Default limits if no instance is named, so that the command ends within a minute."""
 STEP_LIMIT = 10.0
 """Timeout in seconds for an adapter call, and for a session to become quiet."""
+NO_OVERLAP = "steps never overlapped: each ended before the next began, so no race was tried"
 
 
 @dataclass(frozen=True)
@@ -294,6 +295,8 @@ def document(report: ConformanceReport) -> dict[str, Any]:
         "refused_halfway": dict(result.halfway),
         "compared": dict(result.compared),
         "never_shown": list(result.never_shown),
+        "steps_overlapped": False,
+        "pending": list(result.pending),
         "effects_not_looked_at": list(result.overlooked),
         "crashes_within_steps": result.tears,
         "graph_seconds": result.graph_seconds,
@@ -330,7 +333,7 @@ def interrupted(model: str, asked: Asked, json: str | None) -> None:
     about |= {"verdict": "inconclusive", "reasons": ["interrupted"], "actions": {}, "groups": []}
     about |= {"not_driven": [], "never_shown": [], "excused": {}, "refused": {}, "compared": {}}
     about |= {"effects_not_looked_at": [], "crashes_within_steps": 0, "refused_halfway": {}}
-    about["not_checked"] = []
+    about |= {"not_checked": [], "steps_overlapped": False, "pending": []}
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
     about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
@@ -363,7 +366,10 @@ def _present(report: ConformanceReport) -> None:
     line = Text(told, style=f"bold {_COLOURS[told]}")
     line.append(f": {_summary(report)}", style="default not bold")
     console.print(line)
-    for text in (*_figures(result), *_unseen(report), "", *_actions(result)):
+    coverage, *figures = _figures(result)
+    limits = NO_OVERLAP, *pending_lines(result.pending)
+    first = (*limits, coverage) if told == "conforms" else (coverage, *limits)
+    for text in (*first, *figures, *_unseen(report), "", *_actions(result)):
         console.print(Text(text))
     for number in range(len(result.groups)):
         _show(report, number, console)
@@ -385,15 +391,27 @@ def _left_out(report: ConformanceReport) -> str:
 def _summary(report: ConformanceReport) -> str:
     """Explain the verdict in one line."""
     result, name = report.result, report.asked.against
-    steps = "1 step" if len(result.divergences) == 1 else f"{len(result.divergences):,} steps"
+    steps = counted(len(result.divergences), "step")
     match result.agreement.value:
         case "conforms":
             return f"{name} agreed with the spec after every step"
         case "diverged":
-            return f"{name} differs from the spec on {steps}"
+            return difference(report)
         case "error":
             return f"the adapter failed, on {steps} in all"
     return "; ".join([*result.reasons, *([f"{steps} undecided"] if result.groups else [])])
+
+
+def difference(report: ConformanceReport) -> str:
+    """Count the steps on which the code diverged, and those on which the adapter failed."""
+    found = report.result.divergences
+    untried = sum(one.is_untried for one in found)
+    told = (
+        f"{report.asked.against} differs from the spec on {counted(len(found) - untried, 'step')}"
+    )
+    if any(one.outcome is Outcome.RAISED for one in found):
+        told += "; a task or thread raised"
+    return told + (f"; {counted(untried, 'forbidden step')} could not be tried" if untried else "")
 
 
 def _unseen(report: ConformanceReport) -> Iterator[str]:
@@ -472,6 +490,8 @@ def _show(report: ConformanceReport, number: int, console: Console) -> None:
     group = report.result.groups[number]
     first, trace = group.first, group.trace
     what = "a step that the spec does not allow" if first.beyond else first.outcome.value
+    if first.is_untried:
+        what = f"{first.outcome.value} on {what}"
     place = step_text(first.label) if first.label else "the start"
     console.print(Text(f"\n{what.replace('_', ' ')} at {place}", style="bold red"), end="")
     console.print(Text(f", {_times(group.count)} in this way"))

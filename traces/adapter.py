@@ -8,6 +8,9 @@ SQLite connections.
 
 Methods may be coroutines (`AsyncAdapter`): they run on one event loop, which stands still between
 calls, and a call that takes too long is cancelled.
+
+Steps never overlap. A task or thread of the session that raises fails the run, and those that are
+pending at the end of a step are named.
 """
 
 from __future__ import annotations
@@ -170,7 +173,7 @@ class Settles(Protocol):
     """A session with background activity, such as processes, threads or a network.
 
     After the start and after each step, `quiet` is polled until it is true before the state is
-    read.
+    read. The session's tasks run meanwhile.
     """
 
     def quiet(self) -> bool:
@@ -179,7 +182,10 @@ class Settles(Protocol):
 
 @runtime_checkable
 class Forks(Protocol):
-    """A session that can be copied, so that many steps can be tried from one state."""
+    """A session that can be copied, so that many steps can be tried from one state.
+
+    Without it, the way to that state is driven again for each of them.
+    """
 
     def fork(self) -> Session:
         """Return an independent copy of the session, often `deepcopy(self)`."""

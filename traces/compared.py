@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..language.values import Value
 from .adapter import IGNORE, AnyOf, Named
+from .awaiting.background import listed
 from .compare import Difference, differences, state_differences
 from .show import record_fields, show
 
@@ -28,6 +29,8 @@ class Compared:
     """True once a step has changed something that was shown."""
     halfway: Counter[str] = field(default_factory=Counter)
     """By action, the forbidden steps that were refused after a part had changed the state."""
+    pending: set[str] = field(default_factory=set)
+    """The tasks, timers and threads that were unfinished at the end of a step."""
 
     @property
     def idle(self) -> bool:
@@ -78,6 +81,7 @@ class Compared:
         self.changed |= other.changed
         self.moved |= other.moved
         self.halfway += other.halfway
+        self.pending |= other.pending
         for name, times in other.times.items():
             self.times[name] = self.times.get(name, 0) + times
             self.hidden[name] = self.hidden.get(name, other.hidden[name]) & other.hidden[name]
@@ -86,6 +90,11 @@ class Compared:
 def unshown_lines(hidden: Sequence[str]) -> tuple[str, ...]:
     """The line with which every tool names hidden variables; none if there are none."""
     return (f"never shown by the adapter: {', '.join(hidden)}",) if hidden else ()
+
+
+def pending_lines(pending: Collection[str]) -> tuple[str, ...]:
+    """The line with which every tool names unfinished work; none if there is none."""
+    return (f"still pending at the end of a step: {listed(pending)}",) if pending else ()
 
 
 def shows_anything(value: Value) -> bool:

@@ -60,6 +60,8 @@ class Lap:
         try:
             self.run.step(trace.labels[at], trace.named(at), trace.named(at + 1))
         except Stopped as stopped:  # without `fork`, the attempts may be the cause
+            if stopped.outcome is Outcome.RAISED:
+                raise
             reason = f"step {at + 1} fails the third time around: {stopped.reason}"
             raise Stopped(Outcome.INCONCLUSIVE, reason) from None
 
@@ -101,6 +103,8 @@ class Lap:
             here = self.loop.trace.named(at)
             same = run.attempt(label, here, lambda shown: self._is_other(label.kind, at, shown))
         except Stopped as stopped:
+            if stopped.outcome is Outcome.RAISED:
+                raise
             if stopped.outcome is not Outcome.UNEXPECTED_EFFECT:
                 reason = f"{text} cannot be tried in state {at}: {stopped.reason}"
                 raise Stopped(Outcome.INCONCLUSIVE, reason) from None

@@ -82,14 +82,16 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     return Reading(Mark.GOOD, f"the code does not have this mistake: {told}")
 
 
-_UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC)
-"""Outcomes that give no information about the code."""
+_UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC, Outcome.RAISED)
+"""Outcomes that do not tell if the code has the trace's mistake."""
 
 
 def _untold(result: ReplayResult) -> Reading:
     match result.outcome:
         case Outcome.ADAPTER_ERROR:
             return Reading(Mark.BAD, f"the adapter failed {_place(result)}: {result.reason}")
+        case Outcome.RAISED:
+            return Reading(Mark.BAD, f"the code failed {_place(result)}: {result.reason}")
         case Outcome.DIVERGED_ON_SPEC:
             told = "the spec no longer has this run, so it says nothing of the code"
             return Reading(Mark.BAD, f"{told}: {result.reason}")

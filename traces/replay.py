@@ -19,11 +19,11 @@ from ..language.values import State, Universe
 from .adapter import IGNORE, AnyAdapter, Control, Named, Trusts
 from .awaiting import strict_awaiting
 from .compare import Difference, state_differences, unified
-from .compared import Compared, shows_anything, unshown_lines
+from .compared import Compared, pending_lines, shows_anything, unshown_lines
 from .laps import Lap
 from .lassos import Loop
 from .lifted import Lifted
-from .run import UNAIMED, Apart, Run, Stopped, with_strings
+from .run import LONG_WAIT, UNAIMED, Apart, Run, Stopped, is_passive, with_strings
 from .show import step_text
 from .shows import Shown, shows, variables_read
 from .tears import crashed, steps_from
@@ -37,8 +37,10 @@ ANYWHERE = "inductive"
 
 NOTHING_SHOWN = "all steps were taken, but the adapter shows nothing to compare"
 
-PARTED = (Outcome.STATE_MISMATCH, Outcome.STEP_REFUSED, Outcome.UNEXPECTED_EFFECT)
+PARTED = (Outcome.STATE_MISMATCH, Outcome.STEP_REFUSED, Outcome.UNEXPECTED_EFFECT, Outcome.RAISED)
 """Outcomes of code that does something else than the spec."""
+_FOLLOWED = (Outcome.REPRODUCED, Outcome.NOT_REPRODUCED)
+"""Outcomes of code that has taken all steps."""
 
 Judge = Callable[[Named], bool | None]
 """Checks the trace's claim on the implementation's last projected state; None if undecidable."""
@@ -135,7 +137,9 @@ def replay(
         return changed(told, outcome=Outcome.INCONCLUSIVE)
     chosen = trace.meta.flaws if flaws is None else flaws
     code = _Implementation(trace, ir, adapter, judge, step_limit, semantics, universe)
-    result = code.replay(chosen)
+    result = code.replay(chosen, LONG_WAIT)
+    if result.outcome in _FOLLOWED:
+        result = _with_notes(result, pending_lines(result.compared.pending))
     if trace.meta.property or result.outcome is not Outcome.REPRODUCED:
         return result
     # This trace claims only that the states agree.
@@ -155,7 +159,7 @@ def follow(
 ) -> ReplayResult:
     """Replay on an implementation only: for a trace that is known to be one of the spec."""
     chosen = trace.meta.flaws if flaws is None else flaws
-    return _Implementation(trace, ir, adapter, judge, step_limit).replay(chosen)
+    return _Implementation(trace, ir, adapter, judge, step_limit).replay(chosen, 0)
 
 
 # -- on the spec ----------------------------------------------------------------------------------
@@ -260,22 +264,34 @@ class _Implementation:
     semantics: Semantics | None = None
     universe: Universe | None = None
 
-    def replay(self, flaws: tuple[str, ...]) -> ReplayResult:
+    def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
+        """Replay, and give the work that is pending after the last step up to `wait` seconds."""
         calls = Apart(self.limit)
         run = Run(
             self.adapter, self.trace.variables, calls, self.limit, texts=with_strings(self.ir)
         )
         with strict_awaiting():
             try:
-                result = changed(self._steps(run, flaws), compared=run.compared)
+                result = self._finished(run, self._steps(run, flaws), wait)
+                result = changed(result, compared=run.compared)
             finally:
                 problem = run.close()
                 calls.close()
         if not problem:
             return result
-        if result.outcome in (Outcome.REPRODUCED, Outcome.NOT_REPRODUCED):
-            return changed(result, outcome=Outcome.ADAPTER_ERROR, reason=problem)
+        if result.outcome in _FOLLOWED:
+            outcome = Outcome.RAISED if run.has_raised else Outcome.ADAPTER_ERROR
+            return changed(result, outcome=outcome, reason=problem)
         return _with_notes(result, (problem,))
+
+    def _finished(self, run: Run, result: ReplayResult, wait: float) -> ReplayResult:
+        last = len(self.trace.states) - 1
+        try:
+            if result.outcome in _FOLLOWED:
+                run.finish(self.trace.named(last), wait, passive=is_passive(self.ir))
+        except Stopped as stopped:
+            return self._ended(stopped.outcome, last, stopped.reason, stopped.differences)
+        return result
 
     def _steps(self, run: Run, flaws: tuple[str, ...]) -> ReplayResult:
         trace = self.trace

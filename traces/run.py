@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import itertools
 import queue
 import threading
 import time
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Future, wait
+from contextlib import suppress
+from copy import deepcopy
 from typing import Any, Protocol, TypeVar, cast
 
 from ..language.counting import counted
@@ -32,7 +35,8 @@ from .adapter import (
     Tears,
     foreign,
 )
-from .awaiting import Waiter, never_ran
+from .awaiting import Waiter, lacks_loop, never_ran, with_loop
+from .awaiting.background import Background, listed
 from .compare import Difference, first_text, state_differences
 from .compared import Compared
 from .raised import told
@@ -50,10 +54,14 @@ BY_ENVIRONMENT = Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTI
 """Kinds of step that an implementation cannot refuse."""
 ALL_EFFECTS = "all (the session has no method `effects`)"
 
+SHORT_WAIT, LONG_WAIT = 0.1, 2.0
+"""Seconds to wait for pending work; the longer time is for timers, after the last step."""
+
 _GRACE = 0.5
 """Seconds that a coroutine has to end once it is cancelled."""
 _METHODS = "apply", "project", "close"  # what every session has
 _PAUSES = 0.0002, 0.05  # first and longest interval for polling `quiet`, in seconds
+_TURNS = 20  # iterations of the event loop that ready tasks get, however short the wait
 
 
 class Stopped(Exception):
@@ -79,6 +87,9 @@ class Calls(Protocol):
 
     def __call__(self, what: str, function: Callable[[], T]) -> T:
         """Return the function's result. Raises Stopped if it fails or hangs."""
+
+    def pause(self, seconds: float) -> None:
+        """Let the session's tasks run for a time. Raises Stopped if one of them hangs."""
 
     def close(self) -> None:
         """No more calls come."""
@@ -110,6 +121,10 @@ class Here:
         except BaseException as error:  # noqa: BLE001 - whatever an adapter raises
             raise _stopped(what, error) from None
 
+    def pause(self, seconds: float) -> None:
+        """Run the loop, if there is one."""
+        self("a pending task", lambda: self._waiter.pause(seconds))
+
     def close(self) -> None:
         """Cancel the tasks that coroutines left running."""
         self._waiter.close()
@@ -123,8 +138,9 @@ class Apart:
         self._limit = time_limit
         self._calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]
         self._calls = queue.SimpleQueue()
+        self._waiter = Waiter()
         # A daemon: an adapter that never returns must not keep the process from ending.
-        threading.Thread(target=_serve, args=(self._calls,), daemon=True).start()
+        threading.Thread(target=_serve, args=(self._calls, self._waiter), daemon=True).start()
 
     def __call__(self, what: str, function: Callable[[], T]) -> T:
         """Have it called, and wait."""
@@ -142,6 +158,10 @@ class Apart:
             raise _stopped(what, error)
         return future.result()
 
+    def pause(self, seconds: float) -> None:
+        """Have the loop run, if there is one."""
+        self("a pending task", lambda: self._waiter.pause(seconds))
+
     def _answers(self) -> bool:
         """Return True if calls work again. A coroutine can be cancelled; a function cannot."""
         future: Future[None] = Future()
@@ -158,7 +178,8 @@ class Run:
 
     The adapter receives copies of values. `patience` is the time to wait after each step for a
     `Settles` session to become quiet. `compared` records the variables it shows. `texts` are the
-    variables that may hold strings.
+    variables that may hold strings. `background` has the session's tasks, timers and threads;
+    `has_raised` is set once one of them has failed the run, which may be as late as `close`.
     """
 
     def __init__(
@@ -177,6 +198,8 @@ class Run:
         self._calls = calls
         self._patience = patience
         self.compared = Compared() if compared is None else compared
+        self.background = Background()
+        self.has_raised = False
         self._session: Session | None = None
         # Protocol checks are slow, so look up the per-step methods once.
         self._settles: Settles | None = None
@@ -199,30 +222,55 @@ class Run:
         """Make the session; its state, which is the initial one."""
         if reason := foreign(self._adapter, self._variables):
             raise Stopped(Outcome.ADAPTER_ERROR, reason)
-        made = self._calls("start", lambda: self._adapter.start(dict(parameters), flaws))
+        self.background.enter()
+        made = self._calls(
+            "start", lambda: with_loop(lambda: self._adapter.start(dict(parameters), flaws))
+        )
+        self.background.keep()
         if missing := [one for one in _METHODS if not callable(getattr(made, one, None))]:
             reason = f"start returned {made!r}, which has no {', '.join(missing)}"
             raise Stopped(Outcome.ADAPTER_ERROR, reason)
         self._hold(made)
         begins: Begins | None = _having(made, "begin")
         if begins is not None:
-            _done("begin", self._calls("begin", lambda: begins.begin(dict(initial))))
+            self._work("begin", lambda: begins.begin(dict(initial)))
         self._settle("the start")
-        return self._agreed(initial, self.project())
+        return self._compare(initial, tuple)
 
     def step(self, label: Label, before: Named, after: Named) -> Named:
         """Take a step of the spec; the state, which agrees with the one after it."""
         self.take(label, before, after)
-        shown = self._agreed(after, self.project(), self.effects())
+        shown = self._compare(after, self.effects)
         self.compared.note_step(before, after, shown)
         return shown
 
     def take(self, label: Label, before: Named, after: Named) -> None:
         """Take a step without comparing the resulting state."""
         session, text = self._given(), step_text(label)
-        what = f"apply {text}"
-        _done(what, self._calls(what, lambda: session.apply(label, dict(before), dict(after))))
+        self.background.enter()
+        self._work(f"apply {text}", lambda: session.apply(label, dict(before), dict(after)))
         self._settle(text)
+
+    def finish(self, last: Named, seconds: float, *, passive: bool) -> None:
+        """Let pending work run on after the last step, in which the spec reached `last`.
+
+        Raises Stopped if that work raises, or changes the state though the spec is `passive`. Only
+        then is the wait long: other specs have steps for the passing of time.
+        """
+        if self.background.is_empty or self._calls.stuck:
+            return
+        self.background.enter()
+        self._require_sound()
+        pending = listed(self.background.pending())
+        agreed = pending and passive and not state_differences(last, self.project())
+        timers = max([0, *self.background.delays(seconds)]) if passive else 0
+        self._wait(min(seconds, timers + SHORT_WAIT), self.background.raised)
+        self.background.excuse(TimeoutError)  # of waiting for a step that is no longer driven
+        self._require_sound()
+        if agreed and (found := state_differences(last, self.project())):
+            fields = ", ".join(one.field for one in found)
+            reason = f"{fields} changed after the step had ended; still pending then: {pending}"
+            raise Stopped(Outcome.UNEXPECTED_EFFECT, reason, found)
 
     def tear(self, steps: Iterable[Label], crashed: Callable[[], Iterable[Named]]) -> int:
         """Try crashes between the effects of the last step, and return their number.
@@ -332,6 +380,7 @@ class Run:
         copied = Run(
             self._adapter, self._variables, self._calls, self._patience, self.compared, self._texts
         )
+        copied.background.enter()
         copied._hold(self._calls("fork", session.fork))
         return copied
 
@@ -340,33 +389,106 @@ class Run:
         if self._calls.stuck:
             return "the session did not answer and was left behind, not closed"
         session, self._session = self._session, None
+        self.background.enter()
+        known = self.has_raised
         try:
             if session is not None:
                 _done("close", self._calls("close", session.close))
             if self._lists is not None:
                 self.compared.note_effects(self._calls("looked_at", self._lists.looked_at))
+            if not known:
+                self._require_sound()
         except Stopped as stopped:
             return f"closing the session: {stopped.reason}"
+        finally:
+            self.background.leave()
+            with suppress(Stopped):  # cancelled tasks end now, not within the next session
+                self._wait(0, lambda: False)
         return ""
 
     def _given(self) -> Session:
         assert self._session is not None, "start comes first"
         return self._session
 
+    def _work(self, what: str, function: Callable[[], object]) -> None:
+        """Make a call that does work. If it fails, a task that has raised is the likelier cause."""
+        try:
+            _done(what, self._calls(what, function))
+        except Stopped:
+            self._require_sound()
+            raise
+
+    def _require_sound(self) -> None:
+        """Raise Stopped if a task or thread has raised, and nobody has handled it."""
+        raised = self.background.raised
+        if raised():
+            # Whoever awaits that task may not have had its turn.
+            self._wait(SHORT_WAIT, lambda: not raised())
+        if reason := raised():
+            self.has_raised = True
+            raise Stopped(Outcome.RAISED, reason)
+
+    def _wait(self, seconds: float, until: Callable[[], object]) -> bool:
+        """Run pending work until a condition holds, or nothing more can happen within the time."""
+        background, began = self.background, time.monotonic()
+        if background.is_empty or self._calls.stuck:
+            return False
+        pause, longest = _PAUSES
+        for turn in itertools.count():
+            spent = time.monotonic() - began
+            if turn < _TURNS and background.is_due(0):
+                self._calls.pause(0)
+            elif (spent < seconds and background.is_due(seconds - spent)) or (
+                (not turn or spent < min(seconds, SHORT_WAIT)) and background.may_wake()
+            ):
+                self._calls.pause(pause := min(2 * pause, longest))
+            else:
+                break
+            if until():
+                return True
+        return False
+
     def _settle(self, what: str) -> None:
-        """Wait until a `Settles` session is quiet."""
-        session = self._settles
-        if session is None:
-            return
+        """End a step: wait until a `Settles` session is quiet, and look at its background."""
+        if self._settles is not None:
+            self._await_quiet(self._settles, what)
+        if not self.background.is_empty:
+            self._require_sound()
+            self.compared.pending.update(self.background.pending())
+
+    def _await_quiet(self, session: Settles, what: str) -> None:
         deadline = time.monotonic() + self._patience
         pause, longest = _PAUSES
         while not (quiet := self._calls("quiet", session.quiet)):
+            self._require_sound()
             if time.monotonic() > deadline:
                 reason = f"not quiet within {counted(self._patience, 'second')} after {what}"
-                raise Stopped(Outcome.INCONCLUSIVE, reason)
-            time.sleep(pause)
+                raise Stopped(Outcome.INCONCLUSIVE, reason + self.still_running())
+            self._calls.pause(pause)
             pause = min(2 * pause, longest)
         _done("quiet", quiet)
+
+    def still_running(self) -> str:
+        """An addition to a reason, if there is pending work."""
+        pending = listed(self.background.pending())
+        return f"; still running: {pending}" if pending else ""
+
+    def _compare(self, expected: Named, effects: Callable[[], tuple[str, ...]]) -> Named:
+        """Return the state, which agrees. Else, see if it was only read too early."""
+        try:
+            return self._agreed(expected, self.project(), effects())
+        except Stopped as stopped:
+            running = self.still_running()
+            if stopped.outcome is not Outcome.STATE_MISMATCH or self._settles or not running:
+                raise
+            found = deepcopy(stopped.differences)  # the code may go on changing these values
+            late = self._wait(SHORT_WAIT, lambda: not state_differences(expected, self.project()))
+            self._require_sound()
+            if not late:
+                raise Stopped(stopped.outcome, stopped.reason + running, found) from None
+        advice = "await that work in `apply`, or give the session a method `quiet`"
+        reason = f"the states agreed only some time after the step{running}; {advice}"
+        raise Stopped(Outcome.INCONCLUSIVE, reason, found)
 
     def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
         """Return the projected state. Raises Stopped on a difference or on extra effects."""
@@ -393,6 +515,11 @@ def _done(what: str, result: object) -> None:
         raise Stopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that is never run")
 
 
+def is_passive(ir: SpecIR) -> bool:
+    """Return True if a spec has no step that the code could take by itself."""
+    return all(one.kind in (Kind.REQUEST, *BY_ENVIRONMENT) for one in ir.actions)
+
+
 def with_strings(ir: SpecIR) -> frozenset[str]:
     """The variables that may hold strings."""
     return frozenset(v.name for v in ir.variables if any(map(is_string, types_of(v.type))))
@@ -414,8 +541,10 @@ def _nothing() -> None:
     """A no-op, used to probe if calls return."""
 
 
-def _serve(calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]) -> None:
-    with Waiter() as waiter:
+def _serve(
+    calls: queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None], waiter: Waiter
+) -> None:
+    with waiter:
         while (call := calls.get()) is not None:
             waiter.serve(*call)
 
@@ -429,4 +558,5 @@ def _stopped(what: str, error: BaseException) -> Stopped:
         case NondeterministicStep():
             return Stopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
     # Whatever else an adapter raises is its own fault: one line, no traceback.
-    return Stopped(Outcome.ADAPTER_ERROR, f"{what}: {told(error)}")
+    advice = "; only methods with `async def` run on the event loop" if lacks_loop(error) else ""
+    return Stopped(Outcome.ADAPTER_ERROR, f"{what}: {told(error)}{advice}")

@@ -73,6 +73,7 @@ class Outcome(Enum):
     STATE_MISMATCH = "state_mismatch"
     STEP_REFUSED = "step_refused"
     UNEXPECTED_EFFECT = "unexpected_effect"
+    RAISED = "raised"
     INCONCLUSIVE = "inconclusive"
     ADAPTER_ERROR = "adapter_error"
     DIVERGED_ON_SPEC = "diverged_on_spec"

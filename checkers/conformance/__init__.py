@@ -29,14 +29,14 @@ def conform(
 ) -> Conformance:
     """Drive an implementation along few runs of the spec that together cover its state graph.
 
-    States are compared after every step. Each run is one session. If a step fails, the rest of its
-    run is covered by other routes where possible.
+    Steps never overlap, and states are compared after each. Each run is one session. If a step
+    fails, the rest of its run is covered by other routes where possible.
 
     `flaws` are enabled in the implementation (None: those of the instance). With `beyond`, each
     step that the spec forbids in a state, except the environment's, is tried on a copy of the
-    session (`fork`). The copy must refuse it, do nothing, or take another step of the spec. If
-    `roomy` is the same instance with larger bounds, steps forbidden only by bounds are counted
-    separately. `workers` is the number of processes.
+    session (`fork`), or on a new session that is driven to that state. It must refuse the step, do
+    nothing, or take another step of the spec. If `roomy` is the same instance with larger bounds,
+    steps forbidden only by bounds are counted separately. `workers` is the number of processes.
 
     `max_states` limits the graph, `time_limit` the whole check and `step_limit` each adapter call,
     both in seconds. `progress` is called a few times a second.

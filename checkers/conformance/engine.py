@@ -15,8 +15,9 @@ from ...language.ir.bounds import bounds
 from ...traces.adapter import Adapter, Trusts
 from ...traces.awaiting import strict_awaiting
 from ...traces.lassos import unjudged
+from ...traces.run import LONG_WAIT
 from ...traces.shows import variables_read
-from ...traces.trace import Outcome, stored
+from ...traces.trace import stored
 from ..explorer.graph import Graph, graph_of
 from ..explorer.search import Reason
 from ..result import BEYOND_CONSTRAINT
@@ -164,8 +165,9 @@ class _Engine:
         limit, patience = self.options.time_limit, self.options.step_limit
         deadline = None if limit is None or done is not None else self.started + limit
         done = done or Driven(self.done.covered.copy(), self.done.failing.copy())
+        flaws = self.options.flaws
         drive = Drive(
-            self.ground, self.adapter, self.parameters, self.options.flaws, patience, done
+            self.ground, self.adapter, self.parameters, flaws, patience, done, spare=LONG_WAIT
         )
 
         def give_up() -> None:
@@ -180,9 +182,7 @@ class _Engine:
             give_up=give_up,
         )
         if ended is Ended.STUCK:
-            walk, taken = drive.under_way
-            reason = f"{drive.calls.doing} did not return within {counted(patience, 'second')}"
-            failure = Failure(walk, taken, Outcome.INCONCLUSIVE, reason)
+            failure = drive.stuck()
             done.failures.append(failure)
             if failure.move is not None:
                 done.failing[failure.move] = True
@@ -245,6 +245,7 @@ class _Engine:
             tears=done.tears,
             not_checked=tuple(unjudged(ir)),
             halfway=done.compared.halfway,
+            pending=tuple(sorted(done.compared.pending)),
         )
 
     def _claimed(self) -> set[str]:

@@ -24,6 +24,7 @@ class _Key(NamedTuple):
     outcome: Outcome
     fields: tuple[str, ...]
     beyond: bool
+    late: bool
 
 
 @dataclass
@@ -68,7 +69,7 @@ class Findings:
             nearest = min(alike, key=lambda failure: int(far[self._position(failure)]))
             shown = self._shortened(nearest, key, tree)
             groups.append(Group(self.divergence(shown), len(alike), self._trace(shown)))
-        return tuple(sorted(groups, key=lambda group: len(group.trace)))
+        return tuple(sorted(groups, key=lambda group: (group.first.is_untried, len(group.trace))))
 
     def _position(self, failure: Failure) -> int:
         return self.ground.position_after(failure.walk.start, failure.walk.moves, failure.taken)
@@ -76,7 +77,7 @@ class Findings:
     def _key(self, failure: Failure) -> _Key:
         about = self.divergence(failure)
         action = "" if about.label is None else about.label.action
-        return _Key(action, about.outcome, about.fields, about.beyond)
+        return _Key(action, about.outcome, about.fields, about.beyond, failure.late)
 
     def _shortened(self, failure: Failure, key: _Key, tree: Tree) -> Failure:
         """Try to reproduce a failure on a shortest path.
@@ -96,7 +97,7 @@ class Findings:
         """Return the matching failure of these moves, if any. A forbidden step is tried last."""
         self.budget -= len(moves)
         tries = frozenset((len(moves),) if key.beyond else ())
-        found = self.again(Walk(start, moves, tries))
+        found = self.again(Walk(start, moves, tries, waits=key.late))
         return next((one for one in found if self._key(one) == key), None)
 
     def _lighter(self, failure: Failure, key: _Key) -> Failure:

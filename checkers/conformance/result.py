@@ -31,8 +31,8 @@ class Agreement(Enum):
     """The verdict of a conformance check.
 
     CONFORMS: coverage is complete and all states agreed. DIVERGED: a step was refused, reached
-    another state or had extra effects. INCONCLUSIVE: no divergence, but coverage is incomplete.
-    ERROR: the adapter failed.
+    another state or had extra effects, or a task or thread raised. INCONCLUSIVE: no divergence, but
+    coverage is incomplete. ERROR: the adapter failed.
     """
 
     CONFORMS = "conforms"
@@ -55,6 +55,11 @@ class Divergence:
     reason: str
     differences: tuple[Difference, ...] = ()
     beyond: bool = False
+
+    @property
+    def is_untried(self) -> bool:
+        """True for a forbidden step on which the adapter failed or hung."""
+        return self.beyond and self.outcome in (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE)
 
     @property
     def fields(self) -> tuple[str, ...]:
@@ -101,6 +106,7 @@ class Conformance:
     10. `halfway` counts, per action, the attempts that ended between two events of one step, in a
        state that the spec cannot judge.
     11. `not_checked` names the claims that agreement on every step does not carry over.
+    12. `pending` names the tasks, timers and threads that were unfinished at the end of a step.
     """
 
     cover: Cover
@@ -130,6 +136,7 @@ class Conformance:
     tears: int = 0
     halfway: Mapping[str, int] = field(default_factory=dict)
     not_checked: tuple[str, ...] = ()
+    pending: tuple[str, ...] = ()
 
     @property
     def never_shown(self) -> tuple[str, ...]:
@@ -138,8 +145,13 @@ class Conformance:
 
     @property
     def agreement(self) -> Agreement:
-        """The verdict. An adapter error takes precedence, since it makes divergences unreliable."""
-        outcomes = {one.outcome for one in self.divergences}
+        """The verdict. An adapter error takes precedence, since it makes divergences unreliable.
+
+        One on a forbidden step does not: it had a session to itself.
+        """
+        outcomes = {one.outcome for one in self.divergences if not one.is_untried}
+        if outcomes <= {Outcome.INCONCLUSIVE}:
+            outcomes = {one.outcome for one in self.divergences}
         if Outcome.ADAPTER_ERROR in outcomes:
             return Agreement.ERROR
         if outcomes - {Outcome.INCONCLUSIVE}:

@@ -11,7 +11,7 @@ from ...language.labels import Label
 from ...language.semantics import Semantics
 from ...language.values import State
 from ...traces.adapter import AnyAdapter
-from ...traces.compared import Compared, unshown_lines
+from ...traces.compared import Compared, pending_lines, unshown_lines
 from ...traces.replay import ReplayResult, follow
 from ...traces.trace import Outcome
 from ..assertions import failure
@@ -55,9 +55,12 @@ class Findings:
         self._compared: Compared | None = None
 
     def unseen(self) -> tuple[str, ...]:
-        """A line on the variables that the implementation never showed; none if it showed all."""
+        """Lines on the variables that the implementation never showed, and on its pending work."""
+        compared = self._compared
+        if compared is None:
+            return ()
         names = (one.name for one in self._instance.ir.variables)
-        return unshown_lines(self._compared.never_shown(names) if self._compared else ())
+        return (*unshown_lines(compared.never_shown(names)), *pending_lines(compared.pending))
 
     def violated(self, walk: Walk, finding: Observation) -> Violation:
         """Shrink and confirm a failing run."""

@@ -32,6 +32,31 @@ def test_what_conforms(quorate: Quorate, lock: str, adapter: str) -> None:
     assert not Path("quorate-traces").exists()
 
 
+def test_the_first_lines_say_what_concurrency_was_left_out(
+    quorate: Quorate, lock: str, tmp_path: Path
+) -> None:
+    source = f"""{ADAPTER}
+import asyncio
+
+async def watch():
+    await asyncio.Event().wait()
+
+class Watching(Adapter):
+    def start(self, parameters, flaws):
+        self.task = asyncio.create_task(watch())
+        return super().start(parameters, flaws)
+"""
+    against = f"{write(tmp_path, 'watching.py', source)}:Watching"
+    ran = quorate("conform", lock, "--against", against, "--json", "out.json")
+    _, verdict, overlap, pending, *_ = ran.out.splitlines()
+    assert verdict.startswith("conforms")
+    assert overlap.startswith("steps never overlapped")
+    assert pending.startswith("still pending at the end of a step: task watch (watching.py:")
+    document = json.loads(Path("out.json").read_text())
+    assert document["steps_overlapped"] is False
+    assert document["pending"][0].startswith("task watch")
+
+
 def test_what_diverges_is_saved_and_replayed(quorate: Quorate, lock: str, adapter: str) -> None:
     correct = f"{adapter}/correct"
     ran = quorate("conform", lock, "--flaw", "steal", "--against", correct)
@@ -82,7 +107,6 @@ def test_a_limit_and_a_broken_adapter(
     [
         (["--cover", "nodes"], "allowed: edges, actions, paths"),
         (["--against", "nobody"], "unknown implementation"),
-        (["--beyond"], "give them a method `fork`"),
         (["--json", "nowhere/out.json"], "nowhere does not exist"),
         (["--trace-dir", "/dev/null/here"], "--trace-dir /dev/null/here"),
         (["--workers", "0"], "from 1 to 64"),

@@ -282,8 +282,8 @@ def test_steps_beyond_the_spec_are_refused_or_told() -> None:
         "ride",
         "stairs",
     ]
-    with pytest.raises(UsageError, match="fork"):
-        conform(LIFT, Building(), beyond=True)
+    again = conform(LIFT, Building(), beyond=True)  # its sessions have no `fork`
+    assert (again.attempts, again.divergences) == (found.attempts, found.divergences)
 
 
 class Trusting(Copied):

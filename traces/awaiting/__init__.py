@@ -9,12 +9,15 @@ from __future__ import annotations
 import asyncio
 import inspect
 import threading
+import time
 import warnings
 from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager
 from types import TracebackType
 from typing import Any, Self, cast
+
+from .background import adopt, watching
 
 _UNAWAITED = "was never awaited"
 _dropped: dict[int, str] = {}
@@ -33,7 +36,10 @@ def never_ran(result: object) -> str:
 
 @contextmanager
 def strict_awaiting() -> Iterator[None]:
-    """Make a call of a `Waiter` fail if it drops a coroutine, of which Python only warns."""
+    """Make a call of a `Waiter` fail if it drops a coroutine, of which Python only warns.
+
+    The background work of sessions is watched meanwhile, for the same reason.
+    """
     show = warnings.showwarning
 
     def note(message: Any, category: Any, filename: str, lineno: int, *more: Any) -> None:
@@ -42,7 +48,7 @@ def strict_awaiting() -> Iterator[None]:
         else:
             show(message, category, filename, lineno, *more)
 
-    with warnings.catch_warnings():
+    with warnings.catch_warnings(), watching():
         warnings.filterwarnings("always", f"coroutine .* {_UNAWAITED}", RuntimeWarning)
         warnings.showwarning = cast(Any, note)
         try:
@@ -64,6 +70,7 @@ class Waiter:
 
     def __init__(self) -> None:
         self._runner = asyncio.Runner()  # makes no loop before it is needed
+        self._has_loop = False
 
     def __enter__(self) -> Self:
         return self
@@ -80,11 +87,24 @@ class Waiter:
         """Cancel the tasks that still run."""
         self._runner.close()
 
+    def pause(self, seconds: float) -> None:
+        """Let time pass, with the loop running if there is one."""
+        if self._has_loop:
+            self._runner.run(asyncio.sleep(seconds))
+        else:
+            time.sleep(seconds)
+
+    def _run(self, coroutine: Coroutine[Any, Any, Any]) -> Any:
+        if not self._has_loop:
+            self._has_loop = True
+            adopt(self._runner.get_loop())
+        return self._runner.run(coroutine)
+
     def result(self, function: Callable[[], Any]) -> Any:
         """Call a function and return its result, awaited if necessary."""
         found = function()
         if found is not None and inspect.isawaitable(found):
-            found = self._runner.run(_finished(found))
+            found = self._run(_finished(found))
         _require_awaited()
         return found
 
@@ -96,7 +116,7 @@ class Waiter:
         try:
             result = function()
             if inspect.isawaitable(result):
-                result = self._runner.run(_awaited(result, future))
+                result = self._run(_awaited(result, future))
             _require_awaited()
         except BaseException as error:  # noqa: BLE001 - raised again in the waiting thread
             if not future.cancelled():
@@ -104,6 +124,31 @@ class Waiter:
         else:
             if not future.cancelled():
                 future.set_result(result)
+
+
+def lacks_loop(error: BaseException) -> bool:
+    """Return True if a plain function has failed because it needs an event loop."""
+    words = "no running event loop", "no current event loop"
+    return isinstance(error, RuntimeError) and any(one in str(error) for one in words)
+
+
+def with_loop(function: Callable[[], Any]) -> Any:
+    """Call a function; if it needs an event loop, return a coroutine that calls it again.
+
+    It cannot be called on the loop at once, since it may run a loop of its own.
+    """
+
+    async def again() -> Any:
+        found = function()
+        return await found if inspect.isawaitable(found) else found
+
+    try:
+        return function()
+    except RuntimeError as error:
+        if not lacks_loop(error):
+            raise
+    _dropped.pop(threading.get_ident(), None)  # the coroutine that it had no loop for
+    return again()
 
 
 async def _finished(result: Any) -> Any:
