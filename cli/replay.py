@@ -9,6 +9,8 @@ from functools import partial
 from pathlib import Path
 from typing import Annotated, Any, TypeVar
 
+import typer
+
 from ..checkers.lifting.engine import Lifting
 from ..language.counting import counted
 from ..language.diagnostics import SpecErrors
@@ -65,21 +67,43 @@ def _on_interrupt(
     interrupted(traces, against, json)
 
 
+_FIXED_HELP = "Fail if the code has a trace's mistake. Flaws stay switched off."
+
+
 @guarded(interrupted=_on_interrupt, doing="replaying")
 def command(
     traces: Annotated[list[Path], path_argument("TRACE...", "Traces (*.itf.json) or folders.")],
     against: Annotated[str | None, text_option("NAME", AGAINST_HELP)] = None,
     model: TracedOption = None,
+    fixed: Annotated[bool, typer.Option("--fixed", help=_FIXED_HELP)] = False,
     json: JsonOption = None,
 ) -> Status:
-    """Replay traces on their spec, then on an implementation, comparing each state."""
-    return replay_all(traces, against=against, json=json, model=model)
+    """Replay traces on their spec, then on an implementation, comparing each state.
+
+    Exit status: 0 if every trace ends as recorded, so a counterexample gives 0 on code that has its
+    mistake; 1 if one does not, as on code that is free of it.
+
+    With --fixed, as for a regression test: 0 if the code has none of the mistakes; 1 if it has one,
+    differs from the correct spec, or a task or thread raises.
+
+    In both cases: 2 for a wrong command, trace or adapter, 3 inconclusive, 4 internal error.
+    """
+    return replay_all(traces, against=against, json=json, model=model, fixed=fixed)
 
 
 def replay_all(
-    traces: Iterable[Path], *, against: str | None, json: str | None, model: str | None = None
+    traces: Iterable[Path],
+    *,
+    against: str | None,
+    json: str | None,
+    model: str | None = None,
+    fixed: bool = False,
 ) -> Status:
     """Replay every trace, even if some are unusable. Return the worst status. Raises UsageError."""
+    if fixed:
+        if against is None:
+            raise UsageError("--fixed judges an implementation: name it with --against")
+        against = f"{against.removesuffix(CORRECT)}{CORRECT}"
     output = JsonOutput(json)
     paths = list(files_of(traces))
     documents: list[dict[str, Any]] = []
@@ -107,7 +131,7 @@ def replay_all(
         if not output.on_stdout:
             with unread():
                 _print(loaded, result, against, told)
-        statuses.append(status_of(result))
+        statuses.append(_status_if_fixed(result, told) if fixed else status_of(result))
         about = {"code": None if told is None else told.mark.value}
         about["reading"] = None if told is None else told.text
         documents.append(describe(loaded, result, against) | about)
@@ -310,6 +334,15 @@ def status_of(result: ReplayResult) -> Status:
             return Status.USAGE
         case _:
             return Status.VIOLATED
+
+
+def _status_if_fixed(result: ReplayResult, told: Reading | None) -> Status:
+    """The exit status of a replay on code that must be free of the trace's mistake."""
+    if result.outcome is Outcome.ADAPTER_ERROR:
+        return Status.USAGE
+    if told is None or told.mark is Mark.OPEN:  # None: it ended on the spec, before the code ran
+        return Status.INCONCLUSIVE
+    return Status.HOLDS if told.mark is Mark.GOOD else Status.VIOLATED
 
 
 def describe(loaded: Loaded, result: ReplayResult, against: str | None) -> dict[str, Any]:

@@ -53,6 +53,22 @@ def save(path: Path, model: str, outcome: Outcome = Outcome.REPRODUCED) -> Path:
     return path
 
 
+def test_fixed_fails_on_code_that_has_the_mistake(
+    quorate: Quorate, stolen: Path, tmp_path: Path
+) -> None:
+    source = f"""{ADAPTER}
+class Stealing(Adapter):
+    def start(self, parameters, flaws):
+        return super().start(parameters, ("steal",))
+"""
+    wrong = f"{write(tmp_path, 'stealing.py', source)}:Stealing"
+    assert quorate("replay", stolen, "--against", wrong).status == 0
+    assert quorate("replay", stolen, "--against", wrong, "--fixed").status == 1
+    assert quorate("replay", stolen, "--against", "lock", "--fixed").status == 0
+    assert quorate("replay", stolen, "--fixed").status == 2
+    assert "Exit status: 0" in quorate("replay", "--help").out
+
+
 def test_on_the_spec(quorate: Quorate, stolen: Path) -> None:
     ran = quorate("replay", stolen)
     assert (ran.status, ran.err) == (0, "")
