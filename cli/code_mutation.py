@@ -60,7 +60,12 @@ def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:
             continue
         for entry in manifest.implementations:
             other = from_manifest(manifest)
-            theirs = set(_modules(other.adapter_module(entry.name)))
+            try:
+                theirs = set(_modules(other.adapter_module(entry.name)))
+            except UsageError:
+                if entry.package:  # an optional library, which the named implementation did without
+                    continue
+                raise
             if 2 * len(own & theirs) >= min(len(own), len(theirs)):
                 yield other, entry.name
 

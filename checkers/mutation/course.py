@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Protocol
@@ -13,6 +14,7 @@ import numpy as np
 from ...language.instance import Instance
 from ...language.ir.nodes import Span
 from ...traces.adapter import Adapter
+from ...traces.awaiting import strict_awaiting
 from ...traces.replay import follow
 from ...traces.run import Here, Run, Stopped
 from ...traces.trace import Outcome, Setting, Trace, stored
@@ -20,6 +22,7 @@ from ..conformance.driving import Drive, Driven, Failure, Walk
 from ..conformance.ground import Ground
 from ..conformance.moves import Moves, single
 from ..conformance.planning import Tree, plan
+from ..conformance.watching import Ended, watched
 from ..explorer.graph import graph_of
 
 STATES = 10_000
@@ -78,13 +81,41 @@ class Stretch:
     def _walks(self) -> tuple[Walk, ...]:
         moves = self._ground.moves
         walks = [Walk(int(moves.source[run[0]]), tuple(run)) for run in _spread(moves)]
-        if not walks or not self._copied(walks[0].start):
-            return tuple(walks)
-        return tuple(_asking(self._ground, walks))
+        asking = tuple(_asking(self._ground, walks))
+        with strict_awaiting():
+            if not walks or self._copied(walks[0].start) or self._returns(asking):
+                return asking
+        return tuple(walks)
+
+    def _returns(self, walks: Sequence[Walk]) -> bool:
+        """Return False if a call hangs: code may block on a forbidden step, as a lock does."""
+        drive = self._drive()
+
+        def give_up() -> None:
+            drive.given_up = True
+
+        ended = watched(
+            lambda: drive(walks),
+            drive.calls,
+            call_limit=STEP,
+            deadline=None,
+            tick=lambda: None,
+            give_up=give_up,
+        )
+        if ended is Ended.INTERRUPTED:
+            raise KeyboardInterrupt
+        return ended is Ended.DONE
+
+    def _drive(self) -> Drive:
+        moves = self._ground.moves
+        done = Driven(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
+        flaws = self.instance.flaws
+        return Drive(self._ground, self.adapter(), self._parameters, flaws, STEP, done)
 
     def _copied(self, start: int) -> bool:
-        """Return True if sessions can be copied, which trying forbidden steps requires."""
-        run = Run(self.adapter(), self._ground.names, Here(), STEP, texts=self._ground.texts)
+        """Return True if sessions can be copied."""
+        calls = Here()
+        run = Run(self.adapter(), self._ground.names, calls, STEP, texts=self._ground.texts)
         try:
             run.start(self._parameters, self.instance.flaws, self._ground.at(start))
             return run.forks
@@ -92,6 +123,7 @@ class Stretch:
             raise ValueError(f"it does not begin {self.name}: {stopped.reason}") from None
         finally:
             run.close()
+            calls.close()
 
     @property
     def _parameters(self) -> dict[str, Setting]:
@@ -120,17 +152,17 @@ class Stretch:
 
     def _failures(self, known: frozenset[tuple[int, int | None]] | None = None) -> list[Failure]:
         """All failures; or those up to the first run that has one which is not known."""
-        moves = self._ground.moves
-        done = Driven(np.zeros(moves.number, bool), np.zeros(moves.number, bool))
+        planned, drive = self._walks, self._drive()
+        done = drive.done
 
         def walks() -> Iterator[Walk]:
-            for walk in self._walks:
+            for walk in planned:
                 yield walk
                 if known is not None and any(self._key(one) not in known for one in done.failures):
                     return
 
-        flaws = self.instance.flaws
-        Drive(self._ground, self.adapter(), self._parameters, flaws, STEP, done)(walks())
+        with strict_awaiting(), closing(drive.calls):
+            drive(walks())
         return done.failures
 
     def _key(self, failure: Failure) -> tuple[int, int | None]:

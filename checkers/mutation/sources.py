@@ -83,7 +83,7 @@ _Wrong = Callable[[ast.AST], None]
 def _changes(node: ast.AST) -> Iterator[tuple[ast.expr | ast.stmt, str, _Wrong]]:
     """Yield the mutations of a node: the affected piece, a description and the edit."""
     match node:
-        case ast.FunctionDef(body=body):
+        case ast.FunctionDef(body=body) | ast.AsyncFunctionDef(body=body):
             for place, statement in enumerate(body):
                 if _updates(statement):
                     yield statement, "an update is left out", _without(place)
@@ -110,7 +110,7 @@ def _of_conditions(node: ast.AST) -> Iterator[tuple[str, _Wrong]]:
 def _updates(statement: ast.stmt) -> bool:
     """Return True for a call, or a statement that changes non-local state."""
     match statement:
-        case ast.Expr(value=ast.Call()) | ast.AugAssign():
+        case ast.Expr(value=ast.Call() | ast.Await()) | ast.AugAssign():
             return True
         case ast.Assign(targets=[ast.Attribute() | ast.Subscript()]):
             return True
@@ -143,7 +143,7 @@ def _decided(always: bool) -> Callable[[ast.AST], None]:
 
 def _without(place: int) -> Callable[[ast.AST], None]:
     def wrong(node: ast.AST) -> None:
-        assert isinstance(node, ast.FunctionDef)
+        assert isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
         node.body[place] = ast.copy_location(ast.Pass(), node.body[place])
 
     return wrong

@@ -5,13 +5,16 @@ Each trial is forked from a process that has already prepared the runs, and repl
 
 from __future__ import annotations
 
+import ast
 import importlib
+import importlib.util
 import math
 import sys
 import sysconfig
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -19,6 +22,7 @@ from tempfile import TemporaryDirectory
 from types import CodeType, FrameType, MethodType, ModuleType
 from typing import Any
 
+from ...language.diagnostics import read_source
 from ..processes import Overdue, Pool, ProcessDied, shared
 from .course import Part, select, turns
 from .judging import Judged
@@ -69,6 +73,8 @@ def _has_flaws(name: str) -> bool:
 
 def _imported(name: str) -> Iterator[str]:
     """Yield the modules that a loaded module imports from."""
+    if not name.startswith(_OURS):
+        yield from _named_in(sys.modules[name])
     for value in vars(sys.modules[name]).values():
         if isinstance(value, MethodType):  # such as the `persist` of a codec
             yield value.__module__
@@ -77,6 +83,25 @@ def _imported(name: str) -> Iterator[str]:
             yield str(getattr(value, "__module__", None) or "")
         elif not value.__name__.startswith(f"{name}."):  # others may have imported the submodule
             yield value.__name__
+
+
+def _named_in(module: ModuleType) -> Iterator[str]:
+    """Yield what may be modules in a module's import statements.
+
+    Its namespace shows neither the `b` of `import a.b` nor the origin of an imported constant.
+    """
+    try:
+        tree = ast.parse(read_source(module.__file__ or ""))
+    except (OSError, SyntaxError):  # the file has changed since it was imported
+        return
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Import):
+            yield from (alias.name for alias in node.names)
+        elif isinstance(node, ast.ImportFrom):
+            with suppress(ImportError):  # a relative import outside a package
+                written = "." * node.level + (node.module or "")
+                base = importlib.util.resolve_name(written, module.__package__)
+                yield from (base, *(f"{base}.{alias.name}" for alias in node.names))
 
 
 def with_importers(modules: Sequence[str]) -> set[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -12,7 +13,7 @@ import pytest
 from quorate.checkers.mutation.judging import Judged
 from quorate.checkers.mutation.places import MutationSite
 from quorate.checkers.mutation.places import functions as functions_of
-from quorate.cli import mutation_table, registry
+from quorate.cli import code_mutation, mutation_table, registry
 from quorate.cli.code_mutation import code_of
 from quorate.cli.manifest import Manifest, ManifestError, SurvivorEntry, load
 from quorate.cli.mutate import mutate
@@ -103,6 +104,18 @@ def test_an_interrupt_leaves_what_is_judged(
 def test_tests_that_are_not_there_are_named() -> None:
     with pytest.raises(UsageError, match="--tests nowhere: there is no such file"):
         code_of(registry.find("paxos-system"), "paxos", ("nowhere",))
+
+
+def test_code_is_mutated_without_the_libraries_of_other_models(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    for name in [one for one in sys.modules if "pysyncobj" in one and ".models." not in one]:
+        monkeypatch.delitem(sys.modules, name)
+    monkeypatch.setitem(sys.modules, "pysyncobj", None)
+    model = registry.find("lock-service")
+    known = {name: registry.manifest_of(name) for name in ("lock-service", "pysyncobj")}
+    monkeypatch.setattr(code_mutation, "manifests", lambda: known)
+    assert list(code_mutation.together(model, "lock-service")) == [(model, "lock-service")]
 
 
 def test_the_table_adds_up_and_says_what_is_not_in_it() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import sys
+import threading
 from dataclasses import replace
 from pathlib import Path
 
@@ -13,9 +14,15 @@ from quorate.checkers.mutation.course import RUNS, Part, Stretch, select, turns
 from quorate.checkers.mutation.judging import Judged
 from quorate.checkers.mutation.sources import source_mutants
 from quorate.checkers.mutation.testing import Suite
-from quorate.checkers.mutation.trials import MutationTarget, trials, with_importers
+from quorate.checkers.mutation.trials import (
+    MutationTarget,
+    implementation_modules,
+    trials,
+    with_importers,
+)
 from quorate.language import instantiate
 from quorate.tests.checkers.mutation.test_mutation import Ballot
+from quorate.tests.imports import forgetting
 
 BOX = """
 import copy
@@ -197,10 +204,53 @@ def test_code_that_does_not_follow_its_spec_is_refused(code: MutationTarget) -> 
         list(trials(MutationTarget(code.modules, (stretch,))))
 
 
-def test_sessions_that_cannot_be_copied_are_not_asked_for_more(code: MutationTarget) -> None:
+def test_sessions_that_cannot_be_copied_get_forbidden_steps_too(code: MutationTarget) -> None:
     box = importlib.import_module("ballot_box")
     del box.Box.fork
     (stretch,) = code.course
     stretch.prepare()
     stretch.require()
     assert stretch.apart() == ""
+    box.Box.count = lambda self: setattr(self, "passed", True)
+    assert stretch.apart() == "steps beyond four"
+
+
+def test_code_that_blocks_on_forbidden_steps_is_mutated_without_them(
+    code: MutationTarget, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    box, released = importlib.import_module("ballot_box"), threading.Event()
+    del box.Box.fork
+    box.StepRefused = lambda reason: released.wait() and ValueError(reason)
+    monkeypatch.setattr("quorate.checkers.mutation.course.STEP", 0.1)
+    (stretch,) = code.course
+    try:
+        stretch.require()
+        assert stretch.apart() == ""
+    finally:
+        released.set()
+
+
+@pytest.mark.parametrize(
+    ("package", "statement"),
+    [("", "import urn.box"), ("from . import box", "import urn")],
+)
+def test_modules_that_are_reached_through_their_package_are_mutated(
+    code: MutationTarget, tmp_path: Path, package: str, statement: str
+) -> None:
+    (tmp_path / "urn").mkdir()
+    (tmp_path / "urn/__init__.py").write_text(package)
+    (tmp_path / "urn/box.py").write_text(BOX)
+    (tmp_path / "urn_adapter.py").write_text(f"{statement}\nmade = lambda: urn.box.Adapter()\n")
+    importlib.invalidate_caches()
+    part = replace(code.course[0], adapter=lambda: importlib.import_module("urn_adapter").made())
+    with forgetting(tmp_path):
+        modules = implementation_modules(importlib.import_module("urn_adapter"))
+        (first,) = trials(MutationTarget(modules, (part,)), most=1)
+    assert first.place.file.endswith("box.py")
+    assert first.noticed
+
+
+def test_updates_in_coroutines_are_left_out_too(tmp_path: Path) -> None:
+    (tmp_path / "save.py").write_text("async def save(db):\n    db.n += 1\n    await db.sync()\n")
+    found = [one.place.text for one in source_mutants(str(tmp_path / "save.py"))]
+    assert found == ["db.n += 1", "await db.sync()"]
