@@ -34,7 +34,8 @@ _COMMANDS = {
 def load_command(name: str) -> Any:
     """Import a command's module and build its parser."""
     single = typer.Typer(add_completion=False, rich_markup_mode=None)
-    single.command(name)(importlib.import_module(_COMMANDS[name][0]).command)
+    module = importlib.import_module(_COMMANDS[name][0])
+    single.command(name, epilog=getattr(module, "EPILOG", None))(module.command)
     return typer.main.get_command(single)
 
 

@@ -67,6 +67,15 @@ def _on_interrupt(
     interrupted(traces, against, json)
 
 
+EPILOG = """\
+Exit status: 0 if every trace ends as recorded, so a counterexample gives 0 on code that has its
+mistake; 1 if one does not, as on code that is free of it.
+
+With --fixed, as for a regression test: 0 if the code has none of the mistakes; 1 if it has one,
+differs from the correct spec, or a task or thread raises.
+
+In both cases: 2 for a wrong command, trace or adapter, 3 inconclusive, 4 internal error.
+"""
 _FIXED_HELP = "Fail if the code has a trace's mistake. Flaws stay switched off."
 
 
@@ -78,16 +87,7 @@ def command(
     fixed: Annotated[bool, typer.Option("--fixed", help=_FIXED_HELP)] = False,
     json: JsonOption = None,
 ) -> Status:
-    """Replay traces on their spec, then on an implementation, comparing each state.
-
-    Exit status: 0 if every trace ends as recorded, so a counterexample gives 0 on code that has its
-    mistake; 1 if one does not, as on code that is free of it.
-
-    With --fixed, as for a regression test: 0 if the code has none of the mistakes; 1 if it has one,
-    differs from the correct spec, or a task or thread raises.
-
-    In both cases: 2 for a wrong command, trace or adapter, 3 inconclusive, 4 internal error.
-    """
+    """Replay traces on their spec, then on an implementation, comparing each state."""
     return replay_all(traces, against=against, json=json, model=model, fixed=fixed)
 
 

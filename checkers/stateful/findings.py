@@ -55,12 +55,13 @@ class Findings:
         self._compared: Compared | None = None
 
     def unseen(self) -> tuple[str, ...]:
-        """Lines on the variables that the implementation never showed, and on its pending work."""
-        compared = self._compared
-        if compared is None:
-            return ()
+        """A line on the variables that the implementation never showed; none if it showed all."""
         names = (one.name for one in self._instance.ir.variables)
-        return (*unshown_lines(compared.never_shown(names)), *pending_lines(compared.pending))
+        return unshown_lines(self._compared.never_shown(names) if self._compared else ())
+
+    def pending(self) -> tuple[str, ...]:
+        """A line on the implementation's work that was unfinished at the end of a step, if any."""
+        return pending_lines(self._compared.pending if self._compared else ())
 
     def violated(self, walk: Walk, finding: Observation) -> Violation:
         """Shrink and confirm a failing run."""

@@ -230,7 +230,7 @@ class RandomSearch:
         """Extend the reason for stopping to the reason for an inconclusive verdict."""
         if self.atlas.runs:
             reason = f"{reason}: nothing found in {counted(self.atlas.runs, 'run')}"
-        return "; ".join((reason, *self.findings.unseen()))
+        return "; ".join((reason, *self.findings.unseen(), *self.findings.pending()))
 
     def _verdicts(self) -> dict[str, PropertyVerdict]:
         names = [item.name for item in self.ir.properties] + self.claims

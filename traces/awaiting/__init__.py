@@ -19,6 +19,8 @@ from typing import Any, Self, cast
 
 from .background import adopt, watching
 
+__all__ = ["Waiter", "lacks_loop", "never_ran", "strict_awaiting", "with_loop"]
+
 _UNAWAITED = "was never awaited"
 _dropped: dict[int, str] = {}
 """By thread, Python's warning about a coroutine that the current call did not await."""

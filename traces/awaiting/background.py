@@ -114,8 +114,8 @@ class Background:
     def may_wake(self) -> bool:
         """True if a thread or a socket may cause more work at any time."""
         loops = {one._loop for one in self._futures if not one.done()}
-        jobs = (*self._jobs, *(one for one in self._futures if type(one) is asyncio.Future))
-        busy = not all(one.done() for one in jobs)
+        jobs = [one for one in self._futures if type(one) is asyncio.Future]
+        busy = not all(one.done() for one in jobs) or not all(one.done() for one in self._jobs)
         return busy or any(map(_listens, loops)) or any(map(_thread, self._threads))
 
 
