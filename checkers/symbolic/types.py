@@ -200,7 +200,7 @@ class Types:
         fine: list[Bit] = []
         for position in range(count):
             slot = numbered(name, position)
-            value, fits = self.fresh(element, slot)
+            value, fits = self.fresh(element, added(slot, "element"))
             present = bits.fresh_bit(added(slot, "present"))
             number, few = numbers.fresh(added(slot, "copies"), 1, copies)
             fine.append(bits.implies(present, bits.both(fits, few)))

@@ -24,6 +24,7 @@ from quorate.language.ir.nodes import Property
 from quorate.language.labels import Label, Transition, Trap, Trapped
 from quorate.language.semantics import Semantics
 from quorate.language.values import State
+from quorate.tests.generated.elements import COLLECTIONS, ELEMENTS, elements_instance
 from quorate.tests.generated.specs import random_spec
 
 SPECS = 60
@@ -202,6 +203,23 @@ def test_generated_specs_have_the_successors_that_are_computed(seed: int) -> Non
     instance = Instance.from_ir(random_spec(seed))
     assert_same_start(instance)
     assert_agreement(instance, count=3, limit=40)
+
+
+PAIRS = [
+    pytest.param(collection, element, marks=pytest.mark.slow if (row - column) % 8 else ())
+    for row, collection in enumerate(COLLECTIONS)
+    for column, element in enumerate(ELEMENTS)
+]
+"""Every collection and every element is among those that are not slow."""
+
+
+@pytest.mark.parametrize(("collection", "element"), PAIRS)
+def test_collections_keep_optional_mixed_and_unbounded_elements(
+    collection: str, element: str
+) -> None:
+    instance = elements_instance(collection, element)
+    assert_same_start(instance)
+    assert_agreement(instance, count=3, limit=12)
 
 
 def test_a_type_too_large_for_a_formula_is_refused() -> None:
