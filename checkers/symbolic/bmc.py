@@ -38,6 +38,7 @@ from ..room import roomy
 from ..strings import untried_strings
 from . import bits
 from .bits import Bit
+from .crosscheck import cross_checked
 from .interrupts import held
 from .lassos import Lassos
 from .queries import Clock, GaveUp, OutOfTime, Solver
@@ -69,12 +70,14 @@ def search(
     max_depth: int | None = None,
     time_limit: float | None = None,
     progress: Callable[[str], None] | None = None,
+    cross_check: bool = True,
 ) -> CheckResult:
     """Look for the shortest runs that break properties, or are witnesses.
 
     `properties` are names (None: all), of which this engine checks what a single run can show;
     `named` are those that it may not leave out. Without `max_depth` (in levels) and `time_limit`
-    (in seconds) there is a time limit of `SECONDS`.
+    (in seconds) there is a time limit of `SECONDS`. With `cross_check`, what holds is put to the
+    explorer too.
 
     All that is violated at the least depth is reported, each with a shortest run that the reference
     has confirmed. Raises UsageError for properties that this engine cannot check and for types too
@@ -83,7 +86,9 @@ def search(
     selection = select(instance.ir, properties, named, _KINDS, ENGINE)
     if max_depth is None and time_limit is None:
         time_limit = SECONDS
-    return _Search(instance, selection, max_depth, Clock(time_limit), progress).run()
+    clock = Clock(time_limit)
+    result = _Search(instance, selection, max_depth, clock, progress).run()
+    return cross_checked(instance, result, clock) if cross_check else result
 
 
 @dataclass(frozen=True)

@@ -13,6 +13,9 @@ from collections.abc import Callable, Iterator, Sequence
 from ...language.counting import counted
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind
+from ...language.ir.traps import ASSERTIONS
+from ...language.values import State
+from ...traces.show import show
 from .. import assertions
 from ..confirmation import Confirmation
 from ..errors import UsageError
@@ -31,6 +34,7 @@ from ..room import roomy
 from ..strings import untried_strings
 from . import bits, bmc
 from .conjuncts import Conjunct, conjuncts
+from .crosscheck import cross_checked
 from .interrupts import held
 from .queries import Answer, Clock, OutOfTime, Solver
 from .selection import Selection, select
@@ -57,7 +61,8 @@ def prove(
 
     `properties` are names (None: all), of which this engine takes the invariants; `named` are those
     that it may not leave out. The verdict is `holds` where all conjuncts are proved, `violated`
-    where a run breaks one (at the start, or out of a reachable state), else inconclusive.
+    where a run breaks one (at the start, or out of a reachable state), else inconclusive. What
+    holds is put to the explorer too.
 
     Raises UsageError for properties that are no invariants and for types too large for formulas,
     InternalDisagreement where the reference does not confirm a step.
@@ -67,7 +72,7 @@ def prove(
     if not selection.chosen and not assertions.asserts(instance.ir):
         raise UsageError(f"{instance.name}: there is no invariant to prove among what is checked")
     clock = Clock(time_limit or SECONDS)
-    return _Proof(instance, selection, k, clock, progress).run()
+    return cross_checked(instance, _Proof(instance, selection, k, clock, progress).run(), clock)
 
 
 class _Proof:
@@ -91,14 +96,14 @@ class _Proof:
         self.violations: list[Violation] = []
         self.unproved: list[Violation] = []
         self.depth = 0  # levels that were searched: none where there is no initial state
-        self.open_bounds: list[str] = []  # actions that may leave a bound out of states allowed
+        self.open_bounds: dict[str, State | None] = {}  # actions that may trap, and where
 
     def run(self) -> CheckResult:
         """Base, then steps, then what the steps that fail come to."""
         try:
             reason = self._base()
             if not (self.violations or reason):
-                self._judge(self._steps())
+                self._steps()
                 if self.open_bounds and not (self.violations or self.unproved):
                     reason = self._explored()
         except OutOfTime:
@@ -123,7 +128,11 @@ class _Proof:
             self._note("", part, solver.ask(f"the start: {part.text}", broken))
         names = [item.name for item in self.selection.chosen]
         found = bmc.search(
-            self.instance, properties=names, max_depth=self.k, time_limit=self.clock.left()
+            self.instance,
+            properties=names,
+            max_depth=self.k,
+            time_limit=self.clock.left(),
+            cross_check=False,
         )
         self.queries += found.queries
         self.depth = found.depth
@@ -131,18 +140,22 @@ class _Proof:
         whole = found.verdict is Verdict.HOLDS or found.depth == self.k
         return "" if whole or found.violations else found.reason
 
-    def _steps(self) -> list[Broken]:
+    def _steps(self) -> None:
         """Each action and each conjunct: can the one break the other? A step for each property."""
         broken: dict[str, Broken] = {}
-        for number, action in enumerate(self.instance.ir.actions):
-            self._say(action.name)
-            for place, part in enumerate(self.parts):
-                answer = self.steps.breaks(number, place)
-                self._note(action.name, part, answer)
-                if answer is Answer.SAT and part.item.name not in broken:
-                    broken[part.item.name] = self.steps.shown(number, place)
-        self.open_bounds += self.steps.out_of_bounds()
-        return list(broken.values())
+        try:
+            for number, action in enumerate(self.instance.ir.actions):
+                self._say(action.name)
+                for place, part in enumerate(self.parts):
+                    answer = self.steps.breaks(number, place)
+                    self._note(action.name, part, answer)
+                    if answer is Answer.SAT and part.item.name not in broken:
+                        broken[part.item.name] = self.steps.shown(number, place)
+            self.open_bounds |= self.steps.out_of_bounds()
+        except OutOfTime:
+            self._judge(list(broken.values()))
+            raise
+        self._judge(list(broken.values()))
 
     def _note(self, action: str, part: Conjunct, answer: Answer) -> None:
         self.obligations.append(
@@ -166,10 +179,23 @@ class _Proof:
         if found is None:
             names = ", ".join(self.open_bounds)
             what = "fail" if assertions.asserts(self.instance.ir) else "leave a bound"
+            self.unproved += [
+                self._trapping(name, what, state)
+                for name, state in self.open_bounds.items()
+                if state is not None
+            ][:1]
             return f"the conjuncts allow {names} to {what}; whether a run does is not known"
         self.open_bounds.clear()
         self.violations += found
         return ""
+
+    def _trapping(self, action: str, what: str, state: State) -> Violation:
+        """The result for a state out of which an action traps."""
+        pairs = zip(self.instance.ir.variables, state, strict=True)
+        lines = [f"  {variable.name} = {show(value)}" for variable, value in pairs]
+        first = f"{action} can {what} in a state that need not be reachable:"
+        name = ASSERTIONS if assertions.asserts(self.instance.ir) else "bounds"
+        return Violation(name, "inductive", None, "\n".join([first, *lines]))
 
     # -- the answer --------------------------------------------------------------------------------
 

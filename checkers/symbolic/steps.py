@@ -26,7 +26,7 @@ from . import bits
 from .bits import Bit
 from .conjuncts import Conjunct
 from .interrupts import at_once
-from .queries import Answer, Clock, Solver
+from .queries import Answer, Clock, OutOfTime, Solver
 from .unrolling import Unrolling
 
 REACH_STATES = 2_000_000
@@ -106,7 +106,11 @@ class Steps:
             if z3.is_true(model.eval(bits.term(likeness), model_completion=True)):
                 kept.append(alike)
                 continue
-            if solver.ask(f"a simpler step: {conjunct.text}", *kept, alike) is Answer.SAT:
+            try:
+                answer = solver.ask(f"a simpler step: {conjunct.text}", *kept, alike)
+            except OutOfTime:
+                break
+            if answer is Answer.SAT:
                 model = solver.model()
                 kept.append(alike)
         states = [self.formulas.read(level, model) for level in range(1, self.k + 2)]
@@ -140,10 +144,11 @@ class Steps:
         except Trapped:
             return False
 
-    def out_of_bounds(self) -> Iterator[str]:
-        """The actions that the conjuncts do not keep inside the bounds of types.
+    def out_of_bounds(self) -> Iterator[tuple[str, State | None]]:
+        """The actions that the conjuncts do not keep inside the bounds of types, or from raising.
 
-        The constraint is among them, where it may have no value.
+        The constraint is among them, where it may have no value. Each comes with a state in which
+        it fails, unless the solver gave no answer.
         """
         constraint = self.formulas.constraint
         endings = [
@@ -154,8 +159,11 @@ class Steps:
             if failing is False:
                 continue
             literal = self._solver.literal(self.formulas.at(failing, self.k))
-            if self._solver.ask(f"{name}: a value outside its bound", literal) is not Answer.UNSAT:
-                yield name
+            answer = self._solver.ask(f"{name}: a value outside its bound", literal)
+            if answer is Answer.SAT:
+                yield name, self.formulas.read(self.k, self._solver.model())
+            elif answer is Answer.UNKNOWN:
+                yield name, None
 
 
 def _any(traps: Sequence[tuple[Bit, Trap]]) -> Bit:
@@ -200,9 +208,12 @@ def judged(found: Sequence[Broken], confirmed: Confirmation, clock: Clock) -> li
     from ..explorer.reached import reached
 
     firsts = [one.run.states[0] for one in found]
-    limit = _seconds(clock)
-    with at_once():
-        answers = reached(confirmed.instance, firsts, max_states=REACH_STATES, time_limit=limit)
+    try:
+        limit = _seconds(clock)
+        with at_once():
+            answers = reached(confirmed.instance, firsts, max_states=REACH_STATES, time_limit=limit)
+    except (OutOfTime, SpecErrors):  # no time left, or too large for the explorer
+        return [unproved(one, confirmed, unreachable=False) for one in found]
     return [
         unproved(one, confirmed, unreachable=answer.unreachable)
         if answer.run is None

@@ -9,6 +9,7 @@
 5. Where something can go against one, it is looked for in small instances.
 6. Where nothing can, claims of `progress` are proved from the conjuncts.
 7. Instances of other sizes are explored before anything is called proved (`opinion`).
+8. A proof is about the steps that return. Those that may raise are named.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from dataclasses import replace
 from ....language.counting import counted
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
-from ....language.ir.nodes import Apply, Op, Property, PropertyKind, SpecIR
+from ....language.ir.nodes import Apply, Const, Op, Property, PropertyKind, SpecIR
 from ....language.ir.room import is_wide
 from ....language.ir.traps import HIDDEN, has_assertions
 from ....language.ir.types import BOOL
@@ -37,17 +38,18 @@ from ...result import (
     Violation,
 )
 from ...strings import untried_strings
-from ..conjuncts import conjuncts, place_of
+from ..conjuncts import Conjunct, conjuncts, place_of
 from ..interrupts import held
 from ..queries import Answer, Clock, OutOfTime
-from .asserted import passes
+from .asserted import passes, returns
 from .evidence import Evidence, evidence
 from .examples import Examples
 from .lifting import Build, lifted
-from .obligations import Claims
-from .opinion import second_opinion, shown
+from .obligations import Claim, Claims
+from .opinion import Raised, second_opinion, shown
 from .progress import Progress, provable
 from .questions import PATIENT, QUICK, Question, Questions
+from .structures import counterexample
 from .theory import Theory
 from .values import Outside
 
@@ -74,11 +76,12 @@ def prove(
     `announce` learns before any proof if all queries are decidable. Claims of progress among
     `properties` are proved by their rankings, from the conjuncts.
 
-    The verdict is HOLDS where all is proved, VIOLATED where an instance breaks a conjunct, else
-    INCONCLUSIVE: the reason names conjunct and action. Raises UsageError for properties that are no
-    invariants, NotGeneric for a spec that depends on its sizes, and where an invariant or an action
-    cannot be said in first-order logic; InternalDisagreement where the explorer breaks in some size
-    what is proved for all.
+    The verdict is HOLDS where all is proved, VIOLATED where an instance breaks a conjunct, ERROR
+    where a run of one raises, else INCONCLUSIVE: the reason names conjunct and action.
+
+    Raises UsageError for properties that are no invariants, NotGeneric for a spec that depends on
+    its sizes, and where an invariant or an action cannot be said in first-order logic;
+    InternalDisagreement where the explorer breaks in some size what is proved for all.
     """
     ranked = provable(instance.ir, properties)
     others = [name for name in properties if name not in ranked]
@@ -169,6 +172,9 @@ class _Proof:
         self.examples = Examples(build, self.sizes, claims.items, ENGINE, clock, self.asked.queries)
         self.ranked = Progress(instance, claims, self._ask)
         self.others: tuple[OtherSize, ...] | None = None  # before they were explored
+        self.raised: tuple[Violation, ...] = ()  # in other sizes
+        self.may_raise: list[str] = []
+        self.states: dict[str, Violation] = {}  # by property, where no instance shows the failure
 
     def run(self) -> CheckResult:
         """From the conditions to the answer."""
@@ -180,7 +186,10 @@ class _Proof:
             self._prove()
             if not (self._open() or self.evidence.violations):
                 self.ranked.prove(self.clock)
+            self._show_states()
             self._doubt()
+        except Raised as raised:
+            self.raised = raised.violations
         except OutOfTime:
             reason = f"the limit of {counted(self.clock.seconds or 0, 'second')} was reached"
         except KeyboardInterrupt:
@@ -280,6 +289,51 @@ class _Proof:
         for claim in self.examples.shown:
             self.answers[claims[claim]] = Answer.SAT
 
+    def _show_states(self) -> None:
+        """Find a state for each failed property that has no counterexample in an instance."""
+        failed = {
+            one.claim: f"{one.claim.action or 'the start'} does not keep {one.claim.item.text}"
+            for one in self._open()
+            if self.answers[one] is Answer.SAT
+        }
+        shown = {one.property for some in self._findings() for one in some}
+        for claim, what in (failed | self.ranked.failed()).items():
+            name = claim.item.item.name
+            if name not in shown | self.states.keys() and not self.evidence.violations:
+                self._say("looking for a state")
+                found = counterexample(self.claims, claim, what, self.clock, self.asked.queries)
+                self.states |= {name: found} if found else {}
+
+    def _raising(self) -> list[str]:
+        """The invariants and actions of which it is not proved that they raise nothing."""
+        claims, names = self.claims, []
+        for item in claims.theory.lifted.ir.properties:
+            # That an invariant has a value may be inductive, and then is known to the steps.
+            condition = returns(item.predicate, sufficient=True)
+            if item.kind is PropertyKind.ALWAYS and condition != Const(BOOL, True):
+                own = Conjunct(item, condition, None)
+                try:
+                    more = Claims(claims.theory, (*claims.items, own))
+                except Outside:
+                    names.append(item.name)
+                    continue
+                if self._holds([more.following(own, claims.items)]) or self._holds(
+                    [more.initial(own), *more.kept(own, more.items)]
+                ):
+                    claims = more
+                else:
+                    names.append(item.name)
+        steps = (one for one in claims.returning() if not self._holds([one]))
+        return [*(one.action or "the start" for one in steps), *names]
+
+    def _holds(self, claims: Iterable[Claim]) -> bool:
+        """True if Z3 quickly proves some claims on which the verdict does not depend."""
+        questions = (Question(one, f"{one.action or 'a state'} raises nothing") for one in claims)
+        try:
+            return all(self.asked.ask(one, QUICK) is Answer.UNSAT for one in questions)
+        except OutOfTime:
+            return False
+
     def _doubt(self) -> None:
         """Have the explorer look at other sizes, if all is proved; raises InternalDisagreement."""
         if self._open():
@@ -290,11 +344,14 @@ class _Proof:
                 f"{broken[0].property} of {self.instance.name} is proved for any number, and the"
                 " explorer breaks it in the instance at hand: do not trust the proof"
             )
-        if not self.sizes or self.ranked.violations:
+        if self.ranked.violations or self.evidence.violations:
             return
-        self._say("exploring other sizes")
-        names = [item.name for item in self.items] + self.ranked.proved
-        self.others = second_opinion(self.examples.build, self.sizes, names, self.clock)
+        if self.sizes:
+            self._say("exploring other sizes")
+            names = [item.name for item in self.items] + self.ranked.proved
+            self.others = second_opinion(self.examples.build, self.sizes, names, self.clock)
+        if self.sizes or not self.evidence.complete:
+            self.may_raise = self._raising()
 
     # --- The answer ---
 
@@ -333,11 +390,10 @@ class _Proof:
                 *bounds(self.instance.ir),
                 *untried_strings(self.instance),
                 *self.ranked.not_checked(),
-                "that values stay in their bounds, and expressions are defined, in other sizes",
+                "that values stay in their bounds in other sizes",
             ),
             witnesses=self.evidence.witnesses,
-            covered="proved"
-            + (f" for any number of {', '.join(self._any_value)}" if self._any_value else ""),
+            covered=self._covered(),
             queries=tuple(self.asked.queries),
             obligations=(*obligations, *self.ranked.obligations),
             fair_runs=self.ranked.fair_runs,
@@ -346,6 +402,14 @@ class _Proof:
             any_value=self._any_value,
             other_sizes=self.others or (),
         )
+
+    def _covered(self) -> str:
+        sizes = ", ".join(self._any_value)
+        covered = f"proved for any number of {sizes}" if sizes else "proved"
+        if not self.may_raise:
+            return covered
+        where = "in other sizes" if sizes else "beyond the explored states"
+        return f"{covered}; steps may raise {where} (in {_shortened(self.may_raise)})"
 
     @property
     def _any_value(self) -> tuple[str, ...]:
@@ -356,7 +420,8 @@ class _Proof:
         found = self.examples.found.values()
         runs = tuple(one for one in found if one.kind != "inductive")
         steps = tuple(one for one in found if one not in runs)
-        return (*self.evidence.violations, *runs, *self.ranked.violations), steps
+        violations = (*self.evidence.violations, *runs, *self.ranked.violations, *self.raised)
+        return violations, (*steps, *self.states.values())
 
     def _obligations(self) -> Iterator[Obligation]:
         for questions in self.conditions:

@@ -10,7 +10,7 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Const, Property, PropertyKind, Require
 from ....language.ir.types import BOOL
 from ...explorer import explore
-from ...result import CheckResult, Verdict, Violation
+from ...result import EVERY_STATE, CheckResult, Verdict, Violation
 from ..interrupts import at_once
 
 STATES = 1_000_000
@@ -26,6 +26,7 @@ class Evidence:
     witnesses: Mapping[str, int] = field(default_factory=dict)
     lines: tuple[str, ...] = ()
     empty: tuple[str, ...] = ()
+    complete: bool = False
 
 
 def explored(
@@ -69,4 +70,6 @@ def evidence(instance: Instance, items: tuple[Property, ...], time_limit: float 
             )
         else:
             empty.append(f"with {shown}, there is never a {names}: the proof may be vacuous")
-    return Evidence(result.depth, broken, dict(result.witnesses), tuple(lines), tuple(empty))
+    complete = result.covered == EVERY_STATE
+    witnesses = dict(result.witnesses)
+    return Evidence(result.depth, broken, witnesses, tuple(lines), tuple(empty), complete)

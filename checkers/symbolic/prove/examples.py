@@ -17,7 +17,7 @@ from ....language.failures import UsageError
 from ....language.instance import Instance
 from ....language.ir.traps import ASSERTIONS
 from ...confirmation import Confirmation
-from ...result import PropertyVerdict, Query, Violation
+from ...result import CheckResult, PropertyVerdict, Query, Violation
 from .. import bmc
 from ..conjuncts import Conjunct, conjuncts
 from ..queries import Answer, Clock, OutOfTime
@@ -26,6 +26,7 @@ from ..unrolling import Unrolling
 from .evidence import explored
 from .lifting import Build
 from .obligations import Claim
+from .opinion import exceptions
 
 SECONDS = 30.0
 """For all instances together."""
@@ -90,7 +91,7 @@ class Examples:
         items = tuple(by_name[name] for name in dict.fromkeys(i.item.name for i in self.items))
         if any(one.item.item.name == ASSERTIONS for one in claims):
             result = explored(instance, [], clock.left())
-            self.found |= {v.property: v for v in result.violations if v.kind == "assertion"}
+            self._note(instance, result, [ASSERTIONS])
             claims = [one for one in claims if one.item.item.name != ASSERTIONS]
             if not claims:
                 return
@@ -112,13 +113,18 @@ class Examples:
         """Explore the small instance to see if a violation is reachable."""
         names = [item.name for item in confirmed.properties]
         result = explored(confirmed.instance, names, clock.left())
-        self.found |= {v.property: v for v in result.violations if v.property in names}
+        self._note(confirmed.instance, result, names)
         for one in broken:
             name = one.conjunct.item.name
             if name not in self.found:
                 # Where no run breaks it, no run leads to a state out of which a step does.
                 holds = result.properties[name] is PropertyVerdict.HOLDS
                 self.found[name] = unproved(one, confirmed, unreachable=holds)
+
+    def _note(self, instance: Instance, result: CheckResult, names: Sequence[str]) -> None:
+        """Keep a search's runs that break these properties, or end in an exception."""
+        found = (one for one in result.violations if one.property in names)
+        self.found |= {one.property: one for one in (*found, *exceptions(instance, result))}
 
     def _starts(
         self, instance: Instance, claims: Sequence[Claim], clock: Clock, queries: list[Query]
@@ -128,7 +134,11 @@ class Examples:
         if not names:
             return
         result = bmc.search(
-            instance, properties=sorted(names), max_depth=1, time_limit=clock.left()
+            instance,
+            properties=sorted(names),
+            max_depth=1,
+            time_limit=clock.left(),
+            cross_check=False,
         ).ended()
         queries += result.queries
         self.found |= {v.property: v for v in result.violations if v.property in names}

@@ -50,6 +50,11 @@ class Logic:
             self._sorts[name] = z3.DeclareSort(name)
         return self._sorts[name]
 
+    @property
+    def sorts(self) -> tuple[z3.SortRef, ...]:
+        """The sorts that were asked for so far."""
+        return tuple(self._sorts.values())
+
     @staticmethod
     @functools.cache
     def members(kind: EnumType) -> list[z3.ExprRef]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import z3
 
-from ....language.ir.nodes import Const, Property, PropertyKind
+from ....language.ir.nodes import Const, Property, PropertyKind, Span
 from ....language.ir.traps import ASSERTIONS
 from ....language.ir.types import BOOL
 from .. import bits
@@ -18,7 +18,7 @@ from ..terms import (
 )
 from .clauses import clauses
 from .relational import Relational
-from .theory import Theory
+from .theory import Move, Theory
 
 
 @dataclass(frozen=True, eq=False)
@@ -80,7 +80,7 @@ class Claims:
         """That a conjunct holds at the start."""
         after = self.theory.holds(item.expr, self.start.after)
         bad = bits.negation(after)
-        return self.claim(item, "", [self.start.enabled, bad], [])
+        return self.claim(item, "", [self.start.enabled, self.start.returns, bad], [])
 
     def kept(self, item: Conjunct, used: Sequence[Conjunct]) -> Iterator[Claim]:
         """That each action keeps a conjunct, in states in which all that are `used` hold."""
@@ -90,16 +90,24 @@ class Claims:
                 yield self.claim(item, move.name, [False], [])
                 continue
             given = [self._before(other) for other in used]
-            bad = [move.enabled, bits.negation(after)]
+            bad = [move.enabled, move.returns, bits.negation(after)]
             yield self.claim(item, move.name, bad, [*given, *self.before.fits])
 
     def asserted(self) -> Iterator[Claim]:
         """That no assertion fails at the start, or in a step from a state with all conjuncts."""
-        item = Property(ASSERTIONS, PropertyKind.STEP, Const(BOOL, True))
         for move in (self.start, *self.moves):
-            name, given = (move.name, [*self._now, *self.before.fits]) if move.action else ("", [])
             for span, bad in move.failures:
-                yield self.claim(Conjunct(item, item.predicate, span), name, [bad], given)
+                yield self._without(ASSERTIONS, move, bad, span)
+
+    def returning(self) -> Iterator[Claim]:
+        """That no other exception is raised there."""
+        for move in (self.start, *self.moves):
+            yield self._without("no exception", move, move.raises, None)
+
+    def _without(self, what: str, move: Move, bad: Bit, span: Span | None) -> Claim:
+        item = Property(what, PropertyKind.STEP, Const(BOOL, True))
+        name, given = (move.name, [*self._now, *self.before.fits]) if move.action else ("", [])
+        return self.claim(Conjunct(item, item.predicate, span), name, [bad], given)
 
     def claim(self, item: Conjunct, action: str, bad: list[Bit], given: list[Bit]) -> Claim:
         """That `bad` cannot be where `given` holds."""

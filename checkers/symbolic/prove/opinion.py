@@ -8,24 +8,31 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from ....language.counting import counted
 from ....language.diagnostics import SpecErrors
 from ....language.failures import UsageError
 from ....language.instance import Instance
+from ....language.ir.nodes import TrapKind
+from ....language.labels import Trap
+from ...assertions import TRAP_KINDS
 from ...errors import InternalDisagreement
-from ...explorer import explore
-from ...result import CheckResult, OtherSize, Verdict
-from ..interrupts import at_once
+from ...result import CheckResult, OtherSize, Verdict, Violation
+from ..crosscheck import SECONDS, STATES, searched
 from ..queries import Clock, OutOfTime
 from .lifting import Build
 
-SECONDS = 3.0
-"""For all sizes together."""
-STATES = 50_000
-"""States of an instance that are looked at."""
 LEAST, MOST = 2, 6
 """Sizes that are tried: the smallest and a larger one even on a slow machine."""
+
+
+class Raised(Exception):
+    """A run in another size ends in an exception."""
+
+    def __init__(self, violations: tuple[Violation, ...]) -> None:
+        super().__init__()
+        self.violations = violations
 
 
 def second_opinion(
@@ -33,7 +40,7 @@ def second_opinion(
 ) -> tuple[OtherSize, ...]:
     """Explore instances of other sizes: the invariants of these `names` are proved to hold there.
 
-    Raises InternalDisagreement where one does not, and KeyboardInterrupt.
+    Raises InternalDisagreement where one does not, Raised, and KeyboardInterrupt.
     """
     found: list[OtherSize] = []
     own = Clock(SECONDS)
@@ -46,14 +53,7 @@ def second_opinion(
             break
         except (UsageError, SpecErrors):
             continue
-        with at_once():
-            result = explore(
-                instance,
-                properties=names,
-                max_states=STATES,
-                time_limit=min(seconds),
-                once=True,
-            ).ended()
+        result = searched(instance, names, min(seconds), STATES)
         found.append(_told(instance, other, result))
         if len(found) == MOST:
             break
@@ -61,7 +61,9 @@ def second_opinion(
 
 
 def _told(instance: Instance, sizes: Mapping[str, int], result: CheckResult) -> OtherSize:
-    """Summarise a search. Raises InternalDisagreement if it contradicts the proof."""
+    """Summarise a search. Raises InternalDisagreement if it contradicts the proof, and Raised."""
+    if raised := exceptions(instance, result):
+        raise Raised(raised)
     broken = [violation for violation in result.violations if violation.kind != "bounds"]
     if broken:
         names = ", ".join(dict.fromkeys(violation.property for violation in broken))
@@ -73,6 +75,24 @@ def _told(instance: Instance, sizes: Mapping[str, int], result: CheckResult) -> 
         )
     whole = result.verdict is Verdict.HOLDS
     return OtherSize(dict(sizes), result.distinct_states or 0, "" if whole else result.reason)
+
+
+def exceptions(instance: Instance, result: CheckResult) -> tuple[Violation, ...]:
+    """The runs of a search that end in an exception. Their messages name the instance's sizes."""
+    sizes = (f"{name}={n}" for name, n in instance.parameters.items() if type(n) is int)
+    where = ", ".join(sizes)
+    raised = (one for one in result.violations if _is_exception(instance, one))
+    return tuple(replace(one, message=f"with {where}, {one.message}") for one in raised)
+
+
+def _is_exception(instance: Instance, found: Violation) -> bool:
+    """True for a trap, unless a value leaves its declared bound: that may suit one size only."""
+    if found.kind not in TRAP_KINDS:
+        return False
+    ending = found.trace and found.trace.meta.trap
+    starts = instance.evaluator().initial_states() if found.trace is None else ()
+    traps = [ending.trap] if ending else [one for one in starts if isinstance(one, Trap)]
+    return not any(trap.kind is TrapKind.BOUND for trap in traps)
 
 
 def _others(build: Build, sizes: Mapping[str, int]) -> Iterator[Mapping[str, int]]:

@@ -13,7 +13,7 @@ from ...errors import InternalDisagreement, UsageError
 from ...result import Obligation, PropertyVerdict, Violation
 from ..queries import Answer, Clock
 from .evidence import explored
-from .obligations import Claims
+from .obligations import Claim, Claims
 from .questions import Question
 from .ranking import Ranking
 
@@ -88,6 +88,10 @@ class Progress:
                 )
             else:
                 self.proved.append(name)
+
+    def failed(self) -> dict[Claim, str]:
+        """The conditions that something goes against, each in words."""
+        return {c: what for one in self._rankings.values() for c, what in one.failed.items()}
 
     def verdicts(self) -> dict[str, PropertyVerdict]:
         """The answer for each claim."""

@@ -39,7 +39,7 @@ from ..terms import applications
 from .expressions import Expressions, Frame
 from .lifting import Ordered
 from .logic import exists
-from .obligations import Claims
+from .obligations import Claim, Claims
 from .questions import PATIENT, QUICK, Question
 from .theory import Move, World
 from .values import Meaning, Outside, SetOf, as_bit, describe
@@ -72,6 +72,7 @@ class Ranking:
     """The proof of one claim, from the invariants of `claims`. Raises `Outside`.
 
     `notes` says which duties are helpful and, if these are not enough, why the others are not.
+    `failed` has the conditions that something goes against.
     """
 
     def __init__(
@@ -79,6 +80,7 @@ class Ranking:
     ) -> None:
         self.item = item
         self.notes: list[str] = []
+        self.failed: dict[Claim, str] = {}
         self._claims = claims
         self._ask = ask
         self._theory = claims.theory
@@ -296,7 +298,10 @@ class Ranking:
     # --- Asking ---
 
     def _never(self, what: str, action: str, *bad: Bit) -> Obligation:
-        answer = self._ask(self._question(what, action, bad), (*QUICK, *PATIENT))
+        question = self._question(what, action, bad)
+        answer = self._ask(question, (*QUICK, *PATIENT))
+        if answer is Answer.SAT:
+            self.failed[question.claim] = f"it is not proved that {what}"
         place = place_of(self.item.predicate.span)
         return Obligation(self.item.name, what, place, action, answer.of_a_proof)
 

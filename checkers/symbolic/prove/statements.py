@@ -29,7 +29,7 @@ from ....language.ir.types import MapType, OptionType, SetType
 from ....language.ir.walk import conjuncts
 from .. import bits
 from ..bits import Bit
-from .asserted import passes
+from .asserted import passes, returns
 from .expressions import Expressions, Frame, checked, is_idle, united
 from .lifting import Ordered
 from .meanings import Meanings
@@ -47,12 +47,17 @@ class LeftOut:
 
 @dataclass
 class Body:
-    """A body that has been run: the state that it leaves, where `enabled`."""
+    """A body that has been run: the state that it leaves, where `enabled`.
+
+    An exception other than an assertion's implies one of `raises`; without any, all `returns` hold.
+    """
 
     frame: Frame
     enabled: list[Bit] = field(default_factory=list)
     left_out: list[LeftOut] = field(default_factory=list)
     failures: list[tuple[Span | None, Bit]] = field(default_factory=list)  # of assertions
+    raises: list[Bit] = field(default_factory=list)
+    returns: list[Bit] = field(default_factory=list)
 
 
 class Statements:
@@ -101,8 +106,27 @@ class Statements:
             made.failures.append((stmt.span, bits.every((*made.enabled, bits.negation(holds)))))
             made.enabled.append(holds)
 
+    def _exceptions(self, stmt: Stmt, made: Body) -> None:
+        """Note when an operation of a statement raises."""
+        own = stmt.condition if isinstance(stmt, If) else stmt
+        conditions: list[Bit] = []
+        for sufficient in (True, False):
+            try:
+                condition = returns(own, sufficient=sufficient)
+                conditions.append(self._expressions.bit(condition, made.frame))
+            except Outside:
+                conditions.append(not sufficient)
+        self._partial(made, *conditions)
+
+    def _partial(self, made: Body, sufficient: Bit, necessary: Bit) -> None:
+        """Note an operation with the conditions under which it returns."""
+        path = bits.every(self._path)
+        made.raises.append(bits.every((bits.negation(sufficient), path, *made.enabled)))
+        made.returns.append(bits.implies(path, necessary))
+
     def _statement(self, stmt: Stmt, made: Body) -> None:
         self._assert(stmt, made)
+        self._exceptions(stmt, made)
         match stmt:
             case Require(condition):
                 for part in conjuncts(condition):
@@ -245,6 +269,8 @@ class Statements:
                 kind.element,
                 lambda x: bits.either(old.contains(x), self._meanings.equal(x, item)),
             )
+        if stmt.change is Change.REMOVE:
+            self._partial(made, old.contains(item), old.contains(item))
         return SetOf(
             kind.element,
             lambda x: bits.both(old.contains(x), bits.negation(self._meanings.equal(x, item))),

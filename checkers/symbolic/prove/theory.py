@@ -35,6 +35,8 @@ class Move:
     after: World
     left_out: tuple[LeftOut, ...]
     failures: tuple[tuple[Span | None, Bit], ...]  # the condition under which an assertion fails
+    raises: Bit  # true at least where it raises another exception
+    returns: Bit  # true at least where it does not
 
 
 class Theory:
@@ -99,7 +101,9 @@ class Theory:
         enabled = bits.every((*fits, *body.enabled))
         after = World(body.frame.variables)
         failures = tuple((span, bits.every((*fits, bad))) for span, bad in body.failures)
-        return Move(name, action, parameters, enabled, after, tuple(body.left_out), failures)
+        left_out, returns = tuple(body.left_out), bits.every(body.returns)
+        raises = bits.every((*fits, bits.some(body.raises)))
+        return Move(name, action, parameters, enabled, after, left_out, failures, raises, returns)
 
     def holds(self, predicate: Expr, world: World) -> Bit:
         """A predicate of a state; raises `Outside`."""

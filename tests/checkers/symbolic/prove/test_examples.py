@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -102,7 +103,9 @@ def test_what_only_the_logic_allows_is_not_blamed_on_the_spec() -> None:
 
     result = prove(resized({}), resized, properties=["few"])
     assert (result.verdict, result.reason) == (Verdict.INCONCLUSIVE, "pick does not keep few")
-    assert (result.violations, result.unproved) == ((), ())
+    (state,) = result.unproved
+    assert (result.violations, state.trace) == ((), None)
+    assert re.search(r"picked = \{node\d, node\d\}\n  then pick\(node=node\d\)$", state.message)
     assert any("the guard is left out" in line for line in result.assumptions)
     assert "are kept in 4 small instances (up to nodes=4)" in result.assumptions[-1]
 
