@@ -15,7 +15,9 @@ import networkx
 
 from quorate.language.domains import values_of
 from quorate.language.instance import Instance
-from quorate.language.ir.nodes import Fairness, Kind, Property, PropertyKind
+from quorate.language.ir.bounds import lifted
+from quorate.language.ir.evaluator import Evaluator
+from quorate.language.ir.nodes import Action, Fairness, Kind, Property, PropertyKind
 from quorate.language.labels import Label, Trap, Trapped
 from quorate.language.semantics import Semantics
 from quorate.language.values import State, Value
@@ -42,7 +44,7 @@ class Runs:
     1. The nodes of `graph` are positions in `states`. An edge has the `labels` of all steps between
        its states; that from a state to itself has none.
     2. `within` has the steps of each state that end at a `within`, `leaving` those that leave the
-       constraint. `outside` are the initial states outside the constraint.
+       constraint. `outside` are the initial states outside the constraint, `left` the others.
     """
 
     def __init__(
@@ -53,6 +55,7 @@ class Runs:
         starts = dict.fromkeys(map(_state, semantics.initial_states()))
         self.states = [state for state in starts if semantics.allowed(state)]
         self.outside = [state for state in starts if not semantics.allowed(state)]
+        self.left: set[State] = set()
         self.initial = set(range(len(self.states)))
         self.graph = networkx.DiGraph()
         self.within: list[list[Label]] = []
@@ -71,6 +74,7 @@ class Runs:
                     self.states.append(target)
                 if target not in numbers:
                     self.leaving[at].append(step.label)
+                    self.left.add(target)
                 elif target != state:
                     self.graph.add_edge(at, numbers[target])
                     self.graph[at][numbers[target]].setdefault("labels", []).append(step.label)
@@ -132,7 +136,12 @@ class Judge:
         everything, cuts = set(runs.graph), self._cuts()
         hidden = False
         universe = runs.instance.universe
-        for given in product(*(values_of(one.type, universe) for one in self.claim.parameters)):
+        cases = list(product(*(values_of(one.type, universe) for one in self.claim.parameters)))
+        if kind is PropertyKind.LEADS_TO:
+            arises = any(self._asks(state, given) for state in runs.states for given in cases)
+            beyond = product(runs.left if arises else runs.left | self._past_bounds(), cases)
+            hidden = any(self._asks(s, given) > self._met(s, given) for s, given in beyond)
+        for given in cases:
             unmet = {at for at in everything if not self._met(runs.states[at], given)}
             if kind in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO):
                 starts = unmet & runs.initial if kind is PropertyKind.EVENTUALLY else unmet
@@ -154,6 +163,18 @@ class Judge:
 
     def _asks(self, state: State, given: tuple[Value, ...]) -> bool:
         return self.runs.semantics.demands(self.claim.name, state, arguments=given)
+
+    def _past_bounds(self) -> set[State]:
+        """The successors that all states would have if only budgets were bounds."""
+
+        def is_bounded(action: Action) -> bool:
+            fair = any(action.name in one.actions for one in self.fairness)
+            return fair or action.kind not in {*FAULTS, Kind.REQUEST}
+
+        instance = self.runs.instance
+        free = Evaluator(lifted(instance.ir, is_bounded), instance.universe)
+        steps = (step for state in self.runs.states for step in free.successors(state))
+        return {step.target for step in steps if not isinstance(step.target, Trap)}
 
     def _cuts(self) -> set[int]:
         """The states where a run leaves the bounds. A budget of the environment is no bound."""

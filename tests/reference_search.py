@@ -27,7 +27,8 @@ class Found:
     3. `violated` gives for ALWAYS and STEP properties the length in states of a shortest
        counterexample; `reached` the same for SOMETIMES and SOMETIMES_STEP. Names that are
        missing: none was met.
-    4. `edges` are the steps between stored states, without labels, self-loops included.
+    4. `deadlocks` have no step, and would have none without the `within`s.
+    5. `edges` are the steps between stored states, without labels, self-loops included.
     """
 
     generated: int = 0
@@ -48,12 +49,16 @@ class Found:
 
 
 def reference_search(
-    semantics: Semantics, properties: Sequence[Property] = (), max_states: int | None = None
+    semantics: Semantics,
+    properties: Sequence[Property] = (),
+    max_states: int | None = None,
+    unbounded: Semantics | None = None,
 ) -> Found:
     """Every state that `semantics` can reach, level by level, and how the properties fare.
 
     The search does not stop at a violation. It stops at the first trap, also one in a property or
-    the constraint, and after the level in which `max_states` are exceeded.
+    the constraint, and after the level in which `max_states` are exceeded. `unbounded` has the
+    spec's steps without its `within`s; only `deadlocks` depend on it.
     """
     found = Found()
     level = _initial(semantics, properties, found)
@@ -62,6 +67,8 @@ def reference_search(
         following: list[State] = []
         for state in level:
             following += _expand(semantics, properties, state, found)
+            if unbounded and found.deadlocks[-1:] == [state] and unbounded.successors(state):
+                found.deadlocks.pop()
             if found.trap is not None:
                 return found
         if max_states is not None and found.distinct > max_states:

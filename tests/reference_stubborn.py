@@ -12,6 +12,7 @@ from quorate.checkers.explorer.stubborn.places import MISSING, follow
 from quorate.checkers.explorer.stubborn.rules import LOST, POSTPONED, rules_of
 from quorate.checkers.explorer.stubborn.search import PRESERVED
 from quorate.language.domains import values_of
+from quorate.language.ir.bounds import lifted
 from quorate.language.ir.evaluator import Evaluator
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.ir.room import OutOfRoom
@@ -28,6 +29,7 @@ class Twin:
         self.ir = replace(instance.ir, properties=kept, refinements=())
         self.universe, self.deadlock = instance.universe, deadlock
         self.evaluator = Evaluator(self.ir, self.universe)
+        self.unbounded = Evaluator(lifted(self.ir), self.universe)
         initial = [s for s in self.evaluator.initial_states() if not isinstance(s, Trap)]
         self.rules = rules_of(self.ir, self.universe, initial, deadlock)
         self.keys = {action.name: keys_of(action) for action in self.ir.actions}
@@ -77,7 +79,8 @@ class Twin:
             return {VALUELESS}
         if self.steps(state) is None:
             return met | {TRAP}
-        return met | {DEADLOCK} if self.deadlock and not self.steps(state) else met
+        stuck = self.deadlock and not self.steps(state) and not self.unbounded.successors(values)
+        return met | {DEADLOCK} if stuck else met
 
     def _inputs(self, state):
         names = (variable.name for variable in self.ir.variables)

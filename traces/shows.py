@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
+from ..language.ir.bounds import lifted
 from ..language.ir.evaluator import Evaluator
 from ..language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ..language.ir.traps import is_limit
@@ -168,6 +169,9 @@ def _deadlock(subject: _Subject) -> Shown:
     enabled = subject.semantics.successors(subject.last)
     if enabled:
         return Shown(False, f"{step_text(enabled[0].label)} is enabled in the last state")
+    if subject.semantics.cut(subject.last):
+        for step in Evaluator(lifted(subject.ir), subject.universe).successors(subject.last):
+            return Shown(False, f"only a bound keeps {step_text(step.label)} from the last state")
     return Shown(True, "no step is enabled in the last state")
 
 

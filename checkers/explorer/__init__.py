@@ -50,10 +50,10 @@ def explore(
     seconds, and bytes of the engine's own data (a share of the machine's memory by default); a
     search that reaches one is inconclusive, unless it had found something by then. The seconds are
     those of the search, and are looked at before each level and a few times a second: a search that
-    was over by then answers, however long it took. `deadlock` asks for states without a step.
-    `progress` is called a few times a second. `witness_traces` asks for a run to each witness, not
-    only its length. `once` says that this spec will not be checked again: no time goes into code
-    for the next check.
+    was over by then answers, however long it took. `deadlock` asks for states without a step,
+    even beyond a `within`. `progress` is called a few times a second. `witness_traces` asks for a
+    run to each witness, not only its length. `once` says that this spec will not be checked again:
+    no time goes into code for the next check.
 
     With `partial_order`, steps that no shortest run to a finding needs are skipped. If a property
     forbids that, all are taken and `CheckResult.unskipped` says why.

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from ...language.counting import counted
 from ...language.diagnostics import Code, Diagnostic, SpecErrors
 from ...language.instance import Instance
-from ...language.ir.bounds import bounds_of
+from ...language.ir.bounds import bounds_of, lifted
 from ...language.ir.evaluator import Evaluator
 from ...language.ir.nodes import Fairness, For, Property, PropertyKind
 from ...language.ir.room import OutOfRoom, has_built_strings, is_open
@@ -40,6 +40,7 @@ from ..strings import untried_strings
 from .compiled import Compiled, chosen, names_of
 from .evidence import Witness
 from .lowering.context import NO_ROOM
+from .native import compile_quickly
 from .paths import path_to
 from .reduction import Doubt
 from .search import TRAPS, Found, Goals, Limits, Progress, Reason, Search, SearchHit
@@ -121,8 +122,12 @@ class Check:
             deadline = started + (options.limits.seconds or math.inf)
             search, self.unskipped = searcher(compiled, options.deadlock, deadline)
             spent = time.perf_counter() - started
+        functions = compiled.functions()
+        if options.deadlock and compiled.native.bounds:
+            self._unbounded = compile_quickly(lifted(compiled.native.spec), once=options.once)
+            functions = replace(functions, unbounded=self._unbounded.addresses["expand"])
         self.search = search(
-            compiled.functions(),
+            functions,
             goals,
             options.limits,
             workers=options.workers,

@@ -55,6 +55,8 @@ STEP_MASK = 42
 DEADLOCK = 43  # 1: a state without an enabled transition is a finding
 REFINEMENTS = 44  # how many
 REFINEMENT_TABLE = 45  # REFINEMENT_FIELDS words each
+UNBOUNDED = 46  # the `expand` of the spec without its `within`s, or 0: its steps are no deadlock
+UNBOUNDED_COVERAGE = 47  # scratch space for that
 
 # What was found: candidates of FINDING_WORDS(words) words each.
 FOUND_PREDICATES = 48  # one a predicate

@@ -66,10 +66,8 @@ class Witness:
 
     def deadlock(self, path: Sequence[Words]) -> Trace:
         """A run to a state without a step."""
-        run = self._follow(path)
-        if self._confirmed.reference.successors(run.last):
-            raise self._confirmed.disagreement("no step is possible", run.last)
-        return self._confirmed.trace(run, "deadlock", "deadlock")
+        confirmed = self._confirmed
+        return confirmed.shown(confirmed.trace(self._follow(path), "deadlock", "deadlock"))
 
     def out_of_reach(self, path: Sequence[Words], item: Property) -> Trace:
         """A run to a state from which the actions of a property cannot bring it about."""

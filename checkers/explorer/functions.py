@@ -23,7 +23,7 @@ class Functions:
 
     `expand_only` is by the number of an action, `conditions` by that of a batch. `actions`,
     `predicates` and `steps` are counts; `counters` is how many words `expand` counts in.
-    It may use `scratch` more words behind those.
+    It may use `scratch` more words behind those. `unbounded` is `expand` without the `within`s.
     """
 
     words: int
@@ -41,3 +41,4 @@ class Functions:
     conditions: Mapping[int, int] = field(default_factory=dict)
     refinements: tuple[AbstractFunctions, ...] = ()
     scratch: int = 0
+    unbounded: int = 0

@@ -27,7 +27,7 @@ Kernel = Callable[[int, int, int], int]
 
 NAMES = ("begin", "advance", "offer", "check", "predecessor")
 _OF_GRAPH = (
-    *("index", "first", "least", "listed", "survey", "climbs"),
+    *("index", "first", "least", "listed", "survey", "beyond", "climbs"),
     *("components", "enclose", "way_in", "leg", "reach"),
 )
 

@@ -80,6 +80,8 @@ class Worker:
         self._buffer(c.COVERAGE, functions.counters + functions.scratch)
         self.make_room(RAW_LIMIT)
         self[c.EXPAND] = functions.expand
+        self[c.UNBOUNDED] = functions.unbounded
+        self._buffer(c.UNBOUNDED_COVERAGE, functions.counters)
         self[c.CONSTRAINT] = functions.constraint
         self[c.CANONICAL] = functions.canonical
         self[c.STEPS] = functions.steps

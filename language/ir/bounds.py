@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
-from .nodes import Require, SpecIR, Stmt
-from .walk import statements_of
+from .nodes import Action, Require, SpecIR, Stmt
+from .walk import rewritten, statements_of
 
 
 def bounds(spec: SpecIR) -> tuple[str, ...]:
@@ -19,3 +19,12 @@ def bounds_of(body: tuple[Stmt, ...]) -> Iterator[str]:
     return (
         stmt.beyond for stmt in statements_of(body) if isinstance(stmt, Require) and stmt.beyond
     )
+
+
+def lifted(spec: SpecIR, chosen: Callable[[Action], bool] = lambda _: True) -> SpecIR:
+    """The steps of a spec, without its claims, if the chosen actions had no bounds."""
+    actions = tuple(
+        rewritten(one, Require, lambda guard: () if guard.beyond else guard) if chosen(one) else one
+        for one in spec.actions
+    )
+    return SpecIR(spec.name, spec.sorts, spec.variables, actions)

@@ -7,10 +7,11 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
 from ..ir.drawing import drawn_from, required_source
-from ..ir.nodes import Action, Binder, Property, PropertyKind, Refinement, SpecIR
+from ..ir.nodes import Action, Binder, Property, PropertyKind, Refinement, Require, SpecIR
 from ..ir.room import is_open
 from ..ir.signatures import element_type
 from ..ir.types import RecordType, Sort, UnionType
+from ..ir.walk import find
 from ..values import singular
 from .bodies import Bodies
 from .domains import is_value, values
@@ -45,6 +46,9 @@ _MODULES = {
     "TLC": ("Permutations(", "Assert(", " :> "),
 }  # fmt: skip
 
+_BOUNDED_DEADLOCK = (
+    "A within(...) is a guard here: TLC also reports a deadlock where only a bound stops the run."
+)
 _NO_DEADLOCK = (
     "TLC before version 1.7.0 has the option -deadlock instead: take this line out there."
 )
@@ -354,6 +358,8 @@ class _Writer:
             made += ["", "\\* No symmetry: with it, TLC's verdicts on progress can be wrong."]
         if not self.checked.deadlock:
             made += ["", *_comment(_NO_DEADLOCK), "CHECK_DEADLOCK FALSE"]
+        elif any(guard.beyond for guard in find(self.spec.actions, Require)):
+            made += ["", *_comment(_BOUNDED_DEADLOCK)]
         witnesses = [item for item in stated if _is_witness(item)]
         if witnesses:
             made += ["", "\\* Each of these is violated: the trace shows what can be reached."]

@@ -16,13 +16,14 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 
-from ....language.ir.bounds import bounds_of
+from ....language.ir.bounds import bounds_of, lifted
 from ....language.ir.nodes import Property, PropertyKind
 from ....language.ir.orders import permuted
 from ....language.progress import assumed, is_budget
 from ..compiled import Compiled
 from ..kernels.graph import fields as f
 from ..lowering.claims import Batch, Role, roles
+from ..native import compile_quickly
 from ..reduction import Doubt
 from ..search import initial_states
 from ..workers import Words
@@ -37,13 +38,18 @@ class Finding:
     """The facts about a claim, over its cases so far.
 
     `cut` describes a bound that hides the answer. `fair_run`: a run satisfies the assumptions.
-    `asked`: `when` is true somewhere on such a run.
+    `asked`: `when` is true somewhere on such a run; `arises`: in any stored state. If it is not,
+    `arises_beyond` tells if a wait begins in a step that a `within` leaves out. `arises_outside`:
+    one begins outside the constraint.
     """
 
     lasso: tuple[list[Words], int] | None = None
     cut: str = ""
     fair_run: bool = False
     asked: bool = False
+    arises: bool = False
+    arises_beyond: bool = False
+    arises_outside: bool = False
 
 
 class Trial:
@@ -76,6 +82,10 @@ class Trial:
         for case in cases:
             if not found.lasso and not found.cut:
                 found.cut = self._cut(claim, case)
+        if claim.kind is PropertyKind.LEADS_TO and not (found.lasso or found.cut):
+            found.arises_outside |= bool(own & self._waits_outside)
+            found.arises |= bool(own & self._asked)
+            found.arises_beyond |= not found.arises and bool(own & self._waits_beyond(claim))
         if found.lasso or found.cut or found.asked:
             return
         found.asked = bool(own & self._asked) and self._has_run(claim, own, anywhere=False)
@@ -173,11 +183,30 @@ class Trial:
             return f"the constraint cuts a run at {step}"
         return f"a bound that leaves out {self._compiled.native.bounds[bound]} cuts a run at {step}"
 
+    @cached_property
+    def _waits_outside(self) -> int:
+        """The cases that begin to wait in a state outside the constraint."""
+        search = self._graph.search
+        if not search.figures.cut:
+            return 0
+        return self._graph.beyond(search.functions.expand, search.functions.constraint)
+
+    def _waits_beyond(self, claim: Property) -> int:
+        """The cases that begin to wait after a step for which only budgets are bounds."""
+        if not self._is_bounded(claim):
+            return 0
+        spec = lifted(self._spec, lambda action: not is_budget(self._spec, claim, action))
+        unbounded = compile_quickly(spec, abstract=True)
+        return self._graph.beyond(unbounded.addresses["expand"], 0)
+
     def _may_be_cut(self, claim: Property) -> bool:
+        return bool(self._graph.search.figures.cut) or self._is_bounded(claim)
+
+    def _is_bounded(self, claim: Property) -> bool:
         """False if the search's counters show that only budgets have left steps out."""
         figures = self._graph.search.figures
         left_out = dict(zip(self._compiled.native.bounds, figures.left_out, strict=False))
-        return bool(figures.cut) or any(
+        return any(
             left_out[bound]
             for action in self._spec.actions
             if not is_budget(self._spec, claim, action)

@@ -10,7 +10,9 @@ import ctypes
 from bisect import bisect_right
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
+from functools import reduce
 from itertools import accumulate, pairwise
+from operator import or_
 
 from .. import control as c
 from ..codegen import FAST, QUICK
@@ -240,6 +242,14 @@ class StoredGraph:
             for field in found:
                 self._blocks[0][field] |= block[field]
         return all(block[f.ASCENDING] for block in self._blocks)
+
+    def beyond(self, expand: int, known: int) -> int:
+        """The cases of the surveyed batch that begin to wait after a step of `expand`.
+
+        Successors that satisfy the predicate `known` are passed over; 0 stands for none.
+        """
+        self[f.BEYOND], self[f.KNOWN] = expand, known
+        return reduce(or_, self.run_shared("beyond"))
 
     # States
 

@@ -23,6 +23,8 @@ _STOPS = {
     MemoryError: "the memory limit was reached",
     KeyboardInterrupt: INTERRUPTED,
 }
+_RAISE = "raise the bound, let the goal include reaching it"
+_INSTEAD = "or write require(...) if the protocol itself stops there"
 
 
 class Answer(NamedTuple):
@@ -86,11 +88,14 @@ def _answer(claim: Property, found: Finding, witness: Witness) -> Answer:
         return Answer(name, witness.lasso(*found.lasso, claim), fair_run=True)
     if found.cut:
         if claim.kind in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO):
-            why = "while the claim is waiting; raise the bound, let the goal include reaching it"
+            why = f"while the claim is waiting; {_RAISE}"
         else:
             why = "and the claim is about all that follows; use @eventually or @leads_to"
-        instead = "or write require(...) if the protocol itself stops there"
-        return Answer(name, open=f"{found.cut} {why}, {instead}")
+        return Answer(name, open=f"{found.cut} {why}, {_INSTEAD}")
+    if found.arises_outside or (found.arises_beyond and not found.arises):
+        where = "at the constraint" if found.arises_outside else "just beyond a `within`"
+        why = f"a wait begins {where}, where the search cannot see how it ends"
+        return Answer(name, open=f"{why}; {_RAISE}, {_INSTEAD}")
     if not found.fair_run:
         why = "the claim is empty: no run satisfies its assumptions"
         advice = "weaken `once`, or leave the fairness that contradicts them out of `assuming`"

@@ -55,6 +55,7 @@ def _kernels(family: str) -> dict[str, Any]:
     kernels = (
         *(states.index, states.first, states.least, edges.listed, survey.survey, reach.climbs),
         *(components.components, components.enclose, ways.way_in, ways.leg, reach.reach),
+        survey.beyond,
     )
     return {kernel.__name__: kernel for kernel in kernels}
 

@@ -58,6 +58,8 @@ from ..control import (
     STEP_MASK,
     STOPPED,
     TRAP,
+    UNBOUNDED,
+    UNBOUNDED_COVERAGE,
     WORDS,
     WORKER,
     WORKERS,
@@ -82,6 +84,19 @@ def _looked_for(ctl):  # type: ignore[no-untyped-def]
 
 
 @njit
+def _is_stuck(ctl, state):  # type: ignore[no-untyped-def]
+    """True if a state without successors would have none, and no trap, without the bounds."""
+    function = peek(ctl, UNBOUNDED)
+    if function == 0:
+        return True
+    junk = peek(ctl, UNBOUNDED_COVERAGE)
+    count = call5(function, state, peek(ctl, RAW), peek(ctl, RAW_LIMIT), junk, ctl + 8 * TRAP)
+    trap = peek(ctl, TRAP)
+    poke(ctl, TRAP, 0)
+    return count == 0 and trap == 0
+
+
+@njit
 def _note(ctl, state, count):  # type: ignore[no-untyped-def]
     """Findings about the steps out of a state: a trap, no step, or a property of steps."""
     words = peek(ctl, WORDS)
@@ -89,7 +104,7 @@ def _note(ctl, state, count):  # type: ignore[no-untyped-def]
     if peek(ctl, TRAP) != 0:
         record(other, FOUND_TRAP, words, peek(ctl, TRAP), state, state)
         poke(ctl, TRAP, 0)
-    elif count == 0 and peek(ctl, DEADLOCK) != 0:
+    elif count == 0 and peek(ctl, DEADLOCK) != 0 and _is_stuck(ctl, state):
         record(other, FOUND_DEADLOCK, words, 0, state, state)
     if _looked_for(ctl):
         check_steps(ctl, state, count)

@@ -83,6 +83,10 @@ TO_CUT = 62  # 1: a cut; 0: a FAIR state
 OWED_WEAK = 63  # the number of weak duties with the current STAMP
 OWED_UNMET = 64  # 1: a state in which the goal is not met
 
+# The look beyond the bounds.
+BEYOND = 65  # the `expand` whose successors are looked at
+KNOWN = 66  # a predicate of the successors that need no look, or 0
+
 FIELDS = 80
 
 AHEAD = 64  # successors that are looked up together, so that their cache misses overlap

@@ -9,8 +9,9 @@ from __future__ import annotations
 
 from numba import njit
 
+from ...control import LEAVE_OUT
 from ..findings import compare
-from ..intrinsics import call2, peek, poke
+from ..intrinsics import call2, call5, peek, poke
 from . import fields as f
 from .edges import entries, expand, role_of
 from .states import marks_of, refuting, state_of, stopped, waiting
@@ -87,3 +88,30 @@ def survey(g, start, end):  # type: ignore[no-untyped-def]
             poke(g, f.ASCENDING, 0)
         state += 8 * peek(g, f.WORDS)
     return traps
+
+
+@njit
+def beyond(g, start, end):  # type: ignore[no-untyped-def]
+    """The cases that begin to wait in a successor of one worker's states, unless it is KNOWN.
+
+    A successor that cannot be judged counts for all cases.
+    """
+    size = 8 * peek(g, f.WORDS)
+    raw, trap = peek(g, f.RAW), g + 8 * f.TRAP
+    limit = peek(g, f.RAW_LIMIT) + LEAVE_OUT
+    state = state_of(g, start)
+    cases = 0
+    for _ in range(start, end):
+        if stopped(g):
+            break
+        count = call5(peek(g, f.BEYOND), state, raw, limit, peek(g, f.COVERAGE), trap)
+        for place in range(count):
+            target = raw + size * place
+            if peek(g, f.KNOWN) == 0 or call2(peek(g, f.KNOWN), target, trap) == 0:
+                marks = call2(peek(g, f.CONDITIONS), target, trap)
+                cases |= marks & (marks >> f.ASKED)
+        if count < 0 or peek(g, f.TRAP) != 0:
+            poke(g, f.TRAP, 0)
+            return f.ALL
+        state += size
+    return cases & f.ALL
