@@ -19,7 +19,7 @@ from .expectations import surprises
 from .named_code import replay_command
 from .progress import not_reduced, size
 from .registry import Model
-from .results import CheckReport
+from .results import CheckReport, left_out_by_refinements
 from .settings import Settings, chosen
 
 _STYLE = {
@@ -38,6 +38,8 @@ def present(report: CheckReport, file: IO[str]) -> None:
     result = report.result
     console.print(title(report.model, report.settings, report.parameters))
     console.print(_verdict(report))
+    for note in left_out_by_refinements(report.model, result):
+        console.print(Text(note, style="yellow"))
     console.print(Text(figures(result)))
     for note in result.unreduced:
         console.print(Text(not_reduced(note), style="yellow"))

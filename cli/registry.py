@@ -31,6 +31,7 @@ from ..language.ir.nodes import PropertyKind
 from ..language.settable import with_parameters
 from ..language.shape import flaws_of, parameter_attributes
 from ..language.spec import Spec
+from ..language.temporal import refined_claims
 from ..traces.adapter import Adapter, Control
 from ..traces.log_map import LogMap
 from ..traces.raised import told
@@ -120,7 +121,7 @@ class Model:
                 info = _property(name, function)
                 if info is not None:
                     found[name] = info
-        for name, function in self.outside.items():
+        for name, function in {**self.outside, **refined_claims(self.spec)}.items():
             info = _property(name, function)
             if info is None:
                 raise ManifestError(f"{name}: {function!r} is not decorated as a property")
@@ -131,7 +132,8 @@ class Model:
         """The function that defines a property."""
         if name in self.outside:
             return self.outside[name]
-        found: Callable[..., Any] = getattr(self.spec, name)
+        mapped = refined_claims(self.spec).get(name)
+        found: Callable[..., Any] = inspect.unwrap(mapped) if mapped else getattr(self.spec, name)
         return found
 
     @property

@@ -12,6 +12,7 @@ from pathlib import Path
 from ..checkers.result import CheckResult, Verdict, Violation
 from ..language.instance import Instance
 from ..language.progress import assumptions
+from ..language.temporal import left_out_of
 from ..language.version import VERSION
 from ..traces.trace import Setting, Trace
 from .engines import EXPLORE, Limits
@@ -176,11 +177,18 @@ def command_line(
     return shlex.join(words)
 
 
+def left_out_by_refinements(model: Model, result: CheckResult) -> list[str]:
+    """For each refinement that was checked, what it does not cover of its abstract spec."""
+    kinds = {name: one.kind for name, one in model.properties.items()}
+    checked = (name for name in result.properties if kinds.get(name) == "refinement")
+    return [told for name in checked if (told := left_out_of(model.spec, name))]
+
+
 def not_checked_by(
     model: Model, settings: Settings, parameters: Mapping[str, Setting], result: CheckResult
 ) -> tuple[str, ...]:
     """List everything the check does not cover, according to the engine and the settings."""
-    notes = list(result.not_checked)
+    notes = [*result.not_checked, *left_out_by_refinements(model, result)]
     bound = {n: value for n, value in parameters.items() if n not in result.any_value}
     if bound:
         given = ", ".join(assignments(bound))

@@ -11,6 +11,7 @@ from typing import Any
 
 from ..language.failures import UsageError
 from ..language.ir.traps import ASSERTIONS
+from ..language.temporal import refined_claims
 from ..traces.trace import Setting
 from ..traces.trace import stored as stored  # has always been found here, too
 from .bounds import Bounds, bounds_of
@@ -122,13 +123,20 @@ def settle(
     return Settings(
         parameters=_lent(model, entry or first, bounds) | dict(given.parameters),
         flaws=chosen,
-        properties=None if names is None else tuple(n for n in names if n not in implied),
+        properties=None if names is None else _with_claims(model, names, implied),
         deadlock=DEADLOCK in (names or ()),
         symmetry=_symmetry(given, entry, bounds),
         entry=entry,
         given=given,
         bounds=bounds,
     )
+
+
+def _with_claims(model: Model, names: Iterable[str], implied: set[str]) -> tuple[str, ...]:
+    """The names that are not implied, and the claims that their refinements take over."""
+    named = [name for name in names if name not in implied]
+    claims = (name for name in refined_claims(model.spec) if name.partition(".")[0] in named)
+    return _once([*named, *claims])
 
 
 def _lent(model: Model, entry: InstanceEntry | None, bounds: Bounds | None) -> dict[str, Setting]:

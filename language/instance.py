@@ -37,6 +37,7 @@ from .shape import Shape, flaws_of, shape_of
 from .spec import Spec, sizes
 from .stack import on_large_stack
 from .survey import ENDED, LONGEST, new_strings, rearranged
+from .temporal import refined_claims
 from .values import Universe
 
 
@@ -217,7 +218,7 @@ def _translated(request: _Request, rooms: Rooms) -> Instance:
     reference = Reference(
         shape,
         {a.name: tuple((p.name, p.type) for p in a.parameters) for a in ir.actions},
-        {name: function for name, (function, _) in found.items()},
+        {name: function for name, (function, _) in found.items()} | refined_claims(spec),
         {m.name: m.function for m in shape.methods if m.mark.role == "refinement"},
         Evaluator(ir, shape.universe).bindings,
     )

@@ -1,13 +1,14 @@
-"""Declarations of fairness, and of claims about whole runs."""
+"""Declarations of fairness, and of claims about whole runs, also through refinements."""
 
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Iterable
+import functools
+from collections.abc import Callable, Iterable, Iterator
 from types import FunctionType
 from typing import Any, TypedDict, Unpack, overload
 
-from .declarations import Condition, F, Mark, marker
+from .declarations import Condition, F, Mark, condition_of, mark_of, marker
 from .failures import UsageError
 from .kinds import PropertyKind
 
@@ -53,8 +54,12 @@ def strong_fairness(*steps: Steps, per: str | Iterable[str] = (), each: bool = F
 
 def fairness_of(spec: type) -> dict[str, tuple[FairnessDeclaration, type]]:
     """The fairness of a spec class by name, each with the class that declares it."""
-    last = {n: (v, owner) for owner in reversed(spec.__mro__) for n, v in vars(owner).items()}
-    return {name: one for name, one in last.items() if isinstance(one[0], FairnessDeclaration)}
+    last = _members(spec).items()
+    return {name: one for name, one in last if isinstance(one[0], FairnessDeclaration)}
+
+
+def _members(spec: type) -> dict[str, tuple[Any, type]]:
+    return {n: (v, owner) for owner in reversed(spec.__mro__) for n, v in vars(owner).items()}
 
 
 def _several(given: Any) -> tuple[Any, ...]:
@@ -133,3 +138,84 @@ def leads_to(*unnamed: Any, when: Condition = "", **runs: Unpack[Runs]) -> Calla
     if unnamed or not when:
         raise UsageError('write @leads_to(when="waiting"), with the method that starts the wait')
     return _claim(PropertyKind.LEADS_TO, runs, when)
+
+
+# Refinements
+
+
+def progress_of(spec: type) -> dict[str, tuple[Callable[..., Any], type]]:
+    """The claims of progress that a spec class declares, each with the class that does."""
+    return {
+        name: (function, owner)
+        for name, (function, owner) in _members(spec).items()
+        if isinstance(kind := _kind(function), PropertyKind) and kind.of_runs
+    }
+
+
+def refined_claims(spec: type) -> dict[str, Callable[..., Any]]:
+    """The claims of progress that a spec takes over from those it refines, as `refinement.claim`.
+
+    Each is a marked function of the spec, and assumes all its fairness. A spec without fairness
+    speaks of safety only, and takes over none.
+    """
+    return {
+        f"{name}.{claim}": _mapped_claim(mapping, abstract, function)
+        for name, mapping, abstract in (_refinements(spec) if fairness_of(spec) else ())
+        for claim, function in _offered(abstract).items()
+    }
+
+
+def left_out_of(spec: type, refinement: str) -> str:
+    """Name what a refinement does not check of its abstract spec's runs; empty if nothing."""
+    abstract = next((one for name, _, one in _refinements(spec) if name == refinement), object)
+    members, claims = _members(abstract).items(), () if fairness_of(spec) else _offered(abstract)
+    kinds = {
+        f"progress: {spec.__name__} declares no fairness": claims,
+        "always possible": [n for n, (f, _) in members if _kind(f) is PropertyKind.ALWAYS_POSSIBLE],
+        "fairness": fairness_of(abstract),
+    }
+    told = "; ".join(f"{', '.join(names)} ({kind})" for kind, names in kinds.items() if names)
+    return told and f"{refinement} leaves out of {abstract.__name__}: {told}"
+
+
+def _kind(function: object) -> object:
+    mark = mark_of(function)
+    return mark and mark.kind
+
+
+def _refinements(spec: type) -> Iterator[tuple[str, Callable[..., Any], type]]:
+    for name, (function, _) in _members(spec).items():
+        if (mark := mark_of(function)) and mark.role == "refinement":
+            yield name, function, mark.abstract
+
+
+def _offered(abstract: type) -> dict[str, Callable[..., Any]]:
+    own = {name: function for name, (function, _) in progress_of(abstract).items()}
+    return own | refined_claims(abstract)
+
+
+def _mapped_claim(
+    mapping: Callable[..., Any], abstract: type, claim: Callable[..., Any]
+) -> Callable[..., Any]:
+    def condition(given: Condition | None) -> Condition | None:
+        found = None if given is None else condition_of(abstract, given)
+        return given if found is None else _mapped(mapping, found[0])
+
+    mark = mark_of(claim)
+    assert mark is not None
+    when, once = condition(mark.when), condition(mark.once)
+    own = dataclasses.replace(mark, when=when, once=once, assuming=None, ranking=())
+    return marker(own)(_mapped(mapping, claim))
+
+
+def _mapped(mapping: Callable[..., Any], function: Any) -> Callable[..., Any]:
+    """A method of an abstract spec as a function of the refining one.
+
+    It has the method's own parameters and globals, by which engines read names and annotations.
+    """
+    code = function.__code__
+    first, *rest = code.co_varnames[: code.co_argcount] or ["spec"]
+    others = "".join(f", {name}" for name in rest)
+    source = f"lambda _call_, _map_: lambda {first}{others}: _call_(_map_({first}){others})"
+    made = eval(source, function.__globals__)(function, mapping)
+    return functools.update_wrapper(made, function, updated=())

@@ -181,12 +181,27 @@ class Loop:
                 if duty not in met:
                     yield at, label, next((other for other in due if duty not in due[other]), None)
 
+    @property
+    def _moves(self) -> list[int]:
+        """The places whose step changes the state."""
+        return [at for at in self.places if self._taken[at]]
+
+    def _stand_ins(self, fairness: Fairness, shown: Duties) -> Iterator[str]:
+        """Describe the steps that meet a condition only under another label than their own."""
+        for at in self._moves:
+            for duty, label in duties_of(fairness, self._taken[at]).items():
+                if duty not in shown:
+                    own = f"step {at + 1}, {step_text(self.trace.labels[at])},"
+                    yield f"{own} has the same effect as {step_text(label)}, and so counts for it"
+
     def excuses(self) -> Iterator[str]:
         """Explain for each assumption how a run without an objection meets it."""
         where = "in the last state" if self.trace.stops else "in the loop"
         for fairness in self.fairness:
-            taken = dict.fromkeys(one.action for one in self.met(fairness).values())
+            shown = duties_of(fairness, (self.trace.labels[at] for at in self._moves))
+            taken = dict.fromkeys(one.action for one in shown.values())
             told = [f"the loop takes {', '.join(taken)}"] if taken else []
+            told += list(self._stand_ins(fairness, shown))[:1]
             if passed := next(self._passed_over(fairness), None):
                 _, label, pause = passed
                 told.append(
@@ -201,6 +216,7 @@ class Loop:
             actions = ", ".join(dict.fromkeys(one.action for one in free))
             yield f"enabled, but not assumed to happen: {actions}"
         if self.claim.faults_stop:
-            yield "faults have stopped"
+            faults = (one for labels in self._taken.values() for one in labels if one.kind.is_fault)
+            yield "faults have stopped" + (": the loop needs none" if any(faults) else "")
         if self.claim.once is not None:
             yield f"{self.claim.once_name} holds {where}"

@@ -37,6 +37,7 @@ from ..parts import members_of
 from ..records import SPECIAL
 from ..shape import Shape, shape_of
 from ..spec import Spec
+from ..temporal import fairness_of, progress_of
 from . import (
     class_uses,
     construct,
@@ -58,7 +59,7 @@ from .inlining import value_of, without_docstring
 from .methods import check_methods
 from .parameters import drawing_keys, literal_guards, parameter_type, require_few_values
 from .properties import Stated
-from .refinement import refinement_mapping
+from .refinement import refinement_mapping, with_abstract_claims
 from .scopes import assigned_in, assigned_names
 from .source import Sources
 from .statements import block, rebindable
@@ -404,7 +405,7 @@ def build_ir(
     )
     builder.needs.learn(sink)
     builder.ledger.judge(sink)
-    return made
+    return with_abstract_claims(made)
 
 
 def _never(action: Action) -> bool:
@@ -437,7 +438,10 @@ def _refinement(builder: Builder, method: Method) -> Refinement | None:
             abstract_shape = shape_of(abstract_class, arguments, builder.shape.resolver.rooms)
         except (DeclarationError, DeclarationErrors, ValueError) as error:
             body.fail(Code.DECLARATION, f"{abstract_class.__name__}: {error}", body.node)
-        abstract = build_ir(abstract_shape, {}, builder.sources, sink)
+        claims = progress_of(abstract_class) if fairness_of(builder.shape.spec) else {}
+        abstract = build_ir(abstract_shape, claims, builder.sources, sink)
+        for name, enumeration in abstract_shape.resolver.enums.items() if claims else ():
+            builder.shape.resolver.enums.setdefault(name, enumeration)  # for their parameters
         values = mapping(abstract_shape)
         return Refinement(method.name, abstract, values, body.span(body.node))
 

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 from ..diagnostics import Code
-from ..ir.nodes import Do, Expr, Stmt
+from ..ir.nodes import Bind, Binder, Do, Expr, Local, Property, Refinement, SpecIR, Stmt, Var
+from ..ir.walk import locals_bound, rewritten, state_read
 from ..shape import Shape
 from .context import Body, Constant, SpecObject
 from .expressions import coerce, expression_stored, meaning
@@ -88,3 +90,45 @@ def _values(body: Body, call: ast.Call, given: dict[str, ast.expr], leading: lis
         return tuple(values)
 
     return mapping
+
+
+def with_abstract_claims(spec: SpecIR) -> SpecIR:
+    """Move the claims of the abstract specs into a spec, as `temporal.refined_claims` has them."""
+    fairness = tuple(one.name for one in spec.fairness)
+    claims = [
+        replace(_mapped(claim, one), fairness=fairness)
+        for one in (spec.refinements if fairness else ())
+        for claim in one.abstract.properties
+    ]
+    bare = (replace(one, abstract=replace(one.abstract, properties=())) for one in spec.refinements)
+    return replace(spec, properties=(*spec.properties, *claims), refinements=tuple(bare))
+
+
+def _mapped(claim: Property, refinement: Refinement) -> Property:
+    """A claim about the state that a refinement maps to."""
+    taken = {*locals_bound(claim), *(one.name for one in claim.parameters)}
+    prefix = "mapped_"
+    while any(name.startswith(prefix) for name in taken):
+        prefix += "_"
+
+    def bind(at: int, name: str, value: Expr) -> Bind:
+        own = rewritten(
+            value, Local | Bind | Binder, lambda one: replace(one, name=f"{prefix}{at}_{one.name}")
+        )
+        return Bind(prefix + name, value.type, own)
+
+    def through(expr: Expr) -> Expr:
+        pairs = enumerate(zip(refinement.abstract.variables, refinement.mapping, strict=True))
+        read = state_read(expr)
+        values = tuple(bind(at, one.name, value) for at, (one, value) in pairs if one.name in read)
+        result = rewritten(expr, Var, lambda one: Local(one.type, prefix + one.name))
+        return Do(expr.type, values, result, expr.span) if values else expr
+
+    return replace(
+        claim,
+        name=f"{refinement.name}.{claim.name}",
+        predicate=through(claim.predicate),
+        when=claim.when and through(claim.when),
+        once=claim.once and through(claim.once),
+        ranking=(),
+    )
