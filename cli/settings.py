@@ -285,9 +285,9 @@ def _setting(parameter: Parameter, text: str) -> Setting:
         return _member(parameter, text)
     if re.fullmatch(r"[+-]?[0-9]{1,18}", text):  # int() would also take 1_000 and other digits
         return int(text)
-    if re.fullmatch(r"[+-]?[0-9]+", text):
-        raise UsageError(f"{parameter.name}={brief(text)}: too large; give at most 18 digits")
     what = "a size (a node set is given by its size)" if parameter.kind == "nodes" else "an int"
+    if re.fullmatch(r"[+-]?[0-9]+", text):
+        what += " of at most 18 digits, so this one is too large"
     raise UsageError(f"{parameter.name}={brief(text)}: {parameter.name} is {what}")
 
 
