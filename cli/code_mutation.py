@@ -11,7 +11,7 @@ from pathlib import Path
 from types import ModuleType
 
 from ..checkers.mutation.course import Part, Recorded, Stretch
-from ..checkers.mutation.trials import MutationTarget, implementation_modules
+from ..checkers.mutation.trials import MutationTarget, implementation_modules, spec_modules
 from ..language.failures import UsageError
 from .corpus import CORPUS
 from .flaw_table import corpus_file
@@ -48,7 +48,9 @@ def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarge
         modules |= dict.fromkeys(_modules(other.adapter_module(called)))
         course += _parts(other, called)
     course.sort(key=lambda part: isinstance(part, Stretch))
-    return MutationTarget(tuple(modules), tuple(course), tuple(tests))
+    kept = frozenset(spec_modules(model.spec) - {model.adapter_module(name).__name__})
+    mutated = tuple(one for one in modules if one not in kept)
+    return MutationTarget(mutated, tuple(course), tuple(tests), kept)
 
 
 def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:

@@ -15,7 +15,8 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, is_dataclass
+from enum import Enum
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -38,12 +39,14 @@ PATIENCE = 10.0
 class MutationTarget:
     """The modules to mutate and the checks they must pass.
 
-    `tests` are pytest paths, run on mutants that survive the course.
+    `tests` are pytest paths, run on mutants that survive the course. `kept` are modules that are
+    never imported again; see `spec_modules`.
     """
 
     modules: tuple[str, ...]
     course: tuple[Part, ...]
     tests: tuple[str, ...] = ()
+    kept: frozenset[str] = frozenset()
 
 
 _OURS = "quorate."
@@ -65,6 +68,24 @@ def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
         found[name] = None
         todo += _imported(name)
     return tuple(sorted(found))
+
+
+def spec_modules(spec: type) -> set[str]:
+    """The modules of a spec, and those it imports that define enumerations or records.
+
+    The prepared runs hold values of their classes, which equal no value of a second import.
+    """
+    own = {base.__module__ for base in spec.__mro__ if _is_code(base.__module__)}
+    imported = {name for one in own for name in implementation_modules(sys.modules[one])}
+    return own | set(filter(_defines_values, imported))
+
+
+def _defines_values(name: str) -> bool:
+    classes = (one for one in vars(sys.modules[name]).values() if isinstance(one, type))
+    return any(
+        one.__module__ == name and (issubclass(one, Enum | tuple) or is_dataclass(one))
+        for one in classes
+    )
 
 
 def _has_flaws(name: str) -> bool:
@@ -144,7 +165,7 @@ def trials(
         part.prepare()
     say("the unmutated code")
     reached = _reached(code)
-    stale = with_importers(code.modules)
+    stale = with_importers(code.modules) - code.kept
     started = time.perf_counter()
     passed = _tried(stale, code.course, None, math.inf)
     if passed:
@@ -229,6 +250,10 @@ def _trial(stale: set[str], parts: Sequence[Part], wrong: tuple[str, CodeType] |
     if wrong is not None:
         sys.meta_path.insert(0, Mistaken(*wrong))
     try:
+        for module, loaded in list(sys.modules.items()):
+            package, _, last = module.rpartition(".")
+            if package in stale and not module.startswith(_OURS):  # importing it would not bind it
+                setattr(importlib.import_module(package), last, loaded)
         # Flaws register on import, and the package that imported them may not be stale.
         for module in sorted(filter(_has_flaws, stale)):
             importlib.import_module(module)

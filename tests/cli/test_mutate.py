@@ -20,6 +20,7 @@ from quorate.cli.mutate import mutate
 from quorate.cli.status import Status
 from quorate.cli.survivors import score
 from quorate.language.failures import UsageError
+from quorate.tests.cli.conftest import Quorate
 
 PLACE = MutationSite(
     "spec.py", 7, "Ballot.count", "not self.passed", "require(not self.passed and True)"
@@ -116,6 +117,52 @@ def test_code_is_mutated_without_the_libraries_of_other_models(
     known = {name: registry.manifest_of(name) for name in ("lock-service", "pysyncobj")}
     monkeypatch.setattr(code_mutation, "manifests", lambda: known)
     assert list(code_mutation.together(model, "lock-service")) == [(model, "lock-service")]
+
+
+DOOR = {
+    "house/__init__.py": "",
+    "house/kinds.py": "import enum\nLeaf = enum.Enum('Leaf', 'SHUT OPEN')\n",
+    "house/spec.py": """
+from quorate.language import Spec, action
+from house.kinds import Leaf
+
+class Door(Spec):
+    leaf: Leaf = Leaf.SHUT
+
+    @action
+    def push(self) -> None:
+        self.leaf = Leaf.OPEN
+""",
+    "hinge.py": """
+import house.kinds
+from quorate.traces.direct import Direct
+
+class Hinge:
+    leaf = house.kinds.Leaf.SHUT
+
+    def push(self):
+        self.leaf = house.kinds.Leaf.OPEN
+
+adapter = Direct(Hinge)
+""",
+    "manifest.toml": """
+model = { name = "door", spec = "house.spec:Door", title = "A door" }
+instances = [{ name = "one", parameters = {} }]
+implementations = [{ name = "hinge", adapter = "hinge:adapter" }]
+""",
+}
+
+
+def test_code_may_share_an_enumeration_with_its_spec(
+    quorate: Quorate, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    Path("house").mkdir()
+    for name, text in DOOR.items():
+        Path(name).write_text(text)
+    monkeypatch.setattr(code_mutation, "manifests", dict)  # importing all adapters is slow
+    ran = quorate("mutate", "door", "--against", "hinge", "--workers", 1)
+    assert (ran.status, ran.err) == (0, "")
+    assert "1 of 1 mistake" in ran.out
 
 
 def test_the_table_adds_up_and_says_what_is_not_in_it() -> None:
