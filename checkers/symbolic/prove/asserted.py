@@ -39,6 +39,11 @@ def returns(node: Any, *, sufficient: bool) -> Expr:
     return _Condition(_defined, sufficient).of(node)
 
 
+def may_fail(node: Any) -> bool:
+    """True if a piece of IR has an assertion, or an operation that may raise."""
+    return any(own(part) is not _TRUE for part in parts_of(node) for own in (_asserted, _defined))
+
+
 def _asserted(node: Any) -> Expr:
     is_assertion = isinstance(node, Apply) and (node.op, node.name) == (Op.CHECK, "assert")
     return node.args[0] if is_assertion else _TRUE
@@ -57,11 +62,9 @@ def _defined(node: Any) -> Expr:
             return Apply(BOOL, Op.IS, (value,), name)
         case Apply(op=Op.FLOORDIV | Op.MOD, args=(_, Const(_, int(divisor)))) if divisor:
             return _TRUE
-        case (
-            Apply(op=Op.FLOORDIV | Op.MOD | Op.AT)
-            | Comprehension(fold=Fold.MIN | Fold.MAX, default=None)
-            | Index()
-        ):
+        case Comprehension(fold=Fold.MIN | Fold.MAX, default=None):
+            return Comprehension(BOOL, Fold.ANY, node.binders, _TRUE)
+        case Apply(op=Op.FLOORDIV | Op.MOD | Op.AT) | Index():
             return _UNKNOWN
     return _TRUE
 
@@ -98,7 +101,7 @@ class _Condition:
             case For(binder, body):
                 # The `Do` makes sure that no round depends on another.
                 rounds = self._for_all([binder], self._block(body, _TRUE))
-                return Do(BOOL, (node,), rounds, node.span)
+                return _every([Do(BOOL, (node,), _TRUE, node.span), rounds])
             case Comprehension(_, _, binders, value, default):
                 return _every([own, self.of(default), self._for_all(list(binders), self.of(value))])
             case Binder():

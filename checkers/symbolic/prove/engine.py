@@ -291,6 +291,8 @@ class _Proof:
 
     def _show_states(self) -> None:
         """Find a state for each failed property that has no counterexample in an instance."""
+        if self.evidence.violations:
+            return
         failed = {
             one.claim: f"{one.claim.action or 'the start'} does not keep {one.claim.item.text}"
             for one in self._open()
@@ -299,10 +301,13 @@ class _Proof:
         shown = {one.property for some in self._findings() for one in some}
         for claim, what in (failed | self.ranked.failed()).items():
             name = claim.item.item.name
-            if name not in shown | self.states.keys() and not self.evidence.violations:
+            if name not in shown | self.states.keys():
                 self._say("looking for a state")
                 found = counterexample(self.claims, claim, what, self.clock, self.asked.queries)
                 self.states |= {name: found} if found else {}
+        for one in self._open():  # Without a state, the encoding may be to blame.
+            if one.claim.item.item.name not in shown | self.states.keys():
+                self.answers[one] = Answer.UNKNOWN
 
     def _raising(self) -> list[str]:
         """The invariants and actions of which it is not proved that they raise nothing."""

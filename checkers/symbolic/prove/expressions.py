@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, TypeGuard
 
 import z3
 
@@ -26,6 +26,7 @@ from ....language.ir.nodes import (
 )
 from ....language.ir.room import is_wide
 from ....language.ir.types import (
+    BOOL,
     BoolType,
     EnumType,
     IntType,
@@ -33,17 +34,19 @@ from ....language.ir.types import (
     NodeType,
     OptionType,
     RecordType,
+    SeqType,
     SetType,
     UnionType,
 )
-from ....language.ir.walk import locals_bound, statements_of
 from .. import bits
 from ..bits import Bit
 from ..interrupts import hear
 from . import integers
 from .lifting import LIMIT, Ordered, Unsteady
 from .logic import exists, forall
+from .loops import Effect, effects
 from .meanings import Meanings
+from .unknowns import MOST
 from .values import (
     Case,
     Count,
@@ -51,6 +54,7 @@ from .values import (
     HowMany,
     Individual,
     Integer,
+    Listed,
     Loose,
     MapOf,
     Meaning,
@@ -62,6 +66,7 @@ from .values import (
     Tuple,
     Variants,
     as_bit,
+    as_set,
     as_tuple,
 )
 
@@ -122,7 +127,7 @@ class Expressions:
             case Comprehension():
                 return self._comprehension(expr, frame)
             case Do(_, body, result):
-                return self.value(result, self._run(body, frame))
+                return self.value(result, self.run(body, frame))
 
     def _literal(self, kind: Any, value: Any) -> Meaning:
         match kind:
@@ -143,7 +148,7 @@ class Expressions:
                 return Number(int(value))
         raise Outside("a literal of this type")
 
-    def _run(self, body: tuple[Stmt, ...], frame: Frame) -> Frame:
+    def run(self, body: tuple[Stmt, ...], frame: Frame) -> Frame:
         """The frame after the statements of a `Do`, which change only locals."""
         for stmt in body:
             match stmt:
@@ -151,18 +156,58 @@ class Expressions:
                     frame = frame.binding(name, self.value(value, frame))
                 case If(condition, then, orelse):
                     frame = self._branch(self.bit(condition, frame), then, orelse, frame)
-                case For() if is_idle(stmt, frame):
-                    pass
+                case For():
+                    frame = self._loop(stmt, frame)
                 case _:
-                    raise Outside("a loop that computes step by step", stmt.span)
+                    raise AssertionError(f"not a pure statement: {stmt!r}")
         return frame
+
+    def _loop(self, given: For, frame: Frame) -> Frame:
+        """The frame after a loop whose rounds are independent."""
+        loop, changed = effects(given, frame.locals)
+        after = {name: self._looped(loop, frame, name, one) for name, one in changed.items()}
+        return replace(frame, locals={**frame.locals, **after})
+
+    def _looped(self, loop: For, frame: Frame, name: str, effect: Effect) -> Meaning:
+        """A local after a loop, from what single rounds make of its value before."""
+        binder, grows = loop.binder, effect is Effect.GROWS
+        source = self._source(binder, frame)
+
+        def joined(old: Meaning, part: Callable[[Meaning], Any]) -> Meaning:
+            """The new value of the part `old` of the local."""
+
+            def changes(inner: Frame) -> Bit:
+                return bits.same(part(self.run(loop.body, inner).locals[name]), grows)
+
+            def at_key(key: Meaning) -> Meaning:
+                assert isinstance(old, MapOf)
+                runs = bits.both(source.contains(key), self._condition(binder, frame, key))
+                new = part(self.run(loop.body, frame.binding(binder.name, key)).locals[name])
+                return self.meanings.chosen(runs, new.get(key), old.get(key))
+
+            match old:
+                case Tuple((held,)):
+                    return Tuple((joined(held, lambda whole: part(whole).fields[0]),))
+                case MapOf() if effect is Effect.BY_KEY:
+                    return replace(old, get=at_key)
+                case MapOf(get=get):
+                    return replace(old, get=lambda k: joined(get(k), lambda v: part(v).get(k)))
+                case Listed(members):
+                    return Listed(as_set(joined(members, lambda whole: part(whole).members)))
+                case SetOf(element, has):
+                    return SetOf(
+                        element, lambda x: as_bit(joined(has(x), lambda v: part(v).contains(x)))
+                    )
+            return bits.chosen(self._some((binder,), frame, changes), grows, as_bit(old))
+
+        return joined(frame.locals[name], lambda whole: whole)
 
     def _branch(
         self, condition: Bit, then: tuple[Stmt, ...], orelse: tuple[Stmt, ...], frame: Frame
     ) -> Frame:
         if isinstance(condition, bool):
-            return self._run(then if condition else orelse, frame)
-        one, other = (self._run(arm, frame).locals for arm in (then, orelse))
+            return self.run(then if condition else orelse, frame)
+        one, other = (self.run(arm, frame).locals for arm in (then, orelse))
         return replace(frame, locals=self.merged(condition, one, other))
 
     def merged(
@@ -193,6 +238,9 @@ class Expressions:
             case Op.DOMAIN:
                 kind = element_of(expr.type)
                 return SetOf(kind, lambda x: self.meanings.fits(x, kind, exactly=True), whole=True)
+            case Op.LT | Op.LE if any(map(_is_extreme, expr.args)):
+                first, second = expr.args if expr.op is Op.LT else reversed(expr.args)
+                return bits.same(self._below(first, frame, second, frame), expr.op is Op.LT)
         args = [self.value(arg, frame) for arg in expr.args]
         if expr.op in integers.OPERATORS and any(isinstance(arg, Integer) for arg in args):
             return integers.computed(expr.op, args)
@@ -224,6 +272,29 @@ class Expressions:
         else:
             less = self.meanings.less(first, second)
         return less if expr.op is Op.LT else bits.negation(less)
+
+    def _below(self, first: Expr, one: Frame, second: Expr, other: Frame) -> Bit:
+        """The formula for `<` of ints, of which a minimum or maximum is compared by its items."""
+        if _is_extreme(first):
+            every = first.fold is Fold.MAX
+            return self._items(first, one, lambda x, at: self._below(x, at, second, other), every)
+        if _is_extreme(second):
+            every = second.fold is Fold.MIN
+            return self._items(second, other, lambda x, at: self._below(first, one, x, at), every)
+        return self.meanings.less(self.value(first, one), self.value(second, other))
+
+    def _items(
+        self, expr: Comprehension, frame: Frame, test: Callable[[Expr, Frame], Bit], every: bool
+    ) -> Bit:
+        """That `every` item of a fold passes a test, or else some; without any, its default."""
+        decided = self._some(
+            expr.binders, frame, lambda inner: bits.same(test(expr.body, inner), not every)
+        )
+        found = bits.same(decided, not every)
+        if expr.default is None:
+            return found
+        there = self._some(expr.binders, frame, lambda _: True)
+        return bits.chosen(there, found, test(expr.default, frame))
 
     def _earlier(self, kind: EnumType, first: Meaning, second: Meaning) -> Bit:
         """The formula that one member is defined before another."""
@@ -311,14 +382,34 @@ class Expressions:
             case SetType(inner), SetType(wanted) if inner == wanted:
                 return value
             case SetType(IntType()), SetType(wanted) if is_wide(wanted):
-                assert isinstance(value, SetOf)
-                return SetOf(wanted, value.contains)
+                return replace(as_set(value), element=wanted, whole=False)
+            case SeqType(inner), SeqType(wanted):
+                return Listed(self._image(as_set(value), inner, wanted))
             case MapType(_, inner), MapType(key, wanted):
                 assert isinstance(value, MapOf)
                 return MapOf(key, wanted, lambda k: self._coerced(value.get(k), inner, wanted))
         if isinstance(value, Point | Loose | Number | Integer | End | HowMany | Count):
             return value  # its bounds are looked at where it is stored
         raise Outside("a change of type")
+
+    def _image(self, members: SetOf, source: Any, target: Any) -> SetOf:
+        """The elements of a set as values of another type."""
+        if source == target:
+            return members
+
+        def coerced(item: Meaning) -> Meaning:
+            return self.fitted(self._coerced(item, source, target), target)
+
+        if members.items is not None:
+            return self._written(target, map(coerced, members.items))
+        equal = self.meanings.equal
+        return SetOf(target, lambda x: self._any(members, "", lambda one: equal(x, coerced(one))))
+
+    def _written(self, element: Any, given: Iterable[Meaning]) -> SetOf:
+        """The set of some values."""
+        items = tuple(self.fitted(one, element) for one in given)
+        equal = self.meanings.equal
+        return SetOf(element, lambda x: bits.some(equal(x, one) for one in items), items=items)
 
     def record(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """RECORD: numbers become points of the fields' types."""
@@ -362,15 +453,21 @@ class Expressions:
 
     def on_set(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """The operators of sets."""
+        kind: Any = expr.type
         first = args[0] if args else None
-        if expr.op is Op.SET:
-            element = element_of(expr.type)
-            items = [self.fitted(arg, element) for arg in args]
-            return SetOf(
-                element, lambda x: bits.some(self.meanings.equal(x, item) for item in items)
-            )
-        if expr.op is Op.RANGE:
-            return self._range(expr, args)
+        match expr.op, first:
+            case Op.SET, _:
+                return self._written(kind.element, args)
+            case Op.SEQ, _:
+                return Listed(self._written(kind.element, args))
+            case Op.RANGE, _:
+                return self._range(expr, args)
+            case Op.CONCAT, Listed(members):
+                return Listed(united(members, as_set(args[1])))
+            case Op.CONTAINS, Listed(members):
+                return members.contains(args[1])
+            case Op.SIZE, Listed(members):
+                return _zero_unless(bits.negation(self.meanings.is_empty(members)))
         if not isinstance(first, SetOf):
             raise Outside(f"the operator {expr.op.value} of something other than a set")
         match expr.op:
@@ -406,6 +503,9 @@ class Expressions:
     def _range(self, expr: Apply, args: list[Meaning]) -> Meaning:
         first, last = args
         element = element_of(expr.type)
+        match first, last, element:
+            case Number(start), Number(stop), IntType() if stop - start <= MOST:
+                return self._written(element, map(Number, range(start, stop)))
         if not isinstance(element, Ordered) or any(isinstance(end, Loose) for end in args):
             raise Outside("a range of numbers that are not ordered values of a parameter")
         extent = self.meanings.extents[element.parameter]
@@ -460,7 +560,25 @@ class Expressions:
                     )
 
                 return MapOf(kind.key, kind.value, get)
+            case Fold.SUM:
+                return _zero_unless(
+                    self._some(
+                        expr.binders,
+                        frame,
+                        lambda inner: self._is_positive(expr.body, inner),
+                    )
+                )
         raise Outside(f"{expr.fold.value}(...) over a set")
+
+    def _is_positive(self, expr: Expr, frame: Frame) -> Bit:
+        """That a term of a count is above 0. No other may cancel it out."""
+        match expr:
+            case Apply(op=Op.IF, args=(test, *arms)):
+                positive = (self._is_positive(arm, frame) for arm in arms)
+                return bits.chosen(self.bit(test, frame), *positive)
+            case Const(_, int(value)) if value >= 0:
+                return value > 0
+        raise Outside("sum(...) over a set")
 
     def _set(self, expr: Comprehension, frame: Frame) -> SetOf:
         element = element_of(expr.type)
@@ -484,10 +602,7 @@ class Expressions:
         return SetOf(element, contains)
 
     def _source(self, binder: Binder, frame: Frame) -> SetOf:
-        source = self.value(binder.source, frame)
-        if not isinstance(source, SetOf):
-            raise Outside("a collection that is not a set")
-        return source
+        return as_set(self.value(binder.source, frame))
 
     def _condition(self, binder: Binder, frame: Frame, element: Meaning) -> Bit:
         if binder.condition is None:
@@ -499,24 +614,36 @@ class Expressions:
         if not binders:
             return body(frame)
         first, rest = binders[0], binders[1:]
-        source = self._source(first, frame)
+
+        def holds(value: Meaning) -> Bit:
+            admitted = self._condition(first, frame, value)
+            if admitted is False:
+                return False
+            return bits.both(admitted, self._some(rest, frame.binding(first.name, value), body))
+
+        return self._any(self._source(first, frame), first.name, holds)
+
+    def _any(self, source: SetOf, name: str, test: Callable[[Meaning], Bit]) -> Bit:
+        """That some element of a set passes a test. `name` is its name in the spec."""
+        if source.items is not None:
+            return bits.some(map(test, source.items))
 
         def holds(case: Case) -> Bit:
             there = source.contains(case.value)
-            admitted = False if there is False else self._condition(first, frame, case.value)
-            if admitted is False:
-                return False
-            inner = self._some(rest, frame.binding(first.name, case.value), body)
-            return exists(case.variables, bits.every((case.fits, there, admitted, inner)))
+            passed = False if there is False else test(case.value)
+            return exists(case.variables, bits.every((case.fits, there, *bits.parts(passed))))
 
-        cases = self.meanings.cases(source.element, first.name, exactly=source.whole)
+        cases = self.meanings.cases(source.element, name, exactly=source.whole)
         return bits.some(holds(case) for case in cases)
 
 
-def is_idle(loop: For, frame: Frame) -> bool:
-    """True for a loop that sets only the locals of its rounds, as one with only assertions does."""
-    pure = all(isinstance(stmt, Bind | If | For) for stmt in statements_of(loop.body))
-    return pure and locals_bound(loop.body).isdisjoint(frame.locals)
+def _is_extreme(expr: Expr) -> TypeGuard[Comprehension]:
+    return isinstance(expr, Comprehension) and expr.fold in (Fold.MIN, Fold.MAX)
+
+
+def _zero_unless(positive: Bit) -> Count:
+    """A number of which the logic knows only if it is above 0."""
+    return Count(SetOf(BOOL, lambda _: positive))
 
 
 def checked(value: Meaning) -> tuple[Bit, Meaning]:
@@ -531,7 +658,10 @@ def checked(value: Meaning) -> tuple[Bit, Meaning]:
 
 def united(first: SetOf, second: SetOf) -> SetOf:
     """The elements of either."""
-    return SetOf(first.element, lambda x: bits.either(first.contains(x), second.contains(x)))
+    items = None if first.items is None or second.items is None else first.items + second.items
+    return SetOf(
+        first.element, lambda x: bits.either(first.contains(x), second.contains(x)), items=items
+    )
 
 
 def element_of(kind: Any) -> Any:
@@ -553,6 +683,8 @@ _OPERATORS: dict[Op, Callable[[Expressions, Apply, list[Meaning]], Meaning]] = {
     **dict.fromkeys(
         (
             Op.SET,
+            Op.SEQ,
+            Op.CONCAT,
             Op.RANGE,
             Op.CONTAINS,
             Op.SIZE,

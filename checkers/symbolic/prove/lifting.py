@@ -24,7 +24,7 @@ from ....language.diagnostics import SpecErrors
 from ....language.failures import UsageError
 from ....language.instance import Instance
 from ....language.ir.nodes import Apply, Const, Expr, Op, Span, SpecIR
-from ....language.ir.types import BagType, IntType, SetType, Sort
+from ....language.ir.types import BagType, IntType, SeqType, SetType, Sort
 from ....language.ir.walk import find, types_of
 from ....language.shape import computed_attributes, parameter_attributes
 
@@ -265,6 +265,10 @@ class _Lift:
                 self._require_alike(one, others, span)
                 inner = self._same(element, [other.element for other in others], span)
                 return dataclasses.replace(one, element=inner, capacity=None)
+            case SeqType(element):
+                self._require_alike(one, others, span)
+                inner = self._same(element, [other.element for other in others], span)
+                return dataclasses.replace(one, element=inner)
             case tuple():
                 for place, other in enumerate(others):
                     if not isinstance(other, tuple) or len(other) != len(one):
@@ -335,7 +339,7 @@ class _Lift:
 
 
 def _plain(expr: Any) -> Any:
-    """An expression without the checks that integers keep to their bounds.
+    """An expression without the checks that integers and sequences keep to their bounds.
 
     Whether there is one depends on the size: with a single value, the front end needs none.
     """
@@ -345,9 +349,9 @@ def _plain(expr: Any) -> Any:
 
 
 def _checks(expr: Expr) -> bool:
-    return (
-        isinstance(expr, Apply)
-        and expr.op is Op.COERCE
-        and isinstance(expr.type, IntType)
-        and isinstance(expr.args[0].type, IntType)
-    )
+    if not isinstance(expr, Apply) or expr.op is not Op.COERCE:
+        return False
+    match expr.args[0].type, expr.type:
+        case SeqType(element), SeqType(wanted):
+            return element == wanted
+    return isinstance(expr.type, IntType) and isinstance(expr.args[0].type, IntType)

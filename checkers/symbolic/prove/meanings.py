@@ -17,6 +17,7 @@ from .values import (
     HowMany,
     Individual,
     Integer,
+    Listed,
     Loose,
     MapOf,
     Meaning,
@@ -28,6 +29,7 @@ from .values import (
     Tuple,
     Variants,
     as_bit,
+    as_set,
 )
 
 
@@ -68,6 +70,10 @@ class Meanings(Unknowns):
                     element,
                     lambda item: bits.same(first.contains(item), second.contains(item)),
                 )
+            case Listed(one), Listed(other):
+                if () not in (one.items, other.items):
+                    raise Outside("the order of a sequence")
+                return bits.both(self.is_empty(one), self.is_empty(other))
             case MapOf(key), MapOf():
                 return self.for_all(key, lambda k: self.equal(first.get(k), second.get(k)))
         return bits.same(as_bit(first), as_bit(second))
@@ -205,6 +211,8 @@ class Meanings(Unknowns):
 
     def is_empty(self, of: SetOf) -> Bit:
         """The formula that a set is empty."""
+        if of.items is not None:
+            return not of.items
         return self.for_all(of.element, lambda item: bits.negation(of.contains(item)))
 
     # --- Merging ---
@@ -247,6 +255,8 @@ class Meanings(Unknowns):
                     element,
                     lambda x: bits.chosen(condition, then.contains(x), otherwise.contains(x)),
                 )
+            case Listed(one), Listed(other):
+                return Listed(as_set(self.chosen(condition, one, other)))
             case MapOf(key, value), MapOf():
                 return MapOf(
                     key,
@@ -257,6 +267,8 @@ class Meanings(Unknowns):
                 then == otherwise
             ):
                 return then
+            case Number(), Number():
+                return Integer(_chosen_term(condition, term_of(then), term_of(otherwise)))
         if isinstance(then, bool | z3.BoolRef) and isinstance(otherwise, bool | z3.BoolRef):
             return bits.chosen(condition, then, otherwise)
         raise Outside("a number that depends on the state")

@@ -7,6 +7,7 @@ left out is noted (`Body.left_out`), with its place.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -23,17 +24,19 @@ from ....language.ir.nodes import (
     Require,
     Span,
     Stmt,
+    Variable,
 )
 from ....language.ir.traps import has_assertions
-from ....language.ir.types import MapType, OptionType, SetType
+from ....language.ir.types import IntType, MapType, OptionType, SetType
 from ....language.ir.walk import conjuncts
 from .. import bits
 from ..bits import Bit
 from .asserted import passes, returns
-from .expressions import Expressions, Frame, checked, is_idle, united
+from .expressions import Expressions, Frame, checked, united
 from .lifting import Ordered
+from .loops import on_locals
 from .meanings import Meanings
-from .values import Loose, MapOf, Meaning, Number, Optional, Outside, SetOf
+from .values import Loose, MapOf, Meaning, Number, Optional, Outside, SetOf, as_set
 
 
 @dataclass(frozen=True)
@@ -63,7 +66,8 @@ class Body:
 class Statements:
     """Runs bodies. `name` makes the names of their unknowns unique."""
 
-    def __init__(self, meanings: Meanings, name: str) -> None:
+    def __init__(self, meanings: Meanings, name: str, variables: Iterable[Variable]) -> None:
+        self._types = {one.name: one.type for one in variables}
         self._meanings = meanings
         self._expressions = Expressions(meanings)
         self._name = name
@@ -125,6 +129,9 @@ class Statements:
         made.returns.append(bits.implies(path, necessary))
 
     def _statement(self, stmt: Stmt, made: Body) -> None:
+        if isinstance(stmt, For) and len(copying := on_locals(stmt, self._types)) > 1:
+            self._run(copying, made)
+            return
         self._assert(stmt, made)
         self._exceptions(stmt, made)
         match stmt:
@@ -139,8 +146,8 @@ class Statements:
                 made.frame = made.frame.binding(name, self._temporary(value, kind, made))
             case Assign() | Mutate():
                 self._store(stmt, made)
-            case For() if not is_idle(stmt, made.frame):
-                raise Outside("a loop that changes the state step by step", stmt.span)
+            case For():
+                made.frame = self._expressions.run((stmt,), made.frame)
 
     def _require(self, condition: Expr, made: Body) -> None:
         try:
@@ -220,13 +227,17 @@ class Statements:
 
     def _choose(self, stmt: Choose, made: Body) -> None:
         binder = stmt.binder
-        source = self._expressions.value(binder.source, made.frame)
-        if not isinstance(source, SetOf):
-            raise Outside("a choice out of something other than a set", stmt.span)
-        element = self._meanings.unknown(binder.type, self._fresh(binder.name))
-        path = bits.every(self._path)
-        made.enabled.append(bits.implies(path, self._meanings.fits(element, binder.type)))
-        made.enabled.append(bits.implies(path, source.contains(element)))
+        source = as_set(self._expressions.value(binder.source, made.frame))
+        if source.items and isinstance(binder.type, IntType):  # bounded ints have no unknowns
+            element = source.items[0]
+            for item in source.items[1:]:
+                is_it = bits.fresh_bit(self._fresh(binder.name))
+                element = self._meanings.chosen(is_it, item, element)
+        else:
+            element = self._meanings.unknown(binder.type, self._fresh(binder.name))
+            path = bits.every(self._path)
+            made.enabled.append(bits.implies(path, self._meanings.fits(element, binder.type)))
+            made.enabled.append(bits.implies(path, source.contains(element)))
         made.frame = made.frame.binding(binder.name, element)
         if binder.condition is not None:
             self._require(binder.condition, made)

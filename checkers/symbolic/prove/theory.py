@@ -69,7 +69,7 @@ class Theory:
 
     def start(self) -> Move:
         """The initial states; raises `Outside`."""
-        statements = Statements(self.meanings, "the start")
+        statements = Statements(self.meanings, "the start", self.lifted.ir.variables)
         made = Body(Frame({}))
         for v in self.lifted.ir.variables:
             made.frame = made.frame.storing(v.name, statements.initial(v.initial, v.type, made))
@@ -87,7 +87,8 @@ class Theory:
         parameters = {name: value for name, (value, _) in made.items()}
         fits = [fits for _, fits in made.values()]
         frame = Frame(before.variables, None, parameters)
-        body = Statements(self.meanings, action.name).run(action.body, Body(frame))
+        statements = Statements(self.meanings, action.name, self.lifted.ir.variables)
+        body = statements.run(action.body, Body(frame))
         return self._move(action.name, action, parameters, body, fits)
 
     def _move(

@@ -31,6 +31,7 @@ from .values import (
     End,
     Individual,
     Integer,
+    Listed,
     Loose,
     MapOf,
     Meaning,
@@ -322,7 +323,9 @@ class Unknowns(ABC):
     def require_words(self, value: Meaning) -> None:
         """Raise `Outside` where a set or map will, once it is asked."""
         match value:
-            case SetOf(element):
+            case Listed(members):
+                self.require_words(members)
+            case SetOf(element, items=None):
                 for case in self.cases(element, exactly=False):
                     value.contains(case.value)
             case MapOf(key):

@@ -97,7 +97,7 @@ class HowMany:
 
 @dataclass(frozen=True, eq=False)
 class Count:
-    """The cardinality of a set."""
+    """The cardinality of a set. If its elements are bools, a number that is 0 when it is empty."""
 
     of: SetOf
 
@@ -126,11 +126,22 @@ class Variants:
 
 @dataclass(frozen=True, eq=False)
 class SetOf:
-    """A set: whether a value of `element` is in it. `whole`: certainly all values are."""
+    """A set: whether a value of `element` is in it. `whole`: certainly all values are.
+
+    A set that is written out has its `items`.
+    """
 
     element: Any
     contains: Callable[[Meaning], Bit]
     whole: bool = False
+    items: tuple[Meaning, ...] | None = None
+
+
+@dataclass(frozen=True, eq=False)
+class Listed:
+    """A temporary sequence. Its elements are known, but not their order or number."""
+
+    members: SetOf
 
 
 @dataclass(frozen=True, eq=False)
@@ -156,6 +167,7 @@ Meaning: TypeAlias = (
     | Tuple
     | Variants
     | SetOf
+    | Listed
     | MapOf
 )
 
@@ -173,6 +185,14 @@ def as_bit(value: Meaning) -> Bit:
     """A value that is true or false."""
     assert isinstance(value, bool | z3.BoolRef)
     return value
+
+
+def as_set(value: Meaning) -> SetOf:
+    """The elements of a set or sequence. Raises `Outside`."""
+    found = value.members if isinstance(value, Listed) else value
+    if not isinstance(found, SetOf):
+        raise Outside("a collection that is not a set")
+    return found
 
 
 def as_tuple(value: Meaning) -> Tuple:

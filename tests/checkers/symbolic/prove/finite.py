@@ -18,6 +18,7 @@ from quorate.checkers.symbolic.prove.lifting import Ordered, lifted
 from quorate.checkers.symbolic.prove.theory import Move, Theory, World
 from quorate.checkers.symbolic.prove.values import (
     Individual,
+    Integer,
     MapOf,
     Meaning,
     Optional,
@@ -27,11 +28,14 @@ from quorate.checkers.symbolic.prove.values import (
     Variants,
 )
 from quorate.cli.instances import build
-from quorate.cli.registry import from_manifest, manifests
+from quorate.cli.registry import find
 from quorate.language import Instance
+from quorate.language.domains import values_of
 from quorate.language.ir.types import (
     BoolType,
+    DictType,
     EnumType,
+    IntType,
     MapType,
     NodeType,
     OptionType,
@@ -46,7 +50,7 @@ class Finite:
     """The theory of a model, and one instance of it as a structure."""
 
     def __init__(self, name: str, sizes: Mapping[str, int]) -> None:
-        self.model = from_manifest(manifests()[name])
+        self.model = find(name)
         self.sizes = dict(sizes)
         self.instance = self.resized({})
         self.theory = Theory(lifted(self.instance, self.resized))
@@ -122,6 +126,11 @@ class Finite:
                 return Individual(name, logic.members(kind)[members.index(value.name)])
             case Ordered(parameter, low, _):
                 return Point(parameter, low, meanings.as_point(parameter, low, value).term)
+            case IntType():
+                return Integer(z3.IntVal(value))
+            case DictType(_, ((_, held),)):
+                keys = values_of(held.key, self.instance.universe)
+                return Tuple((self.known({key: value.get(key) for key in keys}, held),))
             case OptionType(inner):
                 return Optional(
                     value is not None, None if value is None else self.known(value, inner)
@@ -185,6 +194,8 @@ class Finite:
 
     def _written_out(self, formula: z3.ExprRef) -> z3.BoolRef:
         if z3.is_quantifier(formula):
+            if any(formula.var_sort(i) == z3.IntSort() for i in range(formula.num_vars())):
+                return formula
             ranges = [self.values(formula.var_sort(i)) for i in range(formula.num_vars())]
             parts = [
                 self.grounded(z3.substitute_vars(formula.body(), *reversed(chosen)))
