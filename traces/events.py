@@ -52,7 +52,7 @@ def events_of(trace: Trace, participants: Participants | None = None) -> list[Ev
     found = events(labels, participants)
     if any(one.source == SYSTEM for one in found):
         for at, step in enumerate(sent_in(trace, labels)):
-            if step is not None and found[at].source == SYSTEM:
+            if step is not None and found[at].source == SYSTEM and not _route(labels[at]):
                 source = found[step - 1].target
                 found[at] = replace(
                     found[at], source=source if source != found[at].target else None
@@ -118,13 +118,25 @@ def derive(label: Label, names: Container[str] | None = None) -> Event:
     sender is a field, else a parameter, called `source`, `sender` or similar. The receiver is
     `target` or `receiver`, else the node among the parameters. If a message holds only one node,
     that is the sender. `names` are the strings that stand for nodes; by default all without a type.
+    A message with a method `route` says itself from where to where it goes.
     """
     nodes = {name: show(value) for name, value in label.parameters if _is_node(value, names)}
     message = _message(label)
     if label.kind in _MESSAGES and (message is not None or _both_ends(nodes)):
-        source, target = _ends(message, nodes, names)
+        source, target = _route(label) or _ends(message, nodes, names)
         return Event(target, step_text(label), label.kind, None if source == target else source)
     return Event(next(iter(nodes.values()), SYSTEM), step_text(label), label.kind)
+
+
+def _route(label: Label) -> tuple[str, str] | None:
+    """The ends that a message's method `route` returns, where None is the system."""
+    try:
+        source, target = _message(label).route()  # type: ignore[union-attr]
+    except Exception:  # noqa: BLE001 - there is none, or the user's means something else
+        return None
+    if not all(one is None or isinstance(one, Node) for one in (source, target)):
+        return None
+    return SYSTEM if source is None else show(source), SYSTEM if target is None else show(target)
 
 
 def _ends(

@@ -76,8 +76,10 @@ def show_briefly(value: Value) -> str:
             if len(items) <= FEW or count <= len(items) // 2:
                 return _show_map(items)
             others = {key: one for key, one in items.items() if one != common}
-            few = len(others) <= FEW
-            return f"{_show_map(others)}, others {common}" if few else f"{len(items)} values"
+            if len(others) > FEW:
+                return f"{{{len(items)} values}}"
+            rest = f"{'other' if others else 'all'} keys: {common}"
+            return f"{_show_map(others)[:-1]}{', ' * bool(others)}{rest}}}"
     if is_record(value):
         fields = [(name, show_briefly(one)) for name, one in record_fields(value)]
         return _show_record(type(value).__name__, fields)

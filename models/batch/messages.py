@@ -48,6 +48,10 @@ class Run:
     attempt: Attempt
     inputs: Annotated[frozenset[Attempt], at_most("sources * partitions")]
 
+    def route(self) -> tuple[None, Node]:
+        """The ends of its arrow in a diagram."""
+        return None, self.attempt.worker
+
 
 @record
 class Finished:
@@ -63,12 +67,20 @@ class FetchFailed:
     attempt: Attempt
     source: Node
 
+    def route(self) -> tuple[Node, None]:
+        """The ends of its arrow in a diagram: `source` is not the sender."""
+        return self.attempt.worker, None
+
 
 @record
 class Commit:
     """Master to worker: give the private file its final name."""
 
     attempt: Attempt
+
+    def route(self) -> tuple[None, Node]:
+        """The ends of its arrow in a diagram."""
+        return None, self.attempt.worker
 
 
 @record

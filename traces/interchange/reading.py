@@ -50,10 +50,8 @@ def read_foreign(path: Path) -> Foreign:
     pairs = zip(document.states, document.state_meta, strict=True)
     arrivals = tuple(_arrival(state, about) for state, about in pairs)
     own = [name for name in document.states[0] if name not in (QUINT_ACTION, QUINT_PICKS)]
-    names = _short([name for name in own if not (_IN_LOOP in own and name.startswith("__"))])
-    states = [
-        {names[name]: one for name, one in s.items() if name in names} for s in document.states
-    ]
+    names = {name for name in own if not (_IN_LOOP in own and name.startswith("__"))}
+    states = [{name: one for name, one in s.items() if name in names} for s in document.states]
     how = list(arrivals)
     if document.loop is not None and states[-1] != states[document.loop]:
         states.append(states[document.loop])  # the step that closes the lasso is one, too
@@ -65,12 +63,6 @@ def read_foreign(path: Path) -> Foreign:
 def _apalache_loop(states: Sequence[Mapping[str, Json]]) -> int | None:
     """The index of the state from which the step sets Apalache's flag for the loop."""
     return next((at for at, after in enumerate(states[1:]) if after.get(_IN_LOOP) is True), None)
-
-
-def _short(names: Sequence[str]) -> dict[str, str]:
-    """Strip Quint's module prefixes from variable names, where unambiguous."""
-    ends = [name.rpartition("::")[2] for name in names]
-    return {n: n if ends.count(end) > 1 else end for n, end in zip(names, ends, strict=True)}
 
 
 def _arrival(state: Mapping[str, Json], about: Mapping[str, Json]) -> Arrival:

@@ -20,7 +20,7 @@ from ..show import show, step_text
 from ..trace import Trace, TraceError, TraceMeta
 from ..why_not import false_guards
 from .reading import Arrival, Foreign
-from .values import Reader, plain
+from .values import Reader, qualified
 
 _WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 _MOST_BINDINGS = 200
@@ -98,14 +98,13 @@ class _Recognition:
 
     def _likeness(self, label: Label, arrival: Arrival) -> int:
         """Score a label against the step recorded in the file."""
-        if plain(label.action) != plain(arrival.action):
+        if not qualified(label.action, [arrival.action]):
             return 0
-        given = {plain(name): item for name, item in arrival.given.items()}
         kinds = {one.name: one.type for one in self._action(label.action).parameters}
         count = 1
         for name, value in label.parameters:
             try:
-                item = given[plain(name)]
+                item = arrival.given[qualified(name, arrival.given) or name]
                 count += self.reader.value(item, kinds[name], "") == value
             except (KeyError, TraceError):
                 continue
@@ -118,7 +117,7 @@ class _Recognition:
         self, before: State, after: State, steps: Sequence[Transition], arrival: Arrival
     ) -> list[str]:
         """Explain a missing step by the named action's guards, or by the nearest step."""
-        named = [step for step in steps if plain(step.label.action) == plain(arrival.action)]
+        named = [step for step in steps if qualified(step.label.action, [arrival.action])]
         reasons = [] if named else self._false_guards(before, arrival)
         possible = [step for step in named or steps if not isinstance(step.target, Trap)]
         if not possible:
@@ -141,7 +140,7 @@ class _Recognition:
     def _false_guards(self, state: State, arrival: Arrival) -> list[str]:
         """List an action's false guards, for the arguments that have the fewest."""
         ir, universe = self.instance.ir, self.instance.universe
-        action = next((a for a in ir.actions if plain(a.name) == plain(arrival.action)), None)
+        action = next((a for a in ir.actions if qualified(a.name, [arrival.action])), None)
         if action is None:
             return []
         found = []

@@ -96,7 +96,7 @@ class Reader:
         exported = self._words.variables
         if all(one in given for one in exported.values()):
             return exported[name]
-        return meant(name, given)
+        return qualified(name, given)
 
     def value(self, item: Json, kind: Type, where: str) -> Value:
         """The value of a type that an item stands for; raises TraceError."""
@@ -367,6 +367,21 @@ def meant(name: str, names: Iterable[str]) -> str | None:
     alike = [one for one in names if plain(one) == plain(name)]
     if name in alike:
         return name
+    return alike[0] if len(alike) == 1 else None
+
+
+def qualified(name: str, names: Iterable[str]) -> str | None:
+    """Find the name of Quint that ends in this one, such as `main::A::n` for `a_n` or `n`.
+
+    Of several, it is the one with the fewest modules before that end.
+    """
+    found: dict[tuple[int, bool], list[str]] = {}
+    for one in names:
+        parts = one.split("::")
+        for at in range(len(parts)):
+            if plain("".join(parts[at:])) == plain(name):
+                found.setdefault((at, parts[-1] != name), []).append(one)
+    alike = found[min(found)] if found else []
     return alike[0] if len(alike) == 1 else None
 
 
