@@ -64,7 +64,7 @@ def list_model(name: str, *, json: str | None = None) -> Status:
 
 def describe(model: Model) -> dict[str, Any]:
     """A model as JSON data."""
-    manifest = model.manifest
+    manifest, nearest = model.manifest, model.nearest
     return {
         "name": model.name,
         "title": manifest.title if manifest else "",
@@ -84,9 +84,9 @@ def describe(model: Model) -> dict[str, Any]:
         "flaws": [{"name": name, "text": text} for name, text in model.flaws.items()],
         "properties": [dataclasses.asdict(p) for p in model.properties.values()],
         "fairness": _fairness(model),
-        "instances": [dataclasses.asdict(entry) for entry in model.instances],
-        "implementations": [e.name for e in manifest.implementations] if manifest else [],
-        "logs": [e.name for e in manifest.logs] if manifest else [],
+        "instances": [dataclasses.asdict(entry) for entry in nearest.instances] if nearest else [],
+        "implementations": [e.name for e in nearest.implementations] if nearest else [],
+        "logs": [e.name for e in nearest.logs] if nearest else [],
     }
 
 

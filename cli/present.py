@@ -117,6 +117,8 @@ def _surprises(report: CheckReport) -> list[str]:
     settings, entry = report.settings, report.settings.entry
     if entry is None or not settings.unchanged or settings.symmetry is not entry.symmetry:
         return []
+    if report.model.manifest is None:  # the instance is a base's, whose results need not hold
+        return []
     if report.result.verdict is Verdict.INCONCLUSIVE:  # the limit is reported instead
         return []
     if settings.partial_order is not entry.partial_order:
@@ -263,6 +265,6 @@ def _next(report: CheckReport, violation: Violation) -> Iterable[str]:
     if path is None:
         return
     yield f"trace:       {path}"
-    known = [e.name for e in report.model.manifest.implementations] if report.model.manifest else []
+    known = report.model.adapters
     name = report.limits.against or next(iter(known), None)
     yield f"replay:      {replay_command(path, report.model.name, name)}"

@@ -168,9 +168,43 @@ class Model:
 
     def instance(self, name: str) -> InstanceEntry:
         """The instance of that name; UsageError where there is none."""
-        if self.manifest is None:
+        if self.nearest is None:
             raise UsageError(f"{self.name} has no instances: there is no {MANIFEST} beside it")
-        return self.manifest.instance(name)
+        return self.nearest.instance(name)
+
+    @functools.cached_property
+    def nearest(self) -> Manifest | None:
+        """The model's manifest, or else that of the nearest spec that it extends."""
+        if self.manifest is not None:
+            return self.manifest
+        for base in self.spec.__mro__[1:]:
+            module = sys.modules.get(base.__module__)
+            if module and issubclass(base, Spec) and (found := _manifest_of(base, module)):
+                theirs = _described(found.name, base, found)
+                instances = tuple(self._inherit(one, theirs) for one in found.instances)
+                logs = tuple(one for one in found.logs if not one.model)  # another spec's verdict
+                return dataclasses.replace(found, instances=instances, logs=logs)
+        return None
+
+    def _inherit(self, entry: InstanceEntry, base: Model) -> InstanceEntry:
+        """An instance of a base, with this spec's further claims and without recorded results."""
+        names = entry.properties or base.usual or ()
+        kept = [
+            name
+            for name in names
+            if (name in self.properties or name not in base.properties)
+            and (name == entry.violates or not base.is_witness(name))
+        ]
+        added = [name for name in self.properties if name not in base.properties]
+        return InstanceEntry(
+            entry.name,
+            {n: value for n, value in entry.parameters.items() if n in self.parameters},
+            entry.flaws,
+            (*kept, *added) or None,
+            symmetry=None if added else entry.symmetry,  # a further claim may rule it out
+            fast=entry.fast,
+            implementation=entry.implementation,
+        )
 
     def adapter_module(self, name: str) -> ModuleType:
         """The module that has an implementation's adapter."""
@@ -179,7 +213,7 @@ class Model:
     @property
     def adapters(self) -> dict[str, str]:
         """The `module:name` of each implementation's adapter."""
-        return {e.name: e.adapter for e in self.manifest.implementations} if self.manifest else {}
+        return {e.name: e.adapter for e in self.nearest.implementations} if self.nearest else {}
 
     def adapter(self, name: str) -> Adapter:
         """The adapter for an implementation: a name of the manifest, or `module:name`.
@@ -213,7 +247,7 @@ class Model:
 
         `name` is one of the manifest's, or `module:name`.
         """
-        logs = {e.name: e for e in self.manifest.logs} if self.manifest else {}
+        logs = {e.name: e for e in self.nearest.logs} if self.nearest else {}
         found = self._named("log", name, {n: e.map for n, e in logs.items()}, "log map")
         if not isinstance(found, LogMap):
             raise UsageError(f"{name}: is not a LogMap (quorate.traces.LogMap)")
@@ -227,9 +261,9 @@ class Model:
         self, family: str, name: str, entries: Mapping[str, str], what: str
     ) -> tuple[ModuleType, str]:
         """Return that object's module and attribute name."""
-        if self.manifest is not None and name in entries:
+        if self.nearest is not None and name in entries:
             place, attribute = loading.split(entries[name])
-            place = _beside(self.manifest, place, "quorate.implementations.")
+            place = _beside(self.nearest, place, "quorate.implementations.")
         elif ":" in name:
             place, attribute = loading.split(name)
         else:
@@ -242,7 +276,7 @@ class Model:
     @property
     def packages(self) -> dict[str, str]:
         """The implementations that have versions, and what they are called in the package index."""
-        entries = self.manifest.implementations if self.manifest else ()
+        entries = self.nearest.implementations if self.nearest else ()
         return {entry.name: entry.package for entry in entries if entry.package}
 
 

@@ -106,7 +106,7 @@ def settle(
     Without a manifest all properties are checked. Raises UsageError.
     """
     given = Given(_parse_assignments(model, set_), _once(flaws), _once(properties), symmetry)
-    first = model.instances[0] if model.instances else None
+    first = _first(model, given)
     entry = model.instance(instance) if instance is not None else None
     if instance is None and not given.changes:
         entry = first
@@ -137,6 +137,14 @@ def _with_claims(model: Model, names: Iterable[str], implied: set[str]) -> tuple
     named = [name for name in names if name not in implied]
     claims = (name for name in refined_claims(model.spec) if name.partition(".")[0] in named)
     return _once([*named, *claims])
+
+
+def _first(model: Model, given: Given) -> InstanceEntry | None:
+    """The default instance. A base's is taken only if the spec cannot do without it."""
+    needed = {name for name, one in model.parameters.items() if one.default is None}
+    if model.nearest is None or (model.manifest is None and needed <= given.parameters.keys()):
+        return None
+    return next(iter(model.nearest.instances), None)
 
 
 def _lent(model: Model, entry: InstanceEntry | None, bounds: Bounds | None) -> dict[str, Setting]:

@@ -168,3 +168,26 @@ def test_of_many_that_have_it_some_are_named() -> None:
 def test_setting_an_inherited_variable_advises_a_parameter():
     with pytest.raises(UsageError, match="current_term cannot be set: it is a variable"):
         settings.settle(registry.find("raft-prevote"), set_=["current_term=1"])
+
+
+def test_a_subclass_has_the_instances_and_code_of_its_base(tmp_path: Path) -> None:
+    text = """
+from quorate.language import invariant
+from quorate.models.raft.spec import Raft
+
+class Mine(Raft):
+    @invariant
+    def mine(self) -> bool:
+        return True
+"""
+    (tmp_path / "mine.py").write_text(text)
+    model, base = registry.find(str(tmp_path / "mine.py")), registry.find("raft")
+    settled = settings.settle(model, instance="crash")
+    assert settled.parameters == settings.settle(base, instance="crash").parameters
+    assert {"mine", "CommittedOnMajority"} <= set(settled.properties or ())
+    assert model.instance("crash").distinct is None
+    assert model.adapter_module("raft") is base.adapter_module("raft")
+    assert model.log_map("raft") == base.log_map("raft")
+    assert settings.settle(model).parameters == settings.settle(base).parameters
+    required = settings.settle(model, set_=["servers=2", "values=1"])
+    assert required.parameters == {"servers": 2, "values": 1}
