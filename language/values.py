@@ -264,6 +264,8 @@ def order_key(value: Value) -> tuple[Any, ...]:
     if dataclasses.is_dataclass(value):
         fields = dataclasses.fields(value)
         return (1, type(value).__name__, *(order_key(getattr(value, f.name)) for f in fields))
+    if hasattr(value, "as_plain"):  # a large collection of the validator
+        return order_key(value.as_plain())
     raise TypeError(f"not a value of a spec: {value!r}")
 
 

@@ -32,6 +32,21 @@ _MASK = (1 << 61) - 1
 _FACTOR = 1_000_003
 
 
+class _Places:
+    """An index of a list that only grows, so that `in` need not walk it."""
+
+    def __init__(self) -> None:
+        self._first: dict[Value, int] = {}
+        self._count = 0
+
+    def first(self, items: list[Value], item: Value) -> int | None:
+        """The first position of an item."""
+        while self._count < len(items):
+            self._first.setdefault(items[self._count], self._count)
+            self._count += 1
+        return self._first.get(item)
+
+
 class LongSeq(Sequence[Value]):
     """A part of a list that only grows at its end: appending and cutting copy nothing.
 
@@ -39,25 +54,34 @@ class LongSeq(Sequence[Value]):
     if the same element is there, and copies it otherwise.
     """
 
-    __slots__ = ("_items", "_marks", "_start", "_stop")
+    __slots__ = ("_items", "_marks", "_places", "_start", "_stop")
 
-    def __init__(self, items: list[Value], start: int, stop: int, marks: list[int]) -> None:
+    def __init__(
+        self, items: list[Value], start: int, stop: int, marks: list[int], places: _Places
+    ) -> None:
         self._items = items
         self._start = start
         self._stop = stop
         self._marks = marks  # of each prefix of the list, as far as anybody has asked
+        self._places = places
 
     @classmethod
     def of(cls, items: Iterable[Value]) -> LongSeq:
         """A sequence of its own."""
         own = list(items)
-        return cls(own, 0, len(own), [0])
+        return cls(own, 0, len(own), [0], _Places())
 
     def __len__(self) -> int:
         return self._stop - self._start
 
     def __iter__(self) -> Iterator[Value]:
         return iter(self._items[self._start : self._stop])
+
+    def __contains__(self, item: object) -> bool:
+        first = self._places.first(self._items, item)
+        if first is None or first >= self._stop:
+            return False
+        return first >= self._start or item in self._items[self._start : self._stop]
 
     @overload
     def __getitem__(self, index: int) -> Value: ...
@@ -69,7 +93,7 @@ class LongSeq(Sequence[Value]):
             first, last = self._start + start, self._start + max(start, stop)
             if last - first <= MANY:
                 return tuple(self._items[first:last])
-            return LongSeq(self._items, first, last, self._marks)
+            return LongSeq(self._items, first, last, self._marks, self._places)
         if not -len(self) <= index < len(self):
             raise IndexError(index)
         return self._items[index + (self._start if index >= 0 else self._stop)]
@@ -81,7 +105,11 @@ class LongSeq(Sequence[Value]):
             items.append(item)
         elif items[stop] != item:
             return LongSeq.of([*self, item])
-        return LongSeq(items, self._start, stop + 1, self._marks)
+        return LongSeq(items, self._start, stop + 1, self._marks, self._places)
+
+    def as_plain(self) -> Value:
+        """The tuple, for `order_key`."""
+        return _flat(self)
 
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, LongSeq):
@@ -157,6 +185,10 @@ class _Trie:
         made = type(self)(self._items.remove(key), mark & _MASK)
         self._changed = key, _GONE, made
         return made
+
+    def as_plain(self) -> Value:
+        """The set, map or bag, for `order_key`."""
+        return _flat(self)
 
     def __len__(self) -> int:
         return len(self._items)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 
 from quorate.checkers.validation.sharing import MANY, LargeSet, LongSeq, plain, settled, shared
-from quorate.language.values import FrozenMap
+from quorate.language.values import FrozenMap, order_key
 
 
 def test_sequences_with_a_common_beginning_do_not_disturb_each_other() -> None:
@@ -52,3 +52,16 @@ def test_both_forms_convert_into_each_other_inside_maps() -> None:
     value = FrozenMap({1: tuple(range(100)), 2: frozenset(range(100)), 3: None})
     assert plain(shared(value)) == value
     assert isinstance(shared(value)[1], LongSeq)
+
+
+def test_a_part_of_a_long_sequence_contains_only_its_own_items():
+    items = (*range(3 * MANY), 5)
+    whole = settled(items)
+    for start, stop in [(0, None), (0, 2 * MANY), (MANY, None), (MANY, -1)]:
+        for item in (0, 5, MANY, 2 * MANY, -1):
+            assert (item in whole[start:stop]) is (item in items[start:stop])
+
+
+def test_large_collections_sort_as_plain_ones_do():
+    for value in (tuple(range(MANY + 1)), frozenset(range(MANY + 1))):
+        assert order_key((shared(value),)) == order_key((value,))
