@@ -108,11 +108,13 @@ class LogEntry:
     """Logs that `quorate validate` reads: `map` is the `module:name` of a `LogMap`.
 
     `parameters` are for an instance as large as real runs are: those of checks are too small.
+    `model` names another model that judges these logs, if this one covers only some real runs.
     """
 
     name: str
     map: str
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    model: str = ""
 
 
 @dataclass(frozen=True)

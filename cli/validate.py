@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import sys
 import time
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Annotated, Any
 
@@ -17,13 +15,14 @@ from ..checkers.validation import (
     Reason,
     Validation,
     Verdict,
-    read_log,
+    log_lines,
+    read_events,
     shown_state,
+    survey,
     validate,
 )
 from ..language.counting import counted
 from ..language.failures import UsageError
-from ..language.files import bounded_lines, decoded, opened
 from ..language.instance import Instance
 from ..traces.lassos import unjudged
 from ..traces.log_map import LogMap
@@ -43,12 +42,13 @@ from .options import (
 from .outputs import JsonOutput, stdout_is_ours
 from .registry import Model, find
 from .settings import Settings, assignments, chosen, stored
-from .status import Status, guarded, tell, unread
+from .status import Status, guarded, say, tell, unread
 from .suggest import unknown
 
 STATES = 3
 """Maximum number of possible states to print."""
 
+_LOG_HELP = "A JSON Lines file, perhaps compressed; the folder of a rolling log; or - for stdin."
 _ORDER_HELP = (
     "Order of events across nodes: log, node (per-node order only), clock or time. "
     "Default: clocks or times, if every event has them."
@@ -93,7 +93,7 @@ def _on_interrupt(log: str, model: str, json: str | None = None, **_: Any) -> No
 
 @guarded(interrupted=_on_interrupt, doing="validating the log")
 def command(
-    log: Annotated[str, typer.Argument(metavar="LOG", help="A JSON Lines file, or - for stdin.")],
+    log: Annotated[str, typer.Argument(metavar="LOG", help=_LOG_HELP)],
     model: ModelOption,
     map_: Annotated[
         str | None,
@@ -125,16 +125,20 @@ def validate_log(
 ) -> Status:
     """Validate a log, `-` for stdin; print or write the answer. Raises UsageError, SpecErrors."""
     output = JsonOutput(json)
-    log_map, parameters = LogMap(), dict(settings.parameters)
+    named, name = model, "stdin" if log == "-" else log
+    log_map, usual = LogMap(), dict(settings.parameters)
     if options.log_map is not None:
         log_map, larger = model.log_map(options.log_map)
-        parameters |= {**larger, **settings.given.parameters}
+        model = _judge(model, options.log_map)
+        usual = {**(usual if model is named else {}), **larger}
     if options.unlogged:
         log_map = replace(log_map, unlogged=options.unlogged)
-    instance = build(model, parameters, settings.flaws, followed=True)
-    with _opened(log) as lines, stdout_is_ours():
+    with log_lines(log) as lines, stdout_is_ours():
+        objects, wanted = survey(lines, name, log_map, settings.given.parameters)
+        wanted = {n: v for n, v in wanted.items() if model is named or n in model.parameters}
+        instance = build(model, usual | wanted, settings.flaws, followed=True)
         begin = time.perf_counter()
-        events = read_log(lines, "stdin" if log == "-" else log, instance, log_map)
+        events = read_events(objects, name, instance, log_map)
         if not events:
             raise UsageError(f"{log}: no line is an event of {model.name}")
         found = validate(instance, events, log_map, order=options.order, limits=options.limits)
@@ -144,6 +148,15 @@ def validate_log(
             _print(report)
     output.write(document(report))
     return _STATUS[found.verdict]
+
+
+def _judge(model: Model, log_map: str) -> Model:
+    """The model to which the manifest hands these logs."""
+    for entry in model.manifest.logs if model.manifest else ():
+        if entry.name == log_map and entry.model:
+            say(f"note: using {entry.model}, which judges these logs for {model.name}")
+            return find(entry.model)
+    return model
 
 
 def order_named(name: str | None) -> Order | None:
@@ -160,19 +173,6 @@ def interrupted(log: str, model: str, json: str | None) -> None:
     """Write the JSON object of a validation that was interrupted."""
     verdict = Verdict.INCONCLUSIVE.value
     JsonOutput(json).write({"log": log, "model": model, "verdict": verdict, "limit": "interrupted"})
-
-
-@contextmanager
-def _opened(log: str) -> Iterator[Iterator[str]]:
-    try:
-        with decoded(sys.stdin.buffer) if log == "-" else opened(log) as file:
-            yield bounded_lines(file)
-    except OSError as error:
-        raise UsageError(f"{log}: {error.strerror}") from None
-    except UnicodeDecodeError as error:
-        raise UsageError(
-            f"{log}: not a text (byte {error.start} is not {error.encoding.upper()})"
-        ) from None
 
 
 def document(report: ValidationReport) -> dict[str, Any]:

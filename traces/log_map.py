@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from .trace import Setting
+
 Line = dict[str, Any]
 """A line of a log: a JSON object."""
+Numbered = Iterable[tuple[int, Line]]
+"""Lines with their numbers in the log."""
+Survey = Callable[[Numbered, Mapping[str, Setting]], tuple[Numbered, Mapping[str, Setting]]]
+"""From a whole log and the user's parameters to the lines for `read` and the parameters to use."""
 
 
 @dataclass(frozen=True)
@@ -18,10 +24,12 @@ class LogMap:
     `before` gives actions that may have happened unlogged at the same node just before it, such as
     the crash before a restart. `unlogged` lists actions that may happen anywhere, which slows the
     search (None: the network's actions). `read` converts a line to the documented format, returns
-    None for an irrelevant line, and may raise ValueError.
+    None for an irrelevant line, and may raise ValueError. `survey` sees the whole log before the
+    instance is built, to take its sizes or to relate lines; it may raise ValueError, too.
     """
 
     events: Mapping[str, str | tuple[str, ...]] = field(default_factory=dict)
     before: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     unlogged: tuple[str, ...] | None = None
     read: Callable[[Line], Line | None] = lambda line: line
+    survey: Survey | None = None

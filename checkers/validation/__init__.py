@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from .log import Event, read_log
+from .files import log_lines
+from .log import Event, read_events, read_log, survey
 from .moves import Limits
 from .order import Order
 from .reasons import Reason, shown_state
@@ -18,7 +19,10 @@ __all__ = [
     "Reason",
     "Validation",
     "Verdict",
+    "log_lines",
+    "read_events",
     "read_log",
     "shown_state",
+    "survey",
     "validate",
 ]

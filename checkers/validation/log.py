@@ -10,6 +10,7 @@
 | `global` | variables after the event, whole |
 | `clock` | a vector clock: for each node, how many of its events came before or are this one |
 | `time` | when: `[earliest, latest]`, or a number |
+| `unmodelled` | something that the spec may not cover, from here on: a mismatch is inconclusive |
 
 Only `event` is required. Other keys are left alone. `patterns.py` has the form of values.
 """
@@ -38,10 +39,19 @@ from ...language.ir.types import (
 )
 from ...language.values import Value
 from ...traces.itf_values import fail
-from ...traces.log_map import Line, LogMap
-from ...traces.trace import TraceError
+from ...traces.log_map import Line, LogMap, Numbered
+from ...traces.trace import Setting, TraceError
 from ..memory import free_memory, without_collector
-from .patterns import Exact, Fields, Includes, Pattern, Reader, addressed, hides_adds
+from .patterns import (
+    Exact,
+    Fields,
+    Includes,
+    Pattern,
+    Reader,
+    addressed,
+    counted_from_zero,
+    hides_adds,
+)
 
 UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
 """Steps of the network, which no node could log."""
@@ -106,6 +116,7 @@ class Event:
     told: tuple[Told, ...]
     clock: Mapping[str, int] | None = None
     time: tuple[float, float] | None = None
+    unmodelled: str = ""
 
     def admits(self, state: tuple[Value, ...]) -> bool:
         """True if a state matches the values logged after the event."""
@@ -131,23 +142,61 @@ _SHARE, _EVERY = 0.8, 10_000
 """The share of memory that a log's events may take, and the lines between two checks of it."""
 
 
-@without_collector()
 def read_log(
     lines: Iterable[str], name: str, instance: Instance, log_map: LogMap | None = None
 ) -> tuple[Event, ...]:
     """The events of a log. Raises TraceError, which names the log, the line and what is wrong."""
+    log_map = log_map or LogMap()
+    return read_events(survey(lines, name, log_map, {})[0], name, instance, log_map)
+
+
+@without_collector()
+def survey(
+    lines: Iterable[str], name: str, log_map: LogMap, given: Mapping[str, Setting]
+) -> tuple[Numbered, Mapping[str, Setting]]:
+    """The objects of a log, and the parameters of an instance for it. Raises TraceError."""
+    objects = _objects(lines, name)
+    if log_map.survey is None:
+        return objects, given
+    current = 0
+
+    def watched() -> Numbered:
+        nonlocal current
+        for number, line in objects:
+            current = number
+            yield number, line
+        current = 0
+
+    try:
+        return log_map.survey(watched(), given)
+    except (TraceError, UnicodeDecodeError):
+        raise
+    except (ValueError, KeyError, TypeError) as error:
+        raise _refusal(f"{name}:{current}" if current else name, error) from error
+
+
+@without_collector()
+def read_events(
+    objects: Numbered, name: str, instance: Instance, log_map: LogMap
+) -> tuple[Event, ...]:
+    """The events of the objects that `survey` returned. Raises TraceError."""
     if instance.provisional:
-        lines = list(lines)  # they may be read again
+        objects = list(objects)  # they may be read again
 
     def read() -> tuple[Event, ...]:
-        reader = _EventReader(instance, log_map or LogMap())
-        objects = _objects(lines, name)
-        return tuple(event for place, line in objects for event in reader.read(place, line))
+        reader = _EventReader(instance, log_map)
+        return tuple(one for number, line in objects for one in reader.read((name, number), line))
 
     return with_room(instance, read)
 
 
-def _objects(lines: Iterable[str], name: str) -> Iterator[tuple[tuple[str, int], Line]]:
+def _refusal(where: str, error: Exception) -> TraceError:
+    """A log map's exception. A plain ValueError is its way to refuse, any other a surprise."""
+    kind = "" if type(error) is ValueError else f"{type(error).__name__}: "
+    return TraceError(f"{where}: {kind}{error}")
+
+
+def _objects(lines: Iterable[str], name: str) -> Numbered:
     spare = free_memory() * (1 - _SHARE)
     for number, text in enumerate(lines, 1):
         if number % _EVERY == 0 and free_memory() < spare:
@@ -166,7 +215,7 @@ def _objects(lines: Iterable[str], name: str) -> Iterator[tuple[tuple[str, int],
             raise TraceError(f"{name}:{number}: not a JSON object: {error}") from None
         if not isinstance(item, dict):
             raise fail(f"{name}:{number}", "a JSON object", item)
-        yield (name, number), item
+        yield number, item
 
 
 class _EventReader:
@@ -196,7 +245,7 @@ class _EventReader:
         except (ValueError, KeyError, TypeError) as error:
             if isinstance(error, TraceError):
                 raise
-            raise TraceError(f"{where}: {type(error).__name__}: {error}") from error
+            raise _refusal(where, error) from error
         if item is None:
             return
         name, node = item.get("event"), item.get("node", "")
@@ -210,7 +259,8 @@ class _EventReader:
         before = tuple(self._candidate(one, {"node": node}, where) for one in unseen)
         told = tuple(self._told(item, node, where))
         clock, time = _clock(item, node, where), _time(item, where)
-        yield Event(place[1], name, node, candidates, before, told, clock, time)
+        unmodelled = str(item.get("unmodelled") or "")
+        yield Event(place[1], name, node, candidates, before, told, clock, time, unmodelled)
 
     def _named(self, meant: str | tuple[str, ...], where: str) -> tuple[Action, ...]:
         names = (meant,) if isinstance(meant, str) else meant
@@ -269,7 +319,7 @@ class _EventReader:
         if asked and not self._is_node(node):
             close = difflib.get_close_matches(node, asked, n=1)
             hint = f"; did you mean {close[0]!r}?" if close else f" ({_few(asked)})"
-            raise TraceError(f"{where}: no node {node!r}{hint}")
+            raise TraceError(f"{where}: no node {node!r}{counted_from_zero(node, asked) or hint}")
 
     def _is_node(self, name: str) -> bool:
         return any(

@@ -23,7 +23,7 @@ from __future__ import annotations
 import contextlib
 import math
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from enum import Flag
 from functools import reduce
@@ -192,6 +192,17 @@ def addressed(message: Pattern, node: Exact) -> Pattern:
     return OneOf(())
 
 
+def counted_from_zero(item: Json, names: Collection[str]) -> str:
+    """Advice for a name such as `node0` where the first node is `node1`; else nothing."""
+    stem = item.removesuffix("0") if isinstance(item, str) else item
+    if stem == item or f"{stem}1" not in names or stem[-1:].isdigit():
+        return ""
+    return (
+        f": the log counts nodes from 0, and the spec from 1 ({stem}1); "
+        "add 1 to each in the log, or in the `read` of a log map (--map)"
+    )
+
+
 class Reader:
     """Parses JSON into patterns, directed by types. Raises TraceError with the position."""
 
@@ -246,6 +257,8 @@ class Reader:
             case EnumType() | NodeType():
                 names = self.names(kind)
                 if not isinstance(item, str) or item not in names:
+                    if hint := isinstance(kind, NodeType) and counted_from_zero(item, names):
+                        raise TraceError(f"{where}: no node {item!r}{hint}")
                     raise fail(where, "one of " + ", ".join(names), item)
                 return Exact(names[item])
             case OptionType(inner):

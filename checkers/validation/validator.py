@@ -103,6 +103,8 @@ def validate(
         stuck = next((event for event, _ in runs.next(here.cut)), None)
     elif stuck is not None:
         limit = search.steps.limit  # the step that was given up may be the one that the log needs
+        beyond = (one for one in events if one.unmodelled and one.line <= stuck.line)
+        limit = limit or next((f"not modelled: {e.unmodelled} (line {e.line})" for e in beyond), "")
     states = search.possible or here.states
     return Validation(
         Verdict.INCONCLUSIVE if limit else Verdict.VALID if stuck is None else Verdict.INVALID,

@@ -162,3 +162,9 @@ def test_a_map_gives_events_their_meaning() -> None:
         read({"event": "Elected"}, LogMap(events={"Stop": "halt"}))
     with pytest.raises(TraceError, match="1: KeyError: 'type'"):
         read({"event": "Elected"}, LogMap(read=lambda line: line["type"]))
+
+
+@pytest.mark.parametrize("line", [{"node": "server0"}, {"parameters": {"server": "server0"}}])
+def test_nodes_counted_from_zero_are_explained(line: dict[str, Any]) -> None:
+    with pytest.raises(TraceError, match="the log counts nodes from 0, and the spec from 1"):
+        read({"event": "time_out", **line})
