@@ -2,9 +2,51 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Mapping
 from math import inf
 
-from ...traces.log_map import Line, LogMap
+from ...traces.log_map import Line, LogMap, Numbered
+from ...traces.trace import Setting
+
+_SERVERS = 255
+"""The highest id that ZooKeeper allows a server."""
+
+
+def survey(lines: Numbered, given: Mapping[str, Setting]) -> tuple[Numbered, Mapping[str, Setting]]:
+    """Take the bounds from the log, unless they are given."""
+    lines = list(lines)
+    counts = Counter(str(line.get("event")) for _, line in lines)
+    named = (line.get(key) for _, line in lines for key in ("server", "from", "leader"))
+    transactions = max(counts["Proposing"], 1000)
+    sizes = {
+        "servers": max([3, *(one for one in named if type(one) is int and one <= _SERVERS)]),
+        "max_joins": max(counts["Connected"], 100),
+        "max_crashes": max(counts["Started"], 100),
+        "max_transactions": transactions,
+        "capacity": 2 * transactions + 1,
+    }
+    _mark_races([line for _, line in lines])
+    return lines, {**sizes, **given}
+
+
+def _mark_races(lines: list[Line]) -> None:
+    """Name the situations in which the threads of a correct server may log out of order."""
+    servers: set[str] = set()
+    syncing: dict[str, Line] = {}
+    for line in lines:
+        server = str(line.get("server"))
+        servers.add(server)
+        if len(servers) > 3:
+            line["unmodelled"] = "the order of log lines with more than three servers"
+        match line.get("event"):
+            case "ACKEPOCH":
+                syncing[str(line.get("from"))] = line
+            case "UPTODATE" | "Started" | "Looking":
+                syncing.pop(server, None)
+            case "Proposing":
+                for one in syncing.values():
+                    one["unmodelled"] = "the order of log lines for writes during a synchronization"
 
 
 def read(line: Line) -> Line:
@@ -13,7 +55,7 @@ def read(line: Line) -> Line:
         step = {"event": line["event"], "node": f"server{line['server']}", "time": line["time"]}
         if "from" in line:
             step["parameters"] = {"sender": f"server{line['from']}"}
-        return step | _details(line)
+        return step | _details(line) | {"unmodelled": line.get("unmodelled")}
     except KeyError as error:
         raise ValueError(f"the event has no {error}") from error
 
@@ -107,4 +149,5 @@ log_map = LogMap(
     before={"Started": ("crash_node",), "Looking": ("break_connection", "step_down")},
     unlogged=("save_history", "save_epoch", "save_proposal"),
     read=read,
+    survey=survey,
 )

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.validation import Verdict, read_log, validate
+from quorate.checkers.validation.sharing import MANY
 from quorate.cli import registry
 from quorate.cli.instances import build
 from quorate.implementations.zookeeper.__main__ import main
@@ -89,6 +90,57 @@ def test_a_leader_counts_in_a_quorum_only_with_a_write_that_it_has_logged():
     lines = LOGS[3].splitlines(keepends=True)
     (own,) = (line for line in lines if "Ack zxid: 0x100000003" in line and "SyncThread" in line)
     assert judged(extract({**LOGS, 3: LOGS[3].replace(own, "")})).verdict is Verdict.INVALID
+
+
+def joining(server, sync, zxid):
+    leader, follower = {"server": 3, "from": server}, {"server": server, "from": 3}
+    return [
+        {"event": "Connected", "server": server, "leader": 3},
+        {"event": "FOLLOWERINFO", **leader},
+        {"event": "LEADERINFO", "epoch": 1, **follower},
+        {"event": "ACKEPOCH", "zxid": "0x0", **leader},
+        {"event": "NEWLEADER", "epoch": 1, "sync": sync, "zxid": zxid, "proposals": [], **follower},
+        {"event": "NEWLEADER-ACK", **leader},
+        {"event": "UPTODATE", **follower},
+    ]
+
+
+def writing(count):
+    """A run in which a late follower gets this many transactions in a snapshot."""
+    events = joining(2, "DIFF", "0x0")
+    for number in range(1, count + 1):
+        zxid = hex(2**32 + number)
+        events += [
+            {"event": "Proposing", "server": 3, "zxid": zxid, "request": number},
+            {"event": "Logged", "server": 3, "zxid": zxid},
+            {"event": "PROPOSAL", "server": 2, "from": 3, "zxid": zxid},
+            {"event": "ACK", "server": 3, "from": 2, "zxid": zxid},
+            {"event": "COMMIT", "server": 2, "from": 3, "zxid": zxid},
+        ]
+    return events + joining(1, "SNAP", zxid)
+
+
+def timed(events):
+    return [one | {"time": time} for time, one in enumerate(events)]
+
+
+def test_a_snapshot_may_be_long():
+    assert judged(timed(writing(MANY + 1))).verdict is Verdict.VALID
+
+
+def test_the_bounds_grow_with_the_log():
+    lines = enumerate([*writing(1001), {"event": "Started", "server": 5}])
+    _, sizes = log_map.survey(lines, {"max_joins": 7})
+    assert (sizes["max_transactions"], sizes["servers"], sizes["max_joins"]) == (1001, 5, 7)
+
+
+def test_a_mismatch_after_a_write_during_a_synchronization_is_inconclusive():
+    events = writing(1)
+    proposal = {"event": "Proposing", "server": 3, "zxid": "0x100000002", "request": 2}
+    overtaken = {"event": "PROPOSAL", "server": 1, "from": 3, "zxid": "0x100000002"}
+    found = judged(timed([*events[:-3], proposal, overtaken, *events[-3:]]))
+    assert found.verdict is Verdict.INCONCLUSIVE
+    assert "not modelled: the order of log lines for writes during" in found.limit
 
 
 def test_a_log_without_packets_is_refused():
