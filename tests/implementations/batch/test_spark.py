@@ -26,6 +26,8 @@ def validate(log):
 
 
 def test_the_recorded_log_is_valid():
+    options = ["--model", "batch-spark", "--map", "spark"]
+    assert CliRunner().invoke(app, ["validate", str(RECORDED), *options]).exit_code == 0
     result = validate(RECORDED)
     assert result.exit_code == 0
     assert "40 of 40 events" in result.output

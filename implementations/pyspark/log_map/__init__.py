@@ -1,0 +1,10 @@
+"""Reads the event log of a Spark application as steps of `batch-spark-jobs`."""
+
+from __future__ import annotations
+
+from ....traces import LogMap
+from .steps import survey
+
+__all__ = ["log_map"]
+
+log_map = LogMap(survey=survey, unlogged=())
