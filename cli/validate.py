@@ -153,7 +153,7 @@ def validate_log(
 def _judge(model: Model, log_map: str) -> Model:
     """The model to which the manifest hands these logs."""
     for entry in model.manifest.logs if model.manifest else ():
-        if entry.name == log_map and entry.model:
+        if entry.model and (log_map == entry.name or f".{log_map}".endswith(f".{entry.map}")):
             say(f"note: using {entry.model}, which judges these logs for {model.name}")
             return find(entry.model)
     return model

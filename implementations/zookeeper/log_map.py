@@ -9,18 +9,16 @@ from math import inf
 from ...traces.log_map import Line, LogMap, Numbered
 from ...traces.trace import Setting
 
-_SERVERS = 255
-"""The highest id that ZooKeeper allows a server."""
-
 
 def survey(lines: Numbered, given: Mapping[str, Setting]) -> tuple[Numbered, Mapping[str, Setting]]:
     """Take the bounds from the log, unless they are given."""
     lines = list(lines)
     counts = Counter(str(line.get("event")) for _, line in lines)
     named = (line.get(key) for _, line in lines for key in ("server", "from", "leader"))
+    ids = {one for one in named if type(one) is int}
     transactions = max(counts["Proposing"], 1000)
     sizes = {
-        "servers": max([3, *(one for one in named if type(one) is int and one <= _SERVERS)]),
+        "servers": max(len(ids), 3),
         "max_joins": max(counts["Connected"], 100),
         "max_crashes": max(counts["Started"], 100),
         "max_transactions": transactions,

@@ -34,6 +34,9 @@ def survey(lines: Numbered, given: Mapping[str, Setting]) -> tuple[Numbered, Map
             steps += [(number, step) for step in application.steps(number, event)]
         except ValueError as error:
             raise ValueError(f"line {number}: {error}") from None
+    first = min((one.job or 0 for _, one in found if isinstance(one, JobStart)), default=0)
+    if steps and first:
+        steps[0][1]["unmodelled"] = f"a log that begins with job {first}"
     return steps, {**given, **application.parameters()}
 
 
@@ -71,7 +74,9 @@ class _Application:
         # For a log that was stripped of its "Stage Infos".
         self._size = max(self._widest, int(given.get("partitions") or 1))
         self._sources = int(given.get("sources") or MOST)
-        if tasks and not any(isinstance(one, JobStart) for _, one in log):
+        infos = (one.info for _, one in log if isinstance(one, StageEvent))
+        is_stripped = all(one.parents is None for one in infos)
+        if tasks and is_stripped and not any(isinstance(one, JobStart) for _, one in log):
             count = max(int(given.get("stages") or 1), *(one.stage + 1 for one in tasks))
             stages = [Info.of({"Stage ID": one}) for one in range(_modelled(count, "stages"))]
             self._announce(JobStart(None, stages))

@@ -26,7 +26,7 @@ def validate(log):
 
 
 def test_the_recorded_log_is_valid():
-    options = ["--model", "batch-spark", "--map", "spark"]
+    options = ["--model", "batch-spark", "--map", "quorate.implementations.pyspark.log_map:log_map"]
     assert CliRunner().invoke(app, ["validate", str(RECORDED), *options]).exit_code == 0
     result = validate(RECORDED)
     assert result.exit_code == 0

@@ -5,7 +5,7 @@ from functools import cache
 
 import pytest
 
-from quorate.checkers.validation import Verdict, read_log, survey, validate
+from quorate.checkers.validation import read_log, survey, validate
 from quorate.cli import registry
 from quorate.cli.instances import build
 from quorate.implementations.pyspark.log_map import log_map
@@ -89,8 +89,7 @@ def judged(lines):
     texts = [json.dumps(one) for one in lines]
     spec = instance(survey(texts, "log", log_map, {})[1]["shuffle_service"])
     found = validate(spec, read_log(texts, "log", spec, log_map), log_map)
-    assert found.verdict is not Verdict.INCONCLUSIVE
-    return found.stuck and found.stuck.name
+    return found.limit or (found.stuck and found.stuck.name)
 
 
 MAP, REDUCE = stage(0, 2), stage(1, 1, 0)
@@ -110,7 +109,7 @@ EARLY = {"Launch Time": 40}
 SCENARIOS = {  # a healthy log, a doctored one, and the event that gives it away
     "one stage": (ONE + end(0, 0) + done(0), ONE + done(0), "job_succeeded"),
     "stages of several sizes": (FIRST, MAPPED[:-1] + FIRST[len(MAPPED) :], "task_started"),
-    "a skipped stage": (FIRST + AGAIN + SECOND, AGAIN + SECOND, "task_started"),
+    "a skipped stage": (FIRST + AGAIN + SECOND, job(0) + AGAIN + SECOND, "task_started"),
     "a skipped stage that lost an output": (
         FIRST + removed("1") + AGAIN + REPAIR + SECOND,
         FIRST + removed("1") + AGAIN + SECOND,
@@ -197,6 +196,10 @@ def test_a_healthy_log_is_valid_and_a_doctored_one_is_not(healthy, doctored, stu
     assert judged(version(doctored)) == stuck
 
 
+def test_a_log_that_may_rest_on_earlier_jobs_is_not_rejected():
+    assert judged(AGAIN + SECOND) == "not modelled: a log that begins with job 1 (line 2)"
+
+
 def test_the_sizes_are_those_of_the_log():
     _, sizes = survey(map(json.dumps, FIRST + AGAIN + SECOND), "log", log_map, {"partitions": 1})
     assert sizes == {
@@ -224,6 +227,7 @@ def test_jobs_without_lineage_are_told_apart_by_their_stages():
     [
         (ONE + end(0, 0, reason="Evaporated"), "log:4: a task that ends with Evaporated is not"),
         (FIRST + SECOND, "line 11: stage 3 is of no job"),
+        (FIRST[1:], "stage 0 is of no job"),
         (FIRST + done(7), "job 7 has no start"),
         (AGAIN + REPAIR, "a log without its beginning"),
         (indexed(MAPPED + REMAP), "a retried stage without partition IDs"),

@@ -129,9 +129,9 @@ def test_a_snapshot_may_be_long():
 
 
 def test_the_bounds_grow_with_the_log():
-    lines = enumerate([*writing(1001), {"event": "Started", "server": 5}])
+    lines = enumerate([*writing(1001), {"event": "Started", "server": 4}])
     _, sizes = log_map.survey(lines, {"max_joins": 7})
-    assert (sizes["max_transactions"], sizes["servers"], sizes["max_joins"]) == (1001, 5, 7)
+    assert (sizes["max_transactions"], sizes["servers"], sizes["max_joins"]) == (1001, 4, 7)
 
 
 def test_a_mismatch_after_a_write_during_a_synchronization_is_inconclusive():
