@@ -119,6 +119,11 @@ def declared(kind: Type) -> Facts:
     return _NONE
 
 
+def _frozen(kind: Type) -> Facts:
+    """The facts of a new `Set` or `Seq`, which freezes the collections in it."""
+    return frozenset((at, OWN) for at, name in declared(kind) if name in (OWN, "list", "set"))
+
+
 class ClassFlow:
     """Runs a unit on classes in place of values."""
 
@@ -180,7 +185,7 @@ class ClassFlow:
         facts = self._computed(expr)
         _, origin = self._origins.get(id(expr), (None, None))
         if isinstance(origin, str):
-            facts = _as(_NONE if origin == OWN else facts, origin)
+            facts = _as(_frozen(expr.type) if origin == OWN else facts, origin)
         elif origin:
             each = [outermost(self.of(one)) for one in origin]
             names = {OWN} if {OWN} in each else next(filter(None, each), set())
