@@ -7,11 +7,12 @@ checks the declared bounds, and returns a live value. `freeze` goes the other wa
 from __future__ import annotations
 
 import dataclasses
+import functools
 import math
 from collections import OrderedDict, deque
 from collections.abc import Iterator, Mapping
 from enum import Enum
-from typing import Any, NamedTuple, NoReturn
+from typing import Any, NamedTuple, NoReturn, cast
 
 from .boxes import family_of
 from .chains import is_instance, require_room
@@ -136,7 +137,13 @@ def trap(
     kind: TrapKind, subject: str, message: str, error: type[Exception] | None = None
 ) -> NoReturn:
     """Raise `Trapped`. A `try` in the spec can catch it as `error`."""
-    raise Trapped(Trap(kind, subject, message)) from (error(message) if error else None)
+    raised = Trapped if error is None else _catchable(cast(Any, error))
+    raise raised(Trap(kind, subject, message)) from (error(message) if error else None)
+
+
+@functools.cache
+def _catchable(error: Any) -> type[Trapped]:
+    return type(Trapped.__name__, (Trapped, error), {"__str__": lambda one: one.trap.message})
 
 
 def out_of_bound(subject: str, value: object, allowed: str) -> NoReturn:

@@ -10,7 +10,7 @@ import contextlib
 import dataclasses
 import threading
 import types
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import Any, TypeVar, dataclass_transform
 
 from .adopt import Destination, Each, Empty, Live, check, freeze
@@ -266,7 +266,12 @@ def condition_of(spec: type, given: Condition) -> tuple[types.FunctionType, type
 
 
 class Run:
-    """The context of a method under the interpreter: its choices and record checks."""
+    """The context of a method while an engine runs it, or a person steps it by hand."""
+
+    lifted = False
+    """True if `within` does nothing."""
+    stopped: object = None
+    """The exception of the last guard that was false. A spec's `except` cannot take it back."""
 
     def __init__(
         self,
@@ -274,15 +279,48 @@ class Run:
         records: Callable[[str], Destination | None],
         while_limits: dict[tuple[str, int], int] | None = None,
     ) -> None:
-        self.while_limits = while_limits  # None when a spec is stepped by hand
+        self.while_limits = while_limits  # None except under the reference interpreter
         self.choose = choose
         self.records = records
+
+    def pick(self, options: Iterable[Any]) -> Any:
+        """The element that `choose` returns."""
+        choices = list(options)
+        if not isinstance(options, Live | list | tuple):
+            # A set would freeze parts of the state, which the action may want to change.
+            parts = (x for one in choices for x in (one if isinstance(one, tuple) else [one]))
+            if self.while_limits is None or any(
+                isinstance(x, Live) or _can_change(x) for x in parts
+            ):
+                with contextlib.suppress(TypeError):  # Python's other objects have no order.
+                    choices = sorted(choices, key=lambda x: order_key(freeze(x)))
+            else:
+                choices = list(Set(choices))
+        if not choices:
+            raise Disabled
+        return self.choose(choices)
+
+    def complete(self, made: Any, names: Sequence[str]) -> None:
+        """Freeze the fields of a new `@record`, and keep them to their bounds."""
+        for name in names:
+            value = freeze(getattr(made, name))
+            if isinstance(value, FrozenSeq):
+                value = FrozenSeq(value)
+                value.subject = name
+            object.__setattr__(made, name, value)
+        place = self.records(type(made).__name__)
+        if place is not None and (checked := check(made, place)) is not made:
+            vars(made).update(vars(checked))
+
+
+BY_HAND = Run(lambda choices: choices[0], lambda name: None)
+"""The run of a spec that no engine runs."""
 
 
 class _Thread(threading.local):
     """The run of each thread. Code under test may use the spec's records in other threads."""
 
-    run: Run | None = None
+    run: Run = BY_HAND
 
 
 _thread = _Thread()
@@ -300,17 +338,18 @@ def running(run: Run) -> Iterator[None]:
 
 def record_place(name: str) -> Destination | None:
     """The type of a record in the spec that is running, if there is one."""
-    return run.records(name) if (run := _thread.run) else None
+    return _thread.run.records(name)
 
 
 def current_run() -> Run | None:
-    """The run of the reference interpreter; None when a spec is stepped by hand."""
-    return run if (run := _thread.run) and run.while_limits is not None else None
+    """The run of the reference interpreter, if one is under way."""
+    return run if (run := _thread.run).while_limits is not None else None
 
 
 def require(condition: object, reason: str = "") -> None:
     """A guard: the action is not enabled unless the condition holds. `reason` is for readers."""
     if not condition:
+        _thread.run.stopped = Disabled
         raise Disabled
 
 
@@ -320,7 +359,8 @@ def within(condition: object, beyond: str = "") -> None:
     Steps beyond it are omitted and reported; `beyond` describes them ("more crashes"). Put it after
     the protocol's guards, so that only enabled steps are counted.
     """
-    if not condition:
+    if not condition and not _thread.run.lifted:
+        _thread.run.stopped = LeftOut(beyond)
         raise LeftOut
 
 
@@ -333,17 +373,7 @@ def choose(options: Iterable[T]) -> T:
 
     Outside a check, when a spec is stepped by hand, the first element is taken.
     """
-    choices: list[T] = list(options)
-    # A set would freeze parts of the state, which the action may want to change.
-    parts = (part for one in choices for part in (one if isinstance(one, tuple) else [one]))
-    if not isinstance(options, Live | list | tuple):
-        live = any(isinstance(part, Live) or _can_change(part) for part in parts)
-        choices = (
-            sorted(choices, key=lambda x: order_key(freeze(x))) if live else list(Set(choices))
-        )
-    if not choices:
-        raise Disabled
-    chosen: T = run.choose(choices) if (run := _thread.run) else choices[0]
+    chosen: T = _thread.run.pick(options)
     return chosen
 
 
@@ -359,7 +389,7 @@ def choosing(*values: Any) -> Iterator[None]:
         if not left or left[0] not in options:
             given = repr(left[0]) if left else "nothing more"
             raise UsageError(f"choosing {given}, where there is {options}")
-        return left.pop(0)
+        return options[options.index(left.pop(0))]
 
     with running(Run(next_value, lambda name: None)):
         yield
@@ -391,15 +421,7 @@ def record(cls: type[T]) -> type[T]:
     names: tuple[str, ...] = ()
 
     def keep_to_bounds(self: Any) -> None:
-        for name in names:
-            value = freeze(getattr(self, name))
-            if isinstance(value, FrozenSeq):
-                value = FrozenSeq(value)
-                value.subject = name
-            object.__setattr__(self, name, value)
-        place = record_place(type(self).__name__)
-        if place is not None and (checked := check(self, place)) is not self:
-            vars(self).update(vars(checked))
+        _thread.run.complete(self, names)
 
     cls.__post_init__ = keep_to_bounds  # type: ignore[attr-defined]
     cls.__quorate_record__ = True  # type: ignore[attr-defined]

@@ -75,9 +75,10 @@ class Growing:
 
     def __call__(self, work: Callable[[Semantics], R]) -> R:
         """Do some work with the evaluator. Raises RoomLimitError."""
-        return with_room(self._instance, lambda: work(self._evaluator()))
+        return with_room(self._instance, lambda: work(self.evaluator()))
 
-    def _evaluator(self) -> Semantics:
+    def evaluator(self) -> Semantics:
+        """The evaluator as it is now. It raises OutOfRoom."""
         if self._made[0] is not self._instance.ir:
             self._made = self._instance.ir, self._instance.evaluator()
         return self._made[1]

@@ -31,6 +31,7 @@ from .ir.walk import find
 from .limited import Limited
 from .members import DeclarationError, DeclarationErrors
 from .mistakes import explained, require_no_mistakes
+from .outline import Outline, semantics_of
 from .semantics import Semantics
 from .settable import with_parameters
 from .shape import Shape, flaws_of, shape_of
@@ -81,8 +82,18 @@ class Instance:
         return self._reference.needed if self._reference else self.evaluator()
 
     def evaluator(self) -> Semantics:
-        """The semantics of the IR."""
-        return Evaluator(self.ir, self.universe)
+        """The semantics of the IR; CPython's if the spec is not compiled."""
+        return semantics_of(self.ir, self.universe)
+
+    @property
+    def compiled(self) -> bool:
+        """False if the spec runs under CPython, and `ir` is only its outline."""
+        return not isinstance(self.ir, Outline)
+
+    @property
+    def not_compiled(self) -> str:
+        """The line that says why the compiler has left the spec to CPython, if it has."""
+        return self.ir.reason if isinstance(self.ir, Outline) else ""
 
     @property
     def shape(self) -> Shape | None:
@@ -203,10 +214,10 @@ class _Request:
 def _translated(request: _Request, rooms: Rooms) -> Instance:
     spec, flaws, followed = request.spec, request.flaws, request.followed
     sources, sink = request.sources, Diagnostics()
-    with _declarations(sources, sink):
+    with declarations(sources, sink):
         spec = with_parameters(spec, request.parameters)
         known = flaws_of(spec)
-        _check_flaws(spec, known, flaws)
+        check_flaws(spec, known, flaws)
         given = {**request.parameters, **dict.fromkeys(flaws, True)}
         shape = shape_of(spec, given, rooms)
     found = _properties(shape, request.properties)
@@ -244,24 +255,25 @@ def _ranges_over_strings(ir: SpecIR) -> bool:
 def require_annotations(spec: type[Spec]) -> None:
     """Raise SpecErrors where an annotation of a spec's attributes has no value."""
     require_no_mistakes(spec)
-    with _declarations(Sources(), Diagnostics()):
+    with declarations(Sources(), Diagnostics()):
         flaws_of(spec)
 
 
 @contextlib.contextmanager
-def _declarations(sources: Sources, sink: Diagnostics) -> Iterator[None]:
+def declarations(sources: Sources | None, sink: Diagnostics) -> Iterator[None]:
     """Within it, what is wrong with a declaration is told with its place, as SpecErrors."""
     try:
         yield
     except (DeclarationError, DeclarationErrors) as failure:
         errors = failure.errors if isinstance(failure, DeclarationErrors) else (failure,)
         for error in errors:
-            span = sources.attribute(error.owner, error.attribute)
+            span = (sources or Sources()).attribute(error.owner, error.attribute)
             sink.error(Code.DECLARATION, error.message, span, error.advice)
         raise SpecErrors(sink.all()) from None
 
 
-def _check_flaws(spec: type[Spec], known: Mapping[str, str], flaws: tuple[str, ...]) -> None:
+def check_flaws(spec: type[Spec], known: Mapping[str, str], flaws: tuple[str, ...]) -> None:
+    """Raise UsageError for a flaw that the spec does not have."""
     for flaw in flaws:
         if flaw not in known:
             allowed = ", ".join(known) or "none"

@@ -322,6 +322,8 @@ def _trapping(run: Callable[[], R]) -> R:
     """Run, with CPython's own failures of partial operations turned into traps."""
     try:
         return run()
+    except Trapped:
+        raise
     except ZeroDivisionError:
         raise Trapped(Trap(TrapKind.DIVISION, "division", "division by zero")) from None
     except NoSuchIndexError as error:

@@ -80,8 +80,11 @@ class SetMethods(_Methods):
         return self
 
     def pop(self) -> Any:
-        """Take any element."""
-        return self._items.pop()
+        """Take the first element in the canonical order."""
+        for first in cast(Iterable[Any], self):
+            self._items.remove(first)
+            return first
+        raise KeyError("pop from an empty set")
 
     def union(self, *others: Iterable[Any]) -> Any:
         """The elements of any of the collections."""

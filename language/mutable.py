@@ -59,7 +59,9 @@ def _twin(cls: Any) -> type:
         "__class__": property(lambda self: cls),  # A dataclass compares only to its own class.
     }
     if not (cls.__dataclass_params__.eq and all(one.compare for one in dataclasses.fields(cls))):
-        own["__eq__"] = lambda self, other: other.__class__ is cls and values(self) == values(other)
+        own["__eq__"] = lambda self, other: (
+            values(self) == values(other) if other.__class__ is cls else NotImplemented
+        )
     return type(cls.__name__, (_Unannounced, cls), shared | own)
 
 

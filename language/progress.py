@@ -11,6 +11,7 @@ from .ir.nodes import Action, Const, Expr, Fairness, Kind, Property, Require, Sp
 from .ir.types import EnumType, NodeType, Type
 from .ir.walk import find, substituted
 from .labels import Label
+from .outline import OutlinedClaim
 from .values import Universe, Value
 
 
@@ -32,6 +33,8 @@ class Duty(NamedTuple):
 
 def cases(claim: Property, universe: Universe) -> list[Case]:
     """The cases of a claim, in canonical order. They may name nodes, and so lack symmetry."""
+    if isinstance(claim, OutlinedClaim):
+        return [Case(one, claim.predicate, claim.when) for one in claim.cases]
     found = []
     for binding in product(*(enumerate(values_of(p.type, universe)) for p in claim.parameters)):
         predicate, when = claim.predicate, claim.when

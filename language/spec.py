@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, cast
 
 from .adopt import adopt, freeze
 from .collections import Nodes, copied
 from .computed import defer
-from .declarations import start
+from .cpython.program import Program, parameter_names, program_of
+from .declarations import current_run, start
 from .ir.nodes import Durability
 from .ir.types import DictType, MapType, NodeType
 from .members import CONSTRUCTOR
@@ -26,7 +27,7 @@ class Spec:
     Parameters are given by keyword (a node set by its size); state variables may be given too.
     """
 
-    __shape: Shape
+    __shape: Any  # its `Program` or, under the reference interpreter, its `Shape`
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
@@ -43,6 +44,25 @@ class Spec:
         mix_in(cls)
 
     def __init__(self, **values: Any) -> None:
+        if current_run() is not None:
+            self.__init_for_reference(values)
+            return
+        names = parameter_names(cast(Any, type(self)))
+        state = {name: value for name, value in values.items() if name not in names}
+        program = program_of(
+            type(self), {n: values[n] for n in values if n in names}, inferred_hint
+        )
+        if unknown := state.keys() - program.variables.keys():
+            program_of(type(self), {name: values[name] for name in unknown}, inferred_hint)
+        object.__setattr__(self, "__class__", program.spec)  # another one, if a flaw is on
+        vars(self).update(program.parameters, _Spec__shape=program)
+        vars(self).update(program.initial([one for one in program.variables if one not in state]))
+        for name, value in state.items():
+            setattr(self, name, value)
+        if not state and hasattr(self, CONSTRUCTOR):
+            getattr(self, CONSTRUCTOR)()
+
+    def __init_for_reference(self, values: Mapping[str, Any]) -> None:
         names = {one.name for one in variable_attributes(type(self))}
         shape = shape_of(type(self), {n: v for n, v in values.items() if n not in names})
         object.__setattr__(self, "__class__", shape.spec)  # another one, if a flaw is on
@@ -73,13 +93,19 @@ class Spec:
 
     def _state(self) -> State:
         """The state this object is in, frozen."""
+        if isinstance(self.__shape, Program):
+            return self.__shape.state_of(self)
         return tuple(freeze(getattr(self, name)) for name in self.__shape.variables)
 
     def __setattr__(self, name: str, value: Any) -> None:
-        if name not in self.__shape.variables:
-            what = "a parameter" if name in self.__shape.parameters else "not declared"
+        shape = self.__shape
+        if name in shape.variables:
+            ours = isinstance(shape, Program)
+            value = shape.stored(name, value) if ours else adopt(value, shape.place(name))
+        elif not isinstance(getattr(type(self), name, None), property):
+            what = "a parameter" if name in shape.parameters else "not declared"
             raise AttributeError(f"{type(self).__name__}.{name} cannot be set: it is {what}")
-        object.__setattr__(self, name, adopt(value, self.__shape.place(name)))
+        object.__setattr__(self, name, value)
 
     def lose_volatile(self, node: Node | None = None) -> None:
         """Reset volatile variables to their initial values, as a crash does.
@@ -87,6 +113,9 @@ class Spec:
         With a node: its entry in every volatile map whose keys are nodes of its set. Without: the
         volatile variables that are not such maps, which belong to a process that is not a node.
         """
+        if isinstance(self.__shape, Program):
+            self.__shape.lose_volatile(self, node)
+            return
         for name, variable in self.__shape.variables.items():
             if variable.durability is not Durability.VOLATILE:
                 continue
@@ -101,7 +130,8 @@ class Spec:
                     getattr(self, name).pop(node, None)
 
     def __repr__(self) -> str:
-        inner = ", ".join(f"{name}={getattr(self, name)!r}" for name in self.__shape.variables)
+        names = getattr(self.__shape, "names", self.__shape.variables)
+        inner = ", ".join(f"{name}={getattr(self, name, None)!r}" for name in names)
         return f"{type(self).__name__}({inner})"
 
 
@@ -116,3 +146,8 @@ def _keyed_by(kind: object, node: Node) -> bool:
 def sizes(parameters: Mapping[str, Any]) -> dict[str, Any]:
     """Parameters as they are given and shown: node sets by their size."""
     return {n: len(v) if isinstance(v, Nodes) else v for n, v in parameters.items()}
+
+
+def inferred_hint(spec: Any, name: str) -> Any:
+    """The annotation that the steps give a variable; None if they give none."""
+    return next((one.annotation for one in variable_attributes(spec) if one.name == name), None)

@@ -30,12 +30,9 @@ from typing import Any, Self, TypeVar
 
 from .enums import members_of
 from .ir.nodes import SpecIR
-from .ir.types import (
-    EnumType,
-    RecordType,
-    Sort,
-)
+from .ir.types import EnumType, RecordType
 from .ir.walk import types_of
+from .kinds import Sort
 from .rows import Row, is_row, maker
 
 Value = Any
@@ -243,7 +240,7 @@ def order_key(value: Value) -> tuple[Any, ...]:
         case str():
             return (1, "Text", value)
         case float():
-            return (1, PlusInfinity.__name__)
+            return (1, PlusInfinity.__name__, value)
         case frozenset():
             # Comparing masks is comparing the largest elements first.
             return (
@@ -278,6 +275,7 @@ class Universe:
     nodes: Mapping[str, tuple[Node, ...]]
     # The keys of the variables that keep their declared order, noted by the front end.
     key_orders: dict[str, list[Value]] = dataclasses.field(default_factory=dict, compare=False)
+    of_python: bool = False  # of a spec that runs under CPython
 
     def maker(self, record: str) -> Callable[..., Value]:
         """The function that makes a record of the values of its fields."""

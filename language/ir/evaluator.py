@@ -102,6 +102,14 @@ class Evaluator:
             for transition in self._transitions(action, variables)
         ]
 
+    def steps_of(self, action_name: str, state: State) -> tuple[list[Transition], bool]:
+        """The transitions of one action, and True if some step of it ends at a bound."""
+        action = next(action for action in self.spec.actions if action.name == action_name)
+        before = self.left_out.total()
+        return list(
+            self._transitions(action, self._variables(state))
+        ), self.left_out.total() > before
+
     def bindings(self, action_name: str, state: State) -> list[tuple[Value, ...]]:
         """The values of an action's parameters for which it may be enabled, in canonical order."""
         action = next(action for action in self.spec.actions if action.name == action_name)

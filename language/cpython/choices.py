@@ -1,0 +1,77 @@
+"""The run of a method under the machine: its choices, one sequence after the other."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from ..collections import Seq
+from ..declarations import Run
+from ..failures import Disabled
+from ..frozen import FrozenSeq
+from ..values import Value
+from .objects import Objects
+from .probes import Unknown, probing
+
+
+class Script(Run):
+    """Follows a script of choices, then takes first options, and knows the next script."""
+
+    def __init__(self, objects: Objects) -> None:
+        super().__init__(self._next, lambda _: None)
+        self._objects = objects
+        self.script: list[int] = []
+        self.sizes: list[int] = []
+        self.chosen: list[Value] = []
+
+    def _next(self, options: list[Any]) -> Any:
+        if len(self.sizes) == len(self.script):
+            self.script.append(0)
+        self.sizes.append(len(options))
+        return options[self.script[len(self.sizes) - 1]]
+
+    def pick(self, options: Iterable[Any]) -> Any:
+        """The next choice. Options without an order of their own get the canonical one."""
+        found = list(options)
+        if not isinstance(options, list | tuple | Seq | FrozenSeq):
+            # Equal values are one option; objects that can change are not.
+            apart = {one if _is_immutable(one) else (id(one), self): one for one in found}
+            found = sorted(apart.values(), key=self._objects.rank)
+        if not found:
+            self.stopped = Disabled
+            raise Disabled
+        chosen = self._next(found)
+        self.chosen.append(None if probing.either else self._objects.view(chosen))
+        return chosen
+
+    def complete(self, record: Any, names: Sequence[str]) -> None:
+        """Freeze the fields of a new `@record`, unless one of them is a probe."""
+        if probing.either is None or not any(map(_is_open, vars(record).values())):
+            self._objects.program.hints.record(type(record)).complete(record)
+
+    def rewind(self) -> None:
+        """Forget the script."""
+        self.script, self.sizes, self.chosen = [], [], []
+
+    def advance(self) -> bool:
+        """Move to the next script; False after the last."""
+        script, sizes = self.script, self.sizes
+        del script[len(sizes) :]
+        while script and script[-1] + 1 == sizes[len(script) - 1]:
+            script.pop()
+        if script:
+            script[-1] += 1
+        self.sizes, self.chosen = [], []
+        return bool(script)
+
+
+def _is_immutable(value: object) -> bool:
+    try:
+        hash(value)
+    except TypeError:
+        return False
+    return not hasattr(value, "_items")
+
+
+def _is_open(value: Any) -> bool:
+    return issubclass(type(value), Unknown)

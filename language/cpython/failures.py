@@ -1,0 +1,106 @@
+"""Turns the exceptions of a step into traps, and ends a step that does not end by itself."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import dis
+import signal
+import threading
+from collections.abc import Callable, Collection, Iterator
+from types import TracebackType
+
+from ..diagnostics import read_source
+from ..failures import abridged
+from ..kinds import TrapKind
+from ..labels import Trap, Trapped
+from ..plain import plain
+
+PATIENCE = 10.0
+"""Seconds of processor time that one step or property may take."""
+
+_TICK = 0.25
+_KINDS: dict[type[BaseException], TrapKind] = {
+    ZeroDivisionError: TrapKind.DIVISION,
+    KeyError: TrapKind.MISSING,
+    IndexError: TrapKind.INDEX,
+    RecursionError: TrapKind.LIMIT,
+}
+_RAISING = {dis.opmap["RAISE_VARARGS"]}
+
+
+class Endless(BaseException):
+    """Raised inside a step that has taken too long."""
+
+
+def trap_of(error: BaseException, files: Collection[str]) -> Trap:
+    """The trap for an exception. A `raise` or `assert` in one of these files is a failed claim."""
+    if isinstance(error, Trapped):
+        return error.trap
+    every = list(_frames(error.__traceback__))
+    own = [one for one in every if one.tb_frame.f_code.co_filename in files]
+    line = own[-1].tb_lineno if own else None
+    where = f" in line {line}" if own else ""
+    if isinstance(error, Endless):
+        message = f"the code{where} is still running after {PATIENCE:g} seconds"
+        return Trap(TrapKind.LIMIT, "a loop", f"{message}: a step or property has to end", line)
+    try:
+        said = plain(abridged(str(error), 1000))
+    except Exception as second:  # noqa: BLE001 - the author's `__str__`
+        said = f"its message raises {second!r}"
+    said = f": {said}" if said else ""
+    raised = own and own[-1] is every[-1] and _is_raise(own[-1])
+    if raised or isinstance(error, AssertionError):
+        claim = _claim(own[-1], error) if own else "assert"
+        return Trap(TrapKind.ASSERT, claim, f"`{claim}`{where}{said}", line)
+    kind = next((kind for cls, kind in _KINDS.items() if isinstance(error, cls)), TrapKind.NARROW)
+    return Trap(kind, type(error).__name__, f"{type(error).__name__}{where}{said}", line)
+
+
+def _frames(traceback: TracebackType | None) -> Iterator[TracebackType]:
+    while traceback is not None:
+        yield traceback
+        traceback = traceback.tb_next
+
+
+def _is_raise(at: TracebackType) -> bool:
+    return at.tb_frame.f_code.co_code[at.tb_lasti] in _RAISING
+
+
+def _claim(at: TracebackType, error: BaseException) -> str:
+    """The text of the `assert` that failed, or else `raise` with the class of the exception."""
+    if isinstance(error, AssertionError):
+        with contextlib.suppress(OSError, SyntaxError, ValueError):
+            for node in ast.walk(ast.parse(read_source(at.tb_frame.f_code.co_filename))):
+                if isinstance(node, ast.Assert) and node.lineno <= at.tb_lineno <= (
+                    node.end_lineno or 0
+                ):
+                    return " ".join(ast.unparse(ast.Assert(node.test)).replace('"', "'").split())
+    return f"raise {type(error).__name__}"
+
+
+@contextlib.contextmanager
+def watching(under_way: Callable[[], int | None]) -> Iterator[None]:
+    """Within it, `Endless` is raised if the number of the run that is under way stays the same.
+
+    Only the main thread can be watched, since it alone gets signals.
+    """
+    if threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    last, ticks = None, 0
+
+    def look(*_: object) -> None:
+        nonlocal last, ticks
+        now = under_way()
+        last, ticks = now, ticks + 1 if now is not None and now == last else 0
+        if ticks * _TICK >= PATIENCE:
+            raise Endless
+
+    handler = signal.signal(signal.SIGVTALRM, look)
+    timer = signal.setitimer(signal.ITIMER_VIRTUAL, _TICK, _TICK)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, *timer)
+        signal.signal(signal.SIGVTALRM, handler)

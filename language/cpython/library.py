@@ -1,0 +1,156 @@
+"""`Set`, `Seq`, `Map` and `Bag` in a state variable: they store copies and keep to their bounds."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
+from typing import Any, NamedTuple, Protocol
+
+from ..adopt import Each, Empty, Live, freeze, out_of_bound
+from ..collections import Bag, Map, Seq, Set
+from ..frozen import FrozenSeq, FrozenSet
+from ..values import FrozenMap, order_key
+
+LIBRARY = Live, FrozenSet, FrozenSeq, FrozenMap, Empty, Each
+"""The classes of the language's own collections, which are values."""
+
+
+class Contents(Protocol):
+    """The declaration of a collection, as the collection needs it."""
+
+    def admitted(self, item: Any, subject: str) -> Any:
+        """A copy of an element, or of the value of a map."""
+
+    def require_size(self, size: int, subject: str, copies: int = 1) -> None:
+        """Raise `Trapped` for too many elements, or copies of one."""
+
+
+class Home(NamedTuple):
+    """The declaration of a collection, and its name in messages."""
+
+    contents: Contents
+    subject: str
+
+
+def in_order(items: Iterable[Any]) -> list[Any]:
+    """Values in the canonical order; by their text if they have none."""
+    items = list(items)
+    try:
+        return sorted(items, key=order_key)
+    except TypeError:
+        return sorted(items, key=repr)
+
+
+@lru_cache(maxsize=4096)
+def _listed(home: Home, items: frozenset[Any]) -> list[Any]:
+    return in_order(items)
+
+
+def held(cls: type, home: Home | None, items: Any) -> Any:
+    """A collection of the library around a set, list or dict, which it takes over."""
+    made: Any = object.__new__(cls)
+    made._items, made._place = items, None
+    if home is not None:
+        made.home = home
+    return made
+
+
+class StateSet(Set[Any]):
+    """A variable's `Set`."""
+
+    __slots__ = ("home",)
+    home: Home
+    _changes_in_place = False
+
+    def add(self, item: Any) -> None:
+        """Add an element."""
+        contents, subject = self.home
+        self._items.add(contents.admitted(item, subject))
+        contents.require_size(len(self._items), subject)
+
+    def __contains__(self, item: object) -> bool:
+        try:
+            return item in self._items
+        except TypeError:  # a list, say
+            return freeze(item) in self._items
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(_listed(self.home, frozenset(self._items)))
+
+
+class StateSeq(Seq[Any]):
+    """A variable's `Seq`."""
+
+    __slots__ = ("home",)
+    home: Home
+    _changes_in_place = False
+
+    def append(self, item: Any) -> None:
+        """Add an element at the end."""
+        self.extend([item])
+
+    def _splice(self, cut: slice, items: Iterable[Any]) -> None:
+        contents, subject = self.home
+        self._items[cut] = [contents.admitted(item, subject) for item in items]
+        contents.require_size(len(self._items), subject)
+
+    def __setitem__(self, index: int | slice, item: Any) -> None:
+        contents, subject = self.home
+        super().__setitem__(
+            index, item if type(index) is slice else contents.admitted(item, subject)
+        )
+
+    def _new(self, items: Iterable[Any]) -> Seq[Any]:
+        return held(Seq, None, list(self._copies(items)))  # type: ignore[no-any-return]
+
+    def _copies(self, items: Iterable[Any]) -> Iterator[Any]:
+        contents, subject = self.home
+        own = set(map(id, self._items))
+        return (contents.admitted(one, subject) if id(one) in own else one for one in items)
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(list(self._copies(self._items)))
+
+
+class StateMap(Map[Any, Any]):
+    """A variable's `Map`. Its keys never change."""
+
+    __slots__ = ("home",)
+    home: Home
+
+    def __getitem__(self, key: Any) -> Any:
+        try:
+            return self._items[key]
+        except (KeyError, TypeError):
+            return self._items[self._checked(key)]
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        contents, subject = self.home
+        self._items[self._checked(key)] = contents.admitted(value, subject)
+
+    def _checked(self, key: Any) -> Any:
+        if (frozen := freeze(key)) not in self._items:
+            out_of_bound(f"a key of {self.home.subject}", key, "one of its type")
+        return frozen
+
+
+class StateBag(Bag[Any]):
+    """A variable's `Bag`."""
+
+    __slots__ = ("home",)
+    home: Home
+
+    def add(self, item: Any) -> None:
+        """Add one copy."""
+        value = self._element(item)
+        copies = self._items[value] = self._items.get(value, 0) + 1
+        self.home.contents.require_size(len(self._items), self.home.subject, copies)
+
+    def remove(self, item: Any) -> None:
+        """Remove one copy of an element that is there."""
+        if self._element(item) not in self._items:
+            raise KeyError(item)
+        self.discard(item)
+
+    def _element(self, item: Any) -> Any:
+        return self.home.contents.admitted(item, self.home.subject)

@@ -1,0 +1,195 @@
+"""Between snapshots and the objects that a spec's methods run on."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any, NamedTuple
+
+from ..members import MISSING
+from ..values import State, Value, order_key
+from .program import Program
+from .reach import Reach
+from .snapshots import Frozen, Snapshot, Store, Thawing, first_places
+from .trials import Trials
+from .views import Viewer
+
+THAWING = " thawing"
+"""The key of an object's `Thawing` among its attributes. It is no name, so no code can use it."""
+
+
+class _Later(NamedTuple):
+    """A variable that is restored when a method first reads it."""
+
+    name: str
+    place: int
+    lazy: property | None
+    spec: type
+    attributes: Callable[[Any], dict[str, Any]]
+
+    def __get__(self, live: Any, cls: type) -> Any:
+        name, place, lazy, spec, attributes = self
+        if live is None:
+            return getattr(spec, name)
+        own = attributes(live)
+        value = own[THAWING].variable(place) if THAWING in own else MISSING
+        if value is MISSING:
+            if lazy is None:
+                raise AttributeError(f"{name} is read before it has a value")
+            value = lazy.__get__(live)
+        own[name] = value
+        return value
+
+
+class Objects:
+    """Restores the states of one program, and takes snapshots of them.
+
+    The objects are of a subclass that only adds the parameters, and restores a variable when it is
+    read: most steps end at their first guard.
+    """
+
+    def __init__(self, program: Program, reach: Reach) -> None:
+        self.program = program
+        self._names = list(program.variables)
+        self._shown = [self._names.index(name) for name in program.names]
+        self.view = Viewer(reach.by_name())
+        self.trials = Trials(reach, self.rank)
+        outside = (one for one, _ in reach.objects.values())
+        self.store = Store((MISSING, *reach.functions, *outside), self.trials.same)
+        self._unset = self.store.variable(0, MISSING)
+        self._settled: list[set[Frozen]] = [{self._unset} for _ in self._names]
+        # The attributes as they are, since `vars()` restores all of them first.
+        self._attributes = next(
+            vars(c)["__dict__"] for c in program.spec.__mro__ if "__dict__" in vars(c)
+        ).__get__
+        self._cls = self._subclass()
+        self._latest: object = None
+        self.read: set[int] = set()
+
+    def _subclass(self) -> Any:
+        spec = self.program.spec
+        body = {
+            one.name: _Later(one.name, at, one.lazy, spec, self._attributes)
+            for at, one in enumerate(self.program.variables.values())
+        }
+        same = {name: getattr(spec, name) for name in ("__module__", "__qualname__", "__doc__")}
+        whole = {
+            "__dict__": property(self.complete),
+            "__getstate__": lambda one: self.complete(one),
+        }
+        whole["__delattr__"] = lambda one, name: self._deleted(one, name)
+        made = type(spec)(spec.__name__, (spec,), same | whole)
+        for name, value in (
+            body | self.program.parameters | {"_Spec__shape": self.program}
+        ).items():
+            setattr(made, name, value)
+        return made
+
+    def complete(self, live: Any) -> dict[str, Any]:
+        """All attributes of an object."""
+        own: dict[str, Any] = self._attributes(live)
+        if (thawing := own.pop(THAWING, None)) is not None:
+            for at, name in enumerate(self._names):
+                if name not in own and thawing.snapshot[at] is not self._unset:
+                    own[name] = thawing.variable(at)
+                thawing.read(at)
+        return own
+
+    def _deleted(self, live: Any, name: str) -> None:
+        if self.complete(live).pop(name, MISSING) is MISSING:
+            raise AttributeError(name)
+
+    def declared(self) -> Snapshot:
+        """The state that the class body describes. Raises `Trapped`, DeclarationError."""
+        live: Any = object.__new__(self._cls)
+        self._attributes(live).update(self.program.initial(self._names))
+        return self.snapshot(live)
+
+    def live(
+        self, snapshot: Snapshot, sets: Mapping[type, type] | None = None, offset: int = 0
+    ) -> tuple[Any, Thawing]:
+        """A new object in a state. `sets` are the classes of a trial.
+
+        The positions of the variables that it uses are added to `read`, behind an `offset`.
+        """
+        live = self._latest = object.__new__(self._cls)
+        self._attributes(live)[THAWING] = thawing = Thawing(snapshot, live, sets)
+        thawing.read = (lambda at: self.read.add(at + offset)) if offset else self.read.add
+        if self.is_linked(snapshot):  # A change through one variable may show in another.
+            self.complete(live)
+        return live, thawing
+
+    def is_linked(self, snapshot: Snapshot) -> bool:
+        """True if a state has one mutable object in several places."""
+        return not self.store.linked.isdisjoint(snapshot)
+
+    def snapshot(self, live: Any) -> Snapshot:
+        """The state of an object. Raises `Trapped` if it is outside the declared bounds."""
+        own = self._attributes(live)
+        found = self._frozen(live, own)
+        pairs = enumerate(zip(found, self._settled, strict=True))
+        if fresh := [at for at, (one, settled) in pairs if one not in settled]:
+            blurred = self.store.blurred
+            for name in filter(own.__contains__, (self._names[at] for at in fresh)):
+                own[name] = self.program.stored(name, own[name])
+            found = self._frozen(live, own)
+            self.store.blurred = blurred
+            for at in fresh:
+                if not found[at].linked:
+                    self._settled[at].add(found[at])
+        return found
+
+    def _frozen(self, live: Any, own: dict[str, Any]) -> Snapshot:
+        store, thawing = self.store, own.get(THAWING)
+        found = list(thawing.snapshot) if thawing else [self._unset] * len(self._names)
+        store.begin(live)
+        for at, name in enumerate(self._names):
+            if name in own:
+                found[at] = store.variable(at, own[name])
+                self.read.add(at)
+        return tuple(found)
+
+    def under_way(self) -> Snapshot:
+        """The state of the latest object, in the middle of its step."""
+        return self._frozen(self._latest, self._attributes(self._latest))
+
+    def shared(self, snapshot: Snapshot) -> list[tuple[str, str]]:
+        """For each further place of an object: the variable of its first place, and of this one."""
+        pairs = zip(self._names, snapshot, strict=True)
+        return [(self._names[at], name) for name, one in pairs for at in first_places(one)]
+
+    def adopted(self, snapshot: Snapshot) -> Snapshot:
+        """A snapshot of another instance with the same variables, as one of this instance."""
+        live, thawing = self.live(snapshot)
+        own = self.complete(live)
+        own.update({name: thawing.variable(at) for at, name in enumerate(self._names)})
+        return self.snapshot(live)
+
+    def unset(self, snapshot: Snapshot) -> list[str]:
+        """The variables that lack a value."""
+        return [
+            name
+            for name, one in zip(self._names, snapshot, strict=True)
+            if one is self._unset and not self.program.variables[name].lazy
+        ]
+
+    def state(self, snapshot: Snapshot) -> State:
+        """The values of the variables that traces show."""
+        return tuple([self.value(snapshot[at], snapshot, at) for at in self._shown])
+
+    def value(self, frozen: Frozen, snapshot: Snapshot, index: int | None = None) -> Value:
+        """The view of a variable or, without `index`, of an argument."""
+        if frozen.linked:
+            _, thawing = self.live(snapshot)
+            return self.view(thawing.one(frozen) if index is None else thawing.variable(index))
+        if not hasattr(frozen, "view"):
+            unset = frozen is self._unset
+            frozen.view = None if unset else self.view(Thawing((), None, None).one(frozen))
+        return frozen.view
+
+    def rank(self, value: object) -> tuple[object, ...]:
+        """A sort key that is the same in every process."""
+        view = self.view(value)
+        try:
+            return 0, order_key(view)
+        except TypeError:
+            return 1, repr(view)

@@ -1,0 +1,93 @@
+"""Notices a step that changes an object outside the spec: of a module, a class or a closure."""
+
+from __future__ import annotations
+
+import contextlib
+import pickle
+from collections import deque
+from collections.abc import Callable, Iterator
+from enum import Enum
+from types import CellType
+from typing import Any
+
+from .reach import Reach
+from .snapshots import attributes_of
+
+_ABSENT = object()
+
+
+class Outside:
+    """The objects outside the state, as they were when it was made."""
+
+    def __init__(self, reach: Reach) -> None:
+        self._watched: list[tuple[Callable[[Any], Any], Any, Any, str]] = []
+        for value, name in reach.objects.values():
+            read = _reader(value)
+            self._watched.append((read, value, _copy(read(value)), name))
+        for scope, name in reach.rebound:
+            read = _global(name)
+            self._watched.append((read, scope, read(scope), name))
+        self._classes = [
+            (vars(cls), dict(vars(cls)), cls) for cls in reach.classes if not issubclass(cls, Enum)
+        ]
+
+    def changed(self) -> str | None:
+        """The name of an object that has changed. It gets its content back, where it can."""
+        for read, value, before, name in self._watched:
+            if read(value) != before:
+                _restore(value, before, name)
+                return name
+        for now, before, cls in self._classes:
+            if now != before:
+                # Python keeps caches of its own there, and a translation its marks.
+                own = (name for name in (*now, *before) if not name.startswith("__"))
+                for name in own:
+                    if now.get(name, _ABSENT) is not before.get(name, _ABSENT):
+                        setattr(cls, name, before[name]) if name in before else delattr(cls, name)
+                        return f"{cls.__name__}.{name}"
+                before.clear()
+                before.update(now)
+        return None
+
+
+def _reader(value: object) -> Callable[[Any], Any]:
+    """A function that gives the content of an object, which `==` can compare."""
+    if isinstance(value, dict | list | set | deque | bytearray):
+        return lambda one: one
+    if isinstance(value, CellType):
+        return lambda cell: [cell.cell_contents]
+    return _progress if isinstance(value, Iterator) else attributes_of
+
+
+def _global(name: str) -> Callable[[Any], Any]:
+    return lambda scope: (scope.get(name, _ABSENT),)
+
+
+def _progress(iterator: Any) -> object:
+    """The position of an iterator, as far as Python shows it."""
+    if frame := getattr(iterator, "gi_frame", None):
+        return frame.f_lasti, repr(frame.f_locals)
+    with contextlib.suppress(Exception):
+        return pickle.dumps(iterator)
+    return repr(iterator)
+
+
+def _copy(content: Any) -> Any:
+    return content.copy() if hasattr(content, "copy") else content
+
+
+def _restore(value: Any, before: Any, name: str) -> None:
+    if isinstance(value, dict) and isinstance(before, tuple):
+        value.pop(name, None)
+        value.update({} if before[0] is _ABSENT else {name: before[0]})
+    elif isinstance(value, dict | set):
+        value.clear()
+        value.update(before)
+    elif isinstance(value, list | deque | bytearray):
+        value.clear()
+        value.extend(before)
+    elif isinstance(value, CellType):
+        value.cell_contents = before[0]
+    elif isinstance(before, dict):
+        for attribute, one in before.items():
+            object.__setattr__(value, attribute, one)

@@ -1,0 +1,268 @@
+"""A spec class with values for its parameters: its variables, steps, claims and fairness."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import dataclasses
+import dis
+import inspect
+import typing
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cached_property, lru_cache
+from typing import Any
+
+from ..adopt import Each, Empty
+from ..assumptions import AssumptionError, require_assumptions
+from ..binding import bind, node_sets
+from ..computed import CachedProperty, Computed, parts_of
+from ..declarations import FlawDeclaration, InitialValue, ParameterDeclaration
+from ..flaws import needs_flaws, with_flaws
+from ..kinds import Durability
+from ..labels import Trapped
+from ..members import (
+    MISSING,
+    Attribute,
+    DeclarationError,
+    DeclarationErrors,
+    annotated_attributes,
+    assigned,
+    assumptions_among,
+    is_parameter,
+    methods_of,
+    overridden,
+    spec_classes,
+    value_of,
+)
+from ..temporal import FairnessDeclaration
+from ..values import Node, State
+from .declared import ANYTHING, Declared, Keyed, Way
+from .hints import Hints
+from .reach import Reach
+from .views import Viewer
+
+Inferred = Callable[[Any, str], Any]
+"""Gives the annotation of a variable whose `each(...)` or `empty()` has none, or None."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Variable:
+    """An attribute with a value of its own in each state. A constant is one that is not `shown`."""
+
+    name: str
+    owner: type
+    declared: Declared
+    initial: Any
+    durability: Durability = Durability.PLAIN
+    shown: bool = True
+    lazy: property | None = None  # a `cached_property`, which gets its value when it is first read
+
+
+class Program:
+    """The declarations of one instance. Raises UsageError, DeclarationError, DeclarationErrors."""
+
+    def __init__(self, spec: Any, given: Mapping[str, Any], inferred: Inferred) -> None:
+        attributes = attributes_of(spec)
+        declared = [one for one in attributes if is_parameter(one)]
+        values = bind(spec, declared, given)
+        self.spec: Any = with_flaws(spec) if needs_flaws(spec, values) else spec
+        self.sorts, self.parameters = node_sets(declared, values, lambda _: False)
+        self.hints = Hints(with_flaws(spec), self.parameters)
+        self.inferred = inferred
+        self._computed: dict[int, Any] = {}
+        errors = list(overridden(self.spec))
+        self.methods = tuple(methods_of(self.spec, errors))
+        self.variables: dict[str, Variable] = {}
+        for one in attributes:
+            try:
+                if not is_parameter(one):
+                    self.variables[one.name] = self._variable(one)
+            except DeclarationError as error:
+                errors.append(error)
+        self._require_assumptions(attributes)
+        if errors:
+            raise DeclarationErrors(errors)
+        for owner in spec_classes(self.spec):
+            for name, value in vars(owner).items():
+                if isinstance(value, CachedProperty) and value is value_of(self.spec, name):
+                    self.variables[name] = Variable(
+                        name, owner, ANYTHING, MISSING, shown=False, lazy=value
+                    )
+        for name, owner in self._started():
+            if name not in self.parameters and not hasattr(self.spec, name):
+                self.variables.setdefault(name, Variable(name, owner, ANYTHING, MISSING))
+
+    def _require_assumptions(self, attributes: Sequence[Attribute]) -> None:
+        state = [a.name for a in attributes if not is_parameter(a) and a.annotation is not MISSING]
+        try:
+            require_assumptions(self.spec, assumptions_among(self.methods), self.parameters, state)
+        except AssumptionError as error:
+            raise DeclarationError(str(error), error.found.owner, error.found.name) from None
+
+    def _variable(self, one: Attribute) -> Variable:
+        durability, hint = Durability.PLAIN, one.annotation
+        with _blaming(one.owner, one.name):
+            value = self._evaluated(one.value)
+            if isinstance(value, InitialValue):
+                value, durability = value.value, value.durability
+            if hint is not MISSING and inspect.isroutine(value) and not callable(hint):
+                raise TypeError("it is declared as a variable and as a method")
+            if any(
+                isinstance(part, Each | Empty) for part in parts_of(value)
+            ) and not typing.get_args(hint):
+                hint = self.inferred(self.spec, one.name) or hint
+            declared = self.hints.read(hint, one.owner)
+            if isinstance(value, Each) and not isinstance(declared, Keyed):
+                raise TypeError("`each` takes its keys from an annotation such as dict[Node, int]")
+        lasting = isinstance(value, int | str | tuple | frozenset | float) or one.name.isupper()
+        shown = one.annotation is not MISSING or not lasting or one.name in self._assigned
+        return Variable(one.name, one.owner, declared, value, durability, shown)
+
+    def _evaluated(self, value: Any) -> Any:
+        """A value of the class body. One that reads parameters is computed once."""
+        if not isinstance(value, Computed):
+            return value
+        if id(value) not in self._computed:
+            own = {
+                name: self.parameters[name] if _is_declared(one) else self._evaluated(one)
+                for name, one in value.own.items()
+            }
+            self._computed[id(value)] = eval(value.text, dict(value.outer), own)
+        return self._computed[id(value)]
+
+    @cached_property
+    def _assigned(self) -> set[str]:
+        return {name for code in self.reach.codes() for name in assigned(code)}
+
+    def _started(self) -> Iterator[tuple[str, type]]:
+        """The attributes that `__init__`, `@start` and their helpers assign through `self`."""
+        todo = [(one.function, one.owner) for one in self.methods if one.mark.role == "start"]
+        for function, owner in todo:
+            yield from ((name, owner) for name in _own_attributes(function))
+            for name in function.__code__.co_names:
+                found = value_of(self.spec, name)
+                if inspect.isfunction(found) and all(found is not one for one, _ in todo):
+                    todo.append((found, owner))
+
+    @cached_property
+    def reach(self) -> Reach:
+        """The code and the objects that the class can reach."""
+        return Reach(self.spec, ())
+
+    def initial(self, names: Mapping[str, object] | list[str]) -> dict[str, Any]:
+        """New objects for some variables. They share what the class body has them share."""
+        memo: dict[int, Any] = {}
+        found = {}
+        for one in (self.variables[name] for name in names):
+            value = one.initial
+            if isinstance(value, dataclasses.Field):
+                made = value.default_factory
+                value = value.default if made is dataclasses.MISSING else made()
+            if value is not MISSING and value is not dataclasses.MISSING:
+                with _blaming(one.owner, one.name):
+                    found[one.name] = self.stored(one.name, copy.deepcopy(value, memo))
+        return found
+
+    def stored(self, name: str, value: Any) -> Any:
+        """The object that a variable holds after an assignment. Raises `Trapped` for a bound."""
+        return self.variables[name].declared.stored(value, name, Way.SHARED)
+
+    def lose_volatile(self, live: Any, node: Node | None) -> None:
+        """See `Spec.lose_volatile`."""
+        for name, one in self.variables.items():
+            if one.durability is not Durability.VOLATILE:
+                continue
+            initial = self.initial([name])[name]
+            keys = getattr(getattr(one.declared, "key", None), "members", None)
+            if keys is None and isinstance(initial, dict):
+                keys = list(initial)
+            by_node = bool(keys) and all(isinstance(key, Node) for key in keys or ())
+            if node is None and not by_node:
+                setattr(live, name, initial)
+            elif node is not None and by_node and node in (keys or ()):
+                if node in initial:
+                    getattr(live, name)[node] = initial[node]
+                else:
+                    getattr(live, name).pop(node, None)
+
+    @cached_property
+    def nodes(self) -> dict[str, tuple[Node, ...]]:
+        """The nodes of each sort."""
+        sorts = self.sorts.values()
+        return {one.name: tuple(n for n in self.hints.nodes if n.sort == one) for one in sorts}
+
+    @cached_property
+    def names(self) -> tuple[str, ...]:
+        """The variables that traces show."""
+        return tuple(name for name, one in self.variables.items() if one.shown)
+
+    def state_of(self, live: Any) -> State:
+        """The values of the shown variables of an object."""
+        view = Viewer(self.reach.by_name())
+        return tuple(view(vars(live).get(name)) for name in self.names)
+
+
+def program_of(spec: Any, given: Mapping[str, Any], inferred: Inferred) -> Program:
+    """The `Program` of an instance, made once."""
+    try:
+        return _known(spec, tuple((n, type(v), v) for n, v in given.items()), inferred)
+    except TypeError:  # A value without a hash is no parameter: `Program` says so.
+        return Program(spec, given, inferred)
+
+
+@lru_cache(maxsize=256)
+def _known(spec: Any, given: tuple[tuple[str, type, Any], ...], inferred: Inferred) -> Program:
+    return Program(spec, {name: value for name, _, value in given}, inferred)
+
+
+@lru_cache(maxsize=512)
+def attributes_of(spec: Any) -> tuple[Attribute, ...]:
+    """The parameters, and every attribute with data. Python does not tell constants apart."""
+    whole: Any = with_flaws(spec)
+    found = {one.name: one for one in annotated_attributes(whole)}
+    taken = {name for owner in whole.__mro__ for name in inspect.get_annotations(owner)}
+    for owner in spec_classes(whole):
+        for name in vars(owner):
+            value = value_of(whole, name)
+            if name in taken or name in found or name.startswith(("__", "_abc_")):
+                continue
+            if _is_declared(value):
+                default = getattr(value, "default", False)
+                found[name] = Attribute(
+                    name, owner, int if default is None else type(default), value
+                )
+            elif isinstance(value, Computed) or not (
+                callable(value) or hasattr(type(value), "__get__")
+            ):
+                found[name] = Attribute(name, owner, MISSING, value)
+    return tuple(one for one in found.values() if not isinstance(one.value, FairnessDeclaration))
+
+
+@lru_cache(maxsize=512)
+def parameter_names(spec: Any) -> frozenset[str]:
+    """The names of the parameters and flaws of a class."""
+    return frozenset(one.name for one in attributes_of(spec) if is_parameter(one))
+
+
+def _is_declared(value: object) -> bool:
+    return isinstance(value, ParameterDeclaration | FlawDeclaration)
+
+
+def _own_attributes(function: Any) -> Iterator[str]:
+    """The names in `self.name = ...`."""
+    own, before = function.__code__.co_varnames[:1], None
+    for step in dis.get_instructions(function):
+        loaded = before if not isinstance(before, tuple) else before[-1]
+        if step.opname == "STORE_ATTR" and loaded in own:
+            yield step.argval
+        before = step.argval if step.opname.startswith(("LOAD_", "STORE_FAST_LOAD")) else None
+
+
+@contextlib.contextmanager
+def _blaming(owner: type, name: str) -> Iterator[None]:
+    try:
+        yield
+    except (Trapped, DeclarationError):
+        raise
+    except Exception as error:  # noqa: BLE001 - whatever the author's expression raises
+        raise DeclarationError(f"{name} cannot be a variable: {error}", owner, name) from None

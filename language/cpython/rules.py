@@ -1,0 +1,208 @@
+"""The steps, claims and fairness of a program, as a search needs them."""
+
+from __future__ import annotations
+
+import dataclasses
+import dis
+import inspect
+import math
+from collections.abc import Callable, Mapping
+from itertools import product
+from typing import Any
+
+from ..claims import (
+    MistakeError,
+    Signature,
+    allowed_by,
+    assumed_by,
+    condition_for,
+    covered_by,
+    separate_for,
+)
+from ..declarations import Condition, Mark, mark_of
+from ..kinds import Kind, PropertyKind
+from ..members import DeclarationError, DeclarationErrors, evaluated
+from ..patches import original_code
+from ..temporal import fairness_of
+from .declared import ANYTHING, Declared
+from .program import Program
+
+Function = Callable[..., Any]
+
+MOST_CASES = 4096
+"""Values of the parameters of a claim of progress, at most."""
+
+
+@dataclasses.dataclass(frozen=True, eq=False)
+class Rule:
+    """An action or a `@start` method, with the declarations of its parameters."""
+
+    name: str
+    kind: Kind
+    function: Function
+    parameters: Mapping[str, Declared]
+    owner: type
+
+
+@dataclasses.dataclass(frozen=True, eq=False)
+class Claim:
+    """A property. The fields are those of its decorator, with the names resolved.
+
+    `cases` are the values of the parameters of a claim of progress; `()` alone for other claims.
+    """
+
+    name: str
+    kind: PropertyKind
+    function: Function
+    cases: tuple[tuple[Any, ...], ...] = ((),)
+    by: tuple[str, ...] = ()
+    when: Function | None = None
+    once: Function | None = None
+    fairness: tuple[str, ...] = ()
+    faults_stop: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class Fair:
+    """A fairness of some actions, for each value of `per`; with None, for each single step."""
+
+    name: str
+    strong: bool
+    actions: tuple[str, ...]
+    per: tuple[str, ...] | None
+
+
+class Rules:
+    """The methods of a program by role, and `added` properties. Raises DeclarationErrors."""
+
+    def __init__(self, program: Program, added: Mapping[str, Function]) -> None:
+        self._program = program
+        self._errors: list[DeclarationError] = []
+        roles: dict[str, dict[str, tuple[Function, Any]]] = {}
+        for one in program.methods:
+            roles.setdefault(one.mark.role, {})[one.name] = one.function, one.owner
+        self.actions = self._each(self._rule, roles.get("action", {}))
+        self.starts = self._each(self._rule, roles.get("start", {}))
+        claims = roles.get("property", {}) | {name: (one, None) for name, one in added.items()}
+        self.claims = self._each(self._claim, claims)
+        self.fairness = self._each(self._fair, fairness_of(program.spec))
+        self.constraints = self._each(self._of_state, roles.get("constraint", {}))
+        self.refinements = self._each(self._of_state, roles.get("refinement", {}))
+        if self._errors:
+            raise DeclarationErrors(self._errors)
+
+    def _each(
+        self, make: Callable[..., Any], found: Mapping[str, tuple[Any, Any]]
+    ) -> dict[str, Any]:
+        made = {}
+        for name, (value, owner) in found.items():
+            try:
+                made[name] = make(name, value, owner)
+            except MistakeError as mistake:
+                message, advice = mistake.args
+                owner, place = owner or self._program.spec, name if owner else None
+                self._errors.append(DeclarationError(f"{name}: {message}", owner, place, advice))
+        return made
+
+    def _rule(self, name: str, function: Function, owner: type) -> Rule:
+        kind = getattr(mark_of(function), "kind", None) or Kind.INTERNAL
+        return Rule(name, kind, function, self._parameters(function, owner), owner)
+
+    def _parameters(self, function: Any, owner: type | None) -> dict[str, Declared]:
+        """The declarations of the parameters after the spec."""
+        written = inspect.unwrap(function)
+        tests = inspect.isgeneratorfunction, inspect.iscoroutinefunction, inspect.isasyncgenfunction
+        if any(test(one) for test in tests for one in (function, written)):
+            advice = "a step is atomic: write an action for each part, without `yield` and `async`"
+            raise MistakeError("calling it would not run its body", advice)
+        given = list(inspect.signature(function).parameters.values())
+        if not given or any(one.kind > one.POSITIONAL_OR_KEYWORD for one in given):
+            advice = "write `self` first, and then plain names with types"
+            raise MistakeError("this kind of parameter has no values to try", advice)
+        found = {}
+        for one in given[1:]:
+            try:
+                hint = evaluated(one.annotation, written.__globals__, vars(owner or object))
+                bare = one.annotation is one.empty
+                found[one.name] = ANYTHING if bare else self._program.hints.read(hint, owner)
+            except Exception as error:  # noqa: BLE001 - whatever the annotation raises
+                raise MistakeError(f"the annotation of {one.name} is wrong: {error}", "") from None
+        return found
+
+    def _of_state(self, name: str, function: Function, owner: type | None) -> Function:
+        if self._parameters(function, owner):
+            raise MistakeError("it takes the spec alone", "")
+        return function
+
+    def _claim(self, name: str, function: Function, owner: type | None) -> Claim:
+        mark, spec = mark_of(function), self._program.spec
+        assert mark is not None
+        assert isinstance(mark.kind, PropertyKind)
+        if not mark.kind.of_runs:
+            if len(inspect.signature(function).parameters) != 1 + mark.kind.of_steps:
+                what = "the spec before and after" if mark.kind.of_steps else "the spec alone"
+                raise MistakeError(f"it takes {what}", "")
+            kinds = {one.name: one.kind for one in self.actions.values()}
+            by = allowed_by(spec, mark, kinds) if mark.kind is PropertyKind.ALWAYS_POSSIBLE else ()
+            self._require_value(function, mark)
+            return Claim(
+                name, mark.kind, function, by=by, when=self._condition("when", mark.when, [])
+            )
+        parameters = self._parameters(function, owner)
+        if not 0 < math.prod(one.count for one in parameters.values()) <= MOST_CASES:
+            advice = "use nodes, enumerations, bools or bounded ints"
+            raise MistakeError(f"its parameters need 1 to {MOST_CASES:,} values", advice)
+        return Claim(
+            name,
+            mark.kind,
+            function,
+            tuple(product(*(one.values() for one in parameters.values()))),
+            when=self._condition("when", mark.when, list(parameters)),
+            once=self._condition("once", mark.once, []),
+            fairness=assumed_by(spec, owner, mark),
+            faults_stop=mark.faults_stop,
+        )
+
+    def _require_value(self, function: Any, mark: Mark) -> None:
+        """Refuse a generator, which is always true."""
+        if original_code(function).co_flags & (inspect.CO_GENERATOR | inspect.CO_COROUTINE):
+            raise MistakeError("calling it would not run its body", "return a bool")
+
+    def _condition(self, option: str, given: Condition | None, names: list[str]) -> Function | None:
+        """A function of the spec and all arguments of a claim. The condition takes some."""
+        if given is None:
+            return None
+        function, _ = condition_for(self._program.spec, option, given)
+        wanted = list(inspect.signature(function).parameters)[1:]
+        if not set(wanted) <= set(names):
+            may = f", and may take {', '.join(names)}" if names else " alone"
+            raise MistakeError(f"{function.__name__}() takes the spec{may}", "")
+        places = [names.index(name) for name in wanted]
+
+        def condition(spec: object, *arguments: object) -> object:
+            return function(spec, *(arguments[at] for at in places))
+
+        condition.__name__ = function.__name__
+        return condition
+
+    def _fair(self, name: str, declared: Any, owner: type) -> Fair:
+        signatures = [
+            Signature(one.name, one.kind, dict.fromkeys(one.parameters))
+            for one in self.actions.values()
+        ]
+        covered = covered_by(declared, signatures)
+        per = separate_for(declared, covered)
+        return Fair(name, declared.strong, tuple(one.name for one in covered), per)
+
+
+def only_asserts(function: Any) -> bool:
+    """True for a claim that returns nothing: it is true unless one of its assertions fails."""
+    before = None
+    for step in dis.get_instructions(original_code(inspect.unwrap(function))):
+        constant = step if step.opname == "RETURN_CONST" else before
+        if step.opname.startswith("RETURN_") and not (
+            constant and "CONST" in constant.opname and constant.argval is None
+        ):
+            return False
+        before = step
+    return True

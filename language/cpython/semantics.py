@@ -1,0 +1,189 @@
+"""A machine as a `Semantics`, for everything that follows traces."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+from collections.abc import Callable, Container, Iterator, Sequence
+from contextlib import AbstractContextManager
+from typing import Any
+
+from ..kinds import TrapKind
+from ..labels import Label, Transition, Trap, Trapped
+from ..values import State, Value
+from .machine import Cut, Machine, Step
+from .snapshots import Snapshot
+
+
+class ExactState(tuple[Value, ...]):
+    """A state that knows what its values do not show: sharing, classes and the order of dicts."""
+
+    machine: Machine
+    snapshot: Snapshot
+
+    @classmethod
+    def of(cls, machine: Machine, snapshot: Snapshot) -> ExactState:
+        """The state of a snapshot."""
+        made = cls(machine.objects.state(snapshot))
+        made.machine, made.snapshot = machine, snapshot
+        return made
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, ExactState) and other.machine is self.machine:
+            return self.snapshot == other.snapshot
+        return tuple(self) == other
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    __hash__ = tuple.__hash__
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return tuple, (tuple(self),)
+
+
+class CPython:
+    """See `Semantics`. A state that no run has reached has no steps: `restored` finds the run.
+
+    Each call runs inside `guard`. In the `lifted` actions, `within` does nothing.
+    """
+
+    def __init__(
+        self,
+        machine: Machine,
+        guard: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext,
+        lifted: Container[str] = (),
+    ) -> None:
+        self.machine = machine
+        self.guard = guard
+        self._lifted = lifted
+
+    @contextlib.contextmanager
+    def _entered(self) -> Iterator[None]:
+        with self.guard(), self.machine.entered():
+            yield
+
+    def _snapshot(self, state: State) -> Snapshot:
+        if not isinstance(state, ExactState):
+            raise Trapped(Trap(TrapKind.NARROW, "the state", "no run of the spec leads here"))
+        if state.machine is self.machine:
+            return state.snapshot
+        return self.machine.objects.adopted(state.snapshot)
+
+    def _outcome(self, end: Snapshot | Trap) -> State | Trap:
+        return end if isinstance(end, Trap) else ExactState.of(self.machine, end)
+
+    def _transitions(self, steps: list[Step]) -> list[Transition]:
+        return [Transition(one.label, self._outcome(one.target)) for one in steps]
+
+    def initial_states(self) -> list[State | Trap]:
+        """See `Semantics`."""
+        with self._entered():
+            return [self._outcome(one) for one in self.machine.initial_states()]
+
+    def successors(self, state: State) -> list[Transition]:
+        """See `Semantics`."""
+        if not isinstance(state, ExactState):
+            return []
+        with self._entered():
+            return self._transitions(self.machine.steps(self._snapshot(state), lifted=self._lifted))
+
+    def taken(self, state: State, label: Label) -> list[Transition]:
+        """See `Semantics`."""
+        if not isinstance(state, ExactState):
+            return []
+        with self._entered():
+            return self._transitions(self.machine.labelled(self._snapshot(state), label))
+
+    def bindings(self, action_name: str, state: State) -> list[tuple[Value, ...]]:
+        """The values of an action's parameters for which it may be enabled."""
+        machine = self.machine
+        with self._entered():
+            snapshot = self._snapshot(state)
+            every = machine.arguments(machine.rules.actions[action_name]).bindings(snapshot)
+            return [tuple(machine.objects.value(one, snapshot) for one in row) for row in every]
+
+    def cut(self, state: State) -> list[Label]:
+        """See `Semantics`."""
+        cuts: list[Cut] = []
+        with self._entered():
+            self.machine.steps(self._snapshot(state), cuts=cuts)
+        return list(dict.fromkeys(one.label for one in cuts))
+
+    def holds(
+        self,
+        property_name: str,
+        state: State,
+        after: State | None = None,
+        *,
+        arguments: tuple[Value, ...] = (),
+    ) -> bool:
+        """See `Semantics`."""
+        states = [state] if after is None else [state, after]
+        return self._is_true(self.machine.rules.claims[property_name].function, states, arguments)
+
+    def demands(
+        self, property_name: str, state: State, *, arguments: tuple[Value, ...] = ()
+    ) -> bool:
+        """See `Semantics`."""
+        return self._is_true(self.machine.rules.claims[property_name].when, [state], arguments)
+
+    def settled(self, property_name: str, state: State) -> bool:
+        """See `Semantics`."""
+        return self._is_true(self.machine.rules.claims[property_name].once, [state], ())
+
+    def allowed(self, state: State) -> bool:
+        """See `Semantics`."""
+        return all(
+            self._is_true(one, [state], ()) for one in self.machine.rules.constraints.values()
+        )
+
+    def _is_true(self, function: Any, states: Sequence[State], arguments: Sequence[Value]) -> bool:
+        with self._entered():
+            return self.machine.is_true(function, list(map(self._snapshot, states)), arguments)
+
+    def abstract(self, refinement_name: str, state: State) -> ExactState:
+        """See `Semantics`."""
+        with self._entered():
+            return ExactState.of(*self.machine.abstract(refinement_name, self._snapshot(state)))
+
+    def printed(self, state: State, label: Label | None) -> str:
+        """The output of `print` in a step from a state or, without a label, in the start."""
+        heard = self.machine.output = io.StringIO()
+        said: dict[Step, str] = {}
+        try:
+            with self._entered():
+                self.machine.on_end = lambda step: said.setdefault(step, heard.getvalue())
+                if label is None:
+                    self.machine.initial_states()
+                    found = (one for one in said if self._outcome(one.target) == state)
+                else:
+                    self.taken(state, label)
+                    found = (one for one in said if one.label.is_told_as(label))
+                return next(map(said.__getitem__, found), "")
+        finally:
+            self.machine.output = self.machine.on_end = None
+
+    def restored(
+        self, states: Sequence[State], labels: Sequence[Label], loop: int | None
+    ) -> list[State]:
+        """The states of a trace as those of a run, as far as the spec has that run."""
+        runs = [[one] for one in dict.fromkeys(self.initial_states()) if one == states[0]]
+        for label, wanted in zip(labels, states[1:], strict=True):
+            longer = {
+                (step.target, None if loop is None or len(run) <= loop else run[loop]): [
+                    *run,
+                    step.target,
+                ]
+                for run in reversed(runs)
+                for step in self.taken(run[-1], label)
+                if step.label.is_told_as(label) and step.target == wanted
+            }
+            if not longer:
+                break
+            runs = list(longer.values())[::-1]
+        whole = (run for run in runs if loop is not None and len(run) == len(states))
+        found: list[Any] = next(
+            (run for run in whole if run[loop or 0] == run[-1]), runs[0] if runs else []
+        )
+        return [*found, *states[len(found) :]]

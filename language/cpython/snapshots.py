@@ -1,0 +1,435 @@
+"""Snapshots of Python's objects: exact, comparable, and cheap to restore.
+
+A snapshot keeps classes, the order of dicts, and which mutable objects are one and the same. Equal
+parts are stored once, so snapshots compare by identity. Immutable values have no identity.
+"""
+
+from __future__ import annotations
+
+import datetime
+import decimal
+import fractions
+import gc
+import logging
+import pathlib
+import re
+import threading
+import types
+import uuid
+from collections import OrderedDict, defaultdict, deque
+from collections.abc import Callable, ItemsView, Iterable, KeysView, Mapping, Sequence, ValuesView
+from enum import Enum
+from functools import lru_cache
+from typing import Any
+
+from ..adopt import Empty
+from ..collections import Bag, Map, Nodes, Seq, Set
+from ..frozen import FrozenSeq, FrozenSet
+from ..rows import Row
+from ..values import FrozenMap, Node, Text
+from .declared import is_frozen
+from .library import held
+
+_ATOMS = (
+    int, str, bytes, type(None), Enum, Node, Nodes, range, type, types.ModuleType, Empty, FrozenSet,
+    FrozenSeq, FrozenMap, re.Pattern, logging.Logger, logging.LoggerAdapter, pathlib.PurePath,
+    uuid.UUID, fractions.Fraction, types.GenericAlias, types.MethodDescriptorType,
+)  # fmt: skip
+"""Classes whose objects are the same if they are equal."""
+_BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
+"""Classes whose equal objects can be told apart, such as 0.0 and -0.0."""
+_IMMUTABLE_TYPE = 1 << 8  # the flag of classes that are written in C
+_LOCK, _REENTRANT = type(threading.Lock()), type(threading.RLock())
+
+
+class UnstorableError(Exception):
+    """An object that cannot be part of a state, such as a running generator."""
+
+
+class Frozen:
+    """An object as it was. There is one `Frozen` for each content.
+
+    A `fixed` one is immutable throughout, and `value` is the object. Otherwise `thaw` makes it
+    anew. `linked`: it has an object that an earlier place has, too. `unordered`: it has one of
+    Python's sets with several elements.
+    """
+
+    __slots__ = (
+        "cls", "fixed", "head", "linked", "number", "parts", "thaw", "unordered", "value", "view",
+    )  # fmt: skip
+    cls: Any
+    head: Any
+    parts: tuple[Frozen, ...]
+    thaw: Callable[[Frozen, Thawing], Any]
+    value: Any
+    view: Any
+    number: int
+    fixed: bool
+    linked: bool
+    unordered: bool
+
+
+Snapshot = tuple[Frozen, ...]
+"""A state: a `Frozen` for each variable."""
+
+Places = dict[int, tuple[Any, int, int]]
+"""The mutable objects met so far by `id`: each with its variable, and its position in that."""
+
+
+class Thawing:
+    """The objects of one snapshot, made as they are asked for."""
+
+    __slots__ = ("live", "made", "objects", "read", "sets", "snapshot", "values")
+
+    def __init__(self, snapshot: Snapshot, live: object, sets: Mapping[type, type] | None) -> None:
+        self.snapshot = snapshot
+        self.live = live
+        self.sets = sets  # classes that stand in for `set` and `frozenset`
+        self.read: Callable[[int], object] = id  # is told of each variable
+        self.values: dict[int, Any] = {}
+        self.objects: dict[int, list[Any]] = {}
+        self.made: list[Any] = []
+
+    def variable(self, index: int) -> Any:
+        """The value that a variable has in the snapshot."""
+        if index not in self.objects:
+            self.read(index)
+            outer, self.made = self.made, self.objects.setdefault(index, [])
+            self.values[index] = self.one(self.snapshot[index])
+            self.made = outer
+        return self.values.get(index)
+
+    def one(self, frozen: Frozen) -> Any:
+        """The object of a `Frozen`."""
+        if frozen.fixed and not (self.sets and frozen.unordered):
+            return frozen.value
+        return frozen.thaw(frozen, self)
+
+    def all(self, frozen: Frozen) -> Sequence[Any]:
+        """The objects of its parts."""
+        if frozen.value is not None and not (frozen.fixed or (self.sets and frozen.unordered)):
+            return frozen.value  # type: ignore[no-any-return]
+        return [self.one(part) for part in frozen.parts]
+
+    def places(self) -> Places:
+        """The mutable objects that were made."""
+        return {
+            id(one): (one, index, at)
+            for index, objects in self.objects.items()
+            for at, one in enumerate(objects)
+        }
+
+
+class Store:
+    """Takes snapshots. `same` maps classes and code that stand in for others to those."""
+
+    def __init__(self, constants: Iterable[object], same: Mapping[Any, Any]) -> None:
+        self._table: dict[Any, Frozen] = {}
+        self._by_id: dict[int, Frozen] = {}
+        self._same = same
+        self._places: Places | None = None  # None inside a collection of the library
+        self._index = self._count = 0
+        self._live: object = None
+        self._values: set[int] = set()
+        self.linked: set[Frozen] = set()
+        self.blurred = False
+        """True if the last objects had one collection of the library in two places."""
+        for one in (*constants, _itself, _function, _lock, _reduced):
+            self._atom(id(one), one)
+
+    def begin(self, live: object, places: Places | None = None) -> None:
+        """Start on the objects of a spec."""
+        self._live, self._places, self.blurred = live, places or {}, False
+        self._values = set()
+
+    def variable(self, index: int, value: object) -> Frozen:
+        """Freeze a variable, after those that come before it."""
+        self._index, self._count = index, 0
+        return self._by_id.get(id(value)) or self._frozen(value)
+
+    def _all(self, values: Iterable[Any]) -> tuple[Frozen, ...]:
+        known = self._by_id.get
+        return tuple([known(id(one)) or self._frozen(one) for one in values])
+
+    def _frozen(self, value: Any) -> Frozen:
+        cls = self._same.get(type(value), type(value))
+        if cls is Text:
+            cls, value = str, str(value)
+        kind = _kind_of(cls)
+        if kind is _ATOMS:
+            try:
+                return self._atom((cls, value), value)
+            except TypeError:  # a record that holds a mutable object
+                kind = object if is_frozen(cls) else tuple
+        if kind is _BY_TEXT:
+            return self._atom((cls, repr(value)), value)
+        if kind is Set:
+            return self._of_library(cls, value)
+        if value is self._live:
+            return self._made(_the_spec, None, None, ())
+        if self._places is not None and not (kind in (tuple, frozenset) or _is_value(cls)):
+            if place := self._places.get(id(value)):
+                return self._made(_shared, None, place[1:], ())
+            self._places[id(value)] = value, self._index, self._count
+            self._count += 1
+        return self._of_python(kind, tuple if cls is Row else cls, value)
+
+    def _of_library(self, cls: type, value: Any) -> Frozen:
+        self.blurred |= id(value) in self._values
+        self._values.add(id(value))
+        home, items = getattr(value, "home", None), value._items
+        if type(items) is set:
+            return self._made(_set, cls, (home, frozenset(items)), ())
+        if isinstance(value, Bag):
+            return self._made(_bag, cls, (home, frozenset(items.items())), ())
+        places, self._places = self._places, None
+        try:
+            parts = self._all(items if type(items) is list else items.values())
+        finally:
+            self._places = places
+        return self._made(_seq if type(items) is list else _map, cls, home, parts)
+
+    def _of_python(self, kind: Any, cls: type, value: Any) -> Frozen:
+        extra: object = None
+        if kind in (list, tuple, deque):
+            items, extra = [*kind.__iter__(value)], getattr(value, "maxlen", None)
+        elif kind in (dict, defaultdict, OrderedDict):
+            items = [value.default_factory] if kind is defaultdict else []
+            items += [one for pair in kind.items(value) for one in pair]
+        elif kind in (set, frozenset):
+            items = self._sorted([*kind.__iter__(value)])
+        elif kind is object:
+            items = []
+        else:
+            return self._made(_called, cls, None, self._all(self._recipe(value)))
+        own = attributes_of(value) if cls is not kind else {}
+        parts = self._all([*items, *own.values()] if own else items)
+        made = self._made(_python, cls, (kind, extra, *own), parts)
+        made.unordered |= kind in (set, frozenset) and len(items) > 1
+        immutable = kind in (tuple, frozenset) or _is_value(cls)
+        if immutable and not made.fixed and all(part.fixed for part in parts):
+            made.fixed, made.value = True, _python(made, Thawing((), None, None))
+            self._by_id[id(made.value)] = made
+        return made
+
+    def _sorted(self, items: list[Any]) -> list[Any]:
+        """The elements of a set in an order that depends on their content alone."""
+        saved = self._places, self._count
+
+        def rank(one: object) -> int:
+            if known := self._by_id.get(id(one)):
+                return known.number
+            self._places, self._count = None if saved[0] is None else dict(saved[0]), saved[1]
+            return self._frozen(one).number
+
+        if len(items) > 1:
+            items.sort(key=rank)
+            self._places, self._count = saved
+        return items
+
+    def _recipe(self, value: Any) -> Sequence[Any]:
+        """A function and its arguments that make an object which is written in C."""
+        match value:
+            case types.FunctionType():
+                code = self._same.get(value.__code__, value.__code__)
+                scope = self._atom(id(value.__globals__), value.__globals__).value
+                given = value.__defaults__, value.__closure__, value.__kwdefaults__
+                return _function, self._atom(code, code).value, scope, *given
+            case types.MethodType():
+                return types.MethodType, value.__func__, value.__self__
+            case types.CellType():
+                return types.CellType, value.cell_contents
+            case types.MappingProxyType():
+                return types.MappingProxyType, dict(value)
+            case KeysView() | ValuesView() | ItemsView() if type(value).__name__.startswith(
+                "dict_"
+            ):
+                return getattr(dict, type(value).__name__[5:]), *gc.get_referents(value)
+        if isinstance(value, _LOCK | _REENTRANT):
+            return _lock, isinstance(value, _REENTRANT), repr(value).startswith("<locked")
+        try:
+            found = value.__reduce_ex__(4)
+        except TypeError:
+            raise UnstorableError(type(value).__name__) from None
+        if isinstance(found, str):  # a global name
+            return _itself, self._atom(id(value), value).value
+        maker, arguments, state, items, pairs = (*found, None, None, None)[:5]
+        if items or pairs:
+            raise UnstorableError(type(value).__name__)
+        return _reduced, maker, arguments, state
+
+    def _atom(self, key: object, value: object) -> Frozen:
+        found = self._table.get(key)
+        if found is None:
+            found = self._table[key] = self._new(_python, None, None, ())
+            found.fixed, found.value = True, value
+            self._by_id[id(value)] = found
+        return found
+
+    def _made(
+        self, thaw: Callable[[Frozen, Thawing], Any], cls: Any, head: Any, parts: tuple[Frozen, ...]
+    ) -> Frozen:
+        key = thaw, cls, head, parts
+        return self._table.get(key) or self._table.setdefault(key, self._new(*key))
+
+    def _new(
+        self, thaw: Callable[[Frozen, Thawing], Any], cls: Any, head: Any, parts: tuple[Frozen, ...]
+    ) -> Frozen:
+        made = Frozen()
+        made.thaw, made.cls, made.head, made.parts = thaw, cls, head, parts
+        made.fixed, made.number = False, len(self._table)
+        made.linked = thaw in (_shared, _the_spec) or any(part.linked for part in parts)
+        self.linked.update([made] * made.linked)
+        made.unordered = any(part.unordered for part in parts)
+        # The parts themselves, if they are immutable: see `Thawing.all`.
+        made.value = [part.value for part in parts] if all(part.fixed for part in parts) else None
+        return made
+
+
+@lru_cache(maxsize=4096)
+def _kind_of(cls: type) -> Any:
+    """The treatment of a class: a tuple of classes, `Set`, or its nearest base written in C."""
+    if issubclass(cls, _ATOMS) or hasattr(cls, "__quorate_record__"):
+        return _ATOMS
+    if issubclass(cls, _BY_TEXT):
+        return _BY_TEXT
+    if issubclass(cls, Set | Seq | Map | Bag):
+        return Set
+    return next(one for one in cls.__mro__ if one.__flags__ & _IMMUTABLE_TYPE or one is _LOCK)
+
+
+@lru_cache(maxsize=4096)
+def _is_value(cls: type) -> bool:
+    return is_frozen(cls) or cls in (
+        types.FunctionType,
+        types.MethodType,
+        types.BuiltinFunctionType,
+    )
+
+
+def is_written_in_python(value: Any) -> bool:
+    """True for an object that consists of its attributes."""
+    return _kind_of(value.__class__) is object
+
+
+def attributes_of(value: Any) -> dict[str, Any]:
+    """The attributes of an object, those in slots included."""
+    own = getattr(value, "__dict__", None) or {}
+    if slots := _slots(value.__class__):
+        own = {name: getattr(value, name) for name in slots if hasattr(value, name)} | own
+    return own
+
+
+@lru_cache(maxsize=4096)
+def _slots(cls: type) -> tuple[str, ...]:
+    own = (one for one in cls.__mro__ if not one.__flags__ & _IMMUTABLE_TYPE)
+    members = (item for one in own for item in vars(one).items())
+    return tuple(name for name, one in members if isinstance(one, types.MemberDescriptorType))
+
+
+def _python(frozen: Frozen, thawing: Thawing) -> Any:
+    (kind, extra, *names), cls = frozen.head, frozen.cls
+    cls = thawing.sets.get(cls, cls) if thawing.sets else cls
+    if kind in (tuple, frozenset):
+        parts = thawing.all(frozen)
+        made = kind.__new__(cls, parts[: len(parts) - len(names)])
+    else:
+        made = kind.__new__(cls)
+        if not _is_value(cls):
+            thawing.made.append(made)
+        parts = thawing.all(frozen)
+        _fill(kind, made, parts[: -len(names)] if names else parts, extra)
+    for name, part in zip(names, parts[len(parts) - len(names) :], strict=True):
+        object.__setattr__(made, name, part)
+    return made
+
+
+def _fill(kind: Any, made: Any, items: Sequence[Any], extra: Any) -> None:
+    if kind is list or kind is set:
+        kind.__init__(made, items)
+    elif kind is deque:
+        deque.__init__(made, items, extra)
+    elif kind is not object:
+        if kind is defaultdict:
+            made.default_factory, *items = items
+        for key, item in zip(items[::2], items[1::2], strict=True):
+            kind.__setitem__(made, key, item)
+
+
+def _called(frozen: Frozen, thawing: Thawing) -> Any:
+    made, at = thawing.made, len(thawing.made)
+    if mutable := not _is_value(frozen.cls):
+        made.append(None)
+    maker, *arguments = thawing.all(frozen)
+    value = maker(*arguments)
+    if mutable:
+        made[at] = value
+    return value
+
+
+def _itself(value: object) -> object:
+    return value
+
+
+def _function(code: types.CodeType, scope: Any, defaults: Any, cells: Any, named: Any) -> object:
+    made = types.FunctionType(code, scope, None, defaults, cells)
+    made.__kwdefaults__ = named
+    return made
+
+
+def _lock(reentrant: bool, locked: bool) -> object:
+    made = threading.RLock() if reentrant else threading.Lock()
+    if locked:
+        made.acquire()
+    return made
+
+
+def _reduced(maker: Callable[..., Any], arguments: tuple[Any, ...], state: Any) -> object:
+    made = maker(*arguments)
+    if state is not None:
+        (made.__setstate__ if hasattr(made, "__setstate__") else vars(made).update)(state)
+    return made
+
+
+def _shared(frozen: Frozen, thawing: Thawing) -> Any:
+    index, at = frozen.head
+    thawing.variable(index)
+    return thawing.objects[index][at]
+
+
+def first_places(frozen: Frozen) -> list[int]:
+    """The variables that have, before this value, the objects which it shares."""
+    if frozen.thaw is _shared:
+        return [frozen.head[0]]
+    return [at for part in frozen.parts if part.linked for at in first_places(part)]
+
+
+def _the_spec(frozen: Frozen, thawing: Thawing) -> Any:
+    return thawing.live
+
+
+def _set(frozen: Frozen, thawing: Thawing) -> Any:
+    home, items = frozen.head
+    return held(frozen.cls, home, set(items))
+
+
+def _bag(frozen: Frozen, thawing: Thawing) -> Any:
+    home, items = frozen.head
+    return held(frozen.cls, home, dict(items))
+
+
+def _inside(frozen: Frozen, thawing: Thawing) -> Sequence[Any]:
+    """The parts of a collection of the library. They have no position, as nothing shares them."""
+    outer, thawing.made = thawing.made, []
+    parts = thawing.all(frozen)
+    thawing.made = outer
+    return parts
+
+
+def _seq(frozen: Frozen, thawing: Thawing) -> Any:
+    return held(frozen.cls, frozen.head, list(_inside(frozen, thawing)))
+
+
+def _map(frozen: Frozen, thawing: Thawing) -> Any:
+    keys = frozen.head.contents.keys
+    return held(frozen.cls, frozen.head, dict(zip(keys, _inside(frozen, thawing), strict=True)))

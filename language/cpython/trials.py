@@ -1,0 +1,190 @@
+"""A second copy of the author's code, for the two questions that the code itself cannot answer.
+
+Does a step depend on the order of a set? In the copy, sets have the order that a trial gives them.
+And which values can a parameter have? In the copy, `in` and `is` let a `Probe` see the other side.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import dis
+import sys
+import warnings
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from functools import cached_property
+from itertools import pairwise
+from types import CodeType, FunctionType
+from typing import Any
+
+from ..diagnostics import read_source
+from ..patches import original_code
+from .probes import contains, getter, is_same
+from .reach import Reach, nested
+
+_SELF = "the trials of this spec"  # a constant in the copy, until it is replaced by the object
+_MAKERS = {"set", "frozenset"}
+_NAMES = {*_MAKERS, "keys", "items"}
+_METHODS = {"union", "intersection", "difference", "symmetric_difference", "copy"}
+
+
+class Trials:
+    """Runs code with its sets in a given order. `rank` is the canonical order of elements."""
+
+    contains, is_same, getter = staticmethod(contains), staticmethod(is_same), staticmethod(getter)
+
+    def __init__(self, reach: Reach, rank: Callable[[Any], Any]) -> None:
+        self._reach = reach
+        self._rank = rank
+        self._turn = 0
+        self.longest = 0
+        """The size of the largest set whose order the last trial has seen."""
+        self.line = 0
+        """The line in which it first saw one."""
+        self.sets: dict[type, type] = {cls: self._stand_in(cls) for cls in (set, frozenset)}
+        self.same: dict[Any, Any] = {made: cls for cls, made in self.sets.items()}
+        """The originals of the classes and the code of trials."""
+
+    @cached_property
+    def builds_sets(self) -> bool:
+        """True if the code may have one of Python's sets that is not in the state."""
+        if self._reach.has_sets:
+            return True
+        return any(map(_builds_set, self._reach.codes()))
+
+    @contextlib.contextmanager
+    def trying(self, turn: int = 0) -> Iterator[None]:
+        """Within it, the copy runs. Sets begin at element `turn`; at -1 they run backwards."""
+        self._turn, self.longest = turn, 0
+        for function, _, copy in self._copies:
+            function.__code__ = copy
+        try:
+            yield
+        finally:
+            for function, original, _ in self._copies:
+                function.__code__ = original
+
+    def ordered(self, value: Any) -> Any:
+        """A new set as one with the order of the trial. Anything else stays as it is."""
+        return self.sets[type(value)](value) if type(value) in self.sets else value
+
+    def _in_turn(self, items: Iterable[Any]) -> list[Any]:
+        found = list(items)
+        if len(found) > 1:
+            if len(found) > self.longest:
+                self.longest, self.line = len(found), sys._getframe(2).f_lineno
+            found.sort(key=self._rank)
+        at = self._turn % max(1, len(found))
+        return found[::-1] if self._turn < 0 else found[at:] + found[:at]
+
+    def _stand_in(self, base: Any) -> type:
+        def iterate(one: Any) -> Iterator[Any]:
+            return iter(self._in_turn(base.__iter__(one)))
+
+        def pop(one: Any) -> Any:
+            for first in self._in_turn(base.__iter__(one)):
+                one.remove(first)
+                return first
+            return base.pop(one)
+
+        own = {"__slots__": (), "__iter__": iterate, **({"pop": pop} if base is set else {})}
+        return type(base.__name__, (base,), own)
+
+    @cached_property
+    def _copies(self) -> list[tuple[FunctionType, CodeType, CodeType]]:
+        """The functions whose source is known, with their own code and its copy."""
+        files: dict[str, list[FunctionType]] = {}
+        for function in self._reach.functions:
+            files.setdefault(original_code(function).co_filename, []).append(function)
+        found = []
+        for path, functions in files.items():
+            codes = _compiled(path, set().union(*map(_set_names, functions)))
+            for function in functions:
+                original = original_code(function)
+                if (copy := codes.get(_key(original))) is not None:
+                    copy = self._linked(copy)
+                    self.same.update(zip(nested(copy), nested(original), strict=False))
+                    if any(self in code.co_consts for code in nested(copy)):
+                        found.append((function, original, copy))
+        return found
+
+    def _linked(self, code: CodeType) -> CodeType:
+        def linked(one: object) -> object:
+            if isinstance(one, CodeType):
+                return self._linked(one)
+            return self if isinstance(one, str) and one == _SELF else one
+
+        return code.replace(co_consts=tuple(map(linked, code.co_consts)))
+
+
+def _builds_set(code: CodeType) -> bool:
+    """True unless some code makes sets only for `x in {...}`, if at all."""
+    steps = [one for one in code.co_code[::2] if one != dis.opmap["CACHE"]]
+    made = (after for one, after in pairwise(steps) if one == dis.opmap["BUILD_SET"])
+    constant = (
+        any(type(one) is frozenset for one in code.co_consts) and dis.opmap["GET_ITER"] in steps
+    )
+    return (
+        constant
+        or any(one != dis.opmap["CONTAINS_OP"] for one in made)
+        or bool(_NAMES & {*code.co_names})
+    )
+
+
+def _set_names(function: FunctionType) -> set[str]:
+    """The globals of a function that are sets."""
+    names = (name for code in nested(original_code(function)) for name in code.co_names)
+    return {name for name in names if type(function.__globals__.get(name)) in (set, frozenset)}
+
+
+def _key(code: CodeType) -> tuple[object, ...]:
+    return code.co_firstlineno, code.co_qualname, code.co_freevars, code.co_argcount
+
+
+def _compiled(path: str, sets: set[str]) -> dict[tuple[object, ...], CodeType]:
+    try:
+        with warnings.catch_warnings(action="ignore"):  # The import has shown them.
+            tree = ast.fix_missing_locations(_Copier(sets).visit(ast.parse(read_source(path))))
+            codes = list(nested(compile(tree, path, "exec", dont_inherit=True)))
+    except (OSError, SyntaxError, ValueError, RecursionError):
+        return {}
+    counts = Counter(map(_key, codes))
+    return {_key(code): code for code in codes if counts[_key(code)] == 1}
+
+
+def _hook(name: str, *arguments: ast.expr) -> ast.expr:
+    called = ast.Attribute(ast.Constant(_SELF), name, ast.Load())
+    return ast.copy_location(ast.Call(called, list(arguments), []), arguments[0])
+
+
+class _Copier(ast.NodeTransformer):
+    def __init__(self, sets: set[str]) -> None:
+        self._sets = sets
+
+    def visit(self, node: ast.AST) -> Any:
+        if isinstance(node, ast.pattern):
+            return node
+        match self.generic_visit(node):
+            case (
+                ast.Set()
+                | ast.SetComp()
+                | ast.BinOp(op=ast.BitOr() | ast.BitAnd() | ast.BitXor() | ast.Sub()) as made
+            ):
+                return _hook("ordered", made)
+            case ast.Call(ast.Name(name)) as made if name in _MAKERS:
+                return _hook("ordered", made)
+            case ast.Call(ast.Attribute(whole, "get"), [_, *_], []) as made:
+                made.func = _hook("getter", whole)
+            case ast.Call(ast.Attribute(_, name)) as made if name in _METHODS:
+                return _hook("ordered", made)
+            case ast.Name(name, ast.Load()) as made if name in self._sets:
+                return _hook("ordered", made)
+            case ast.Compare(
+                left, [ast.In() | ast.NotIn() | ast.Is() | ast.IsNot() as op], [right]
+            ):
+                test = _hook(
+                    "contains" if isinstance(op, ast.In | ast.NotIn) else "is_same", left, right
+                )
+                return test if isinstance(op, ast.In | ast.Is) else ast.UnaryOp(ast.Not(), test)
+        return node

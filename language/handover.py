@@ -1,0 +1,113 @@
+"""Instances that run under CPython: on request, or because the compiler has refused the spec."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Iterator, Mapping
+from functools import partial
+from typing import Any
+
+from .cpython.machine import Machine
+from .cpython.program import program_of
+from .cpython.semantics import CPython
+from .diagnostics import Code, Diagnostic, Diagnostics, SpecErrors
+from .files import from_here
+from .frontend.methods import check_methods
+from .frontend.source import Sources
+from .instance import Instance, check_flaws, declarations
+from .interpreter import property_mark
+from .kinds import Span
+from .members import assumptions_among, spec_classes
+from .mistakes import explained, require_no_mistakes
+from .outline import outline_of, universe_of
+from .plain import plain
+from .settable import with_parameters
+from .shape import flaws_of
+from .spec import Spec, inferred_hint, sizes
+from .temporal import refined_claims
+
+SLOWER = "CPython runs the spec, about 1,000 times slower"
+
+
+class NotCompiled(SpecErrors):
+    """The refusal of a spec that CPython can run, by a command that needs it compiled."""
+
+    def __str__(self) -> str:
+        needs = "but this command needs it compiled"
+        return f"{reason_of(self)}; {needs}\n\n{super().__str__()}"
+
+
+def reason_of(errors: SpecErrors) -> str:
+    """The line that says why a spec is not compiled."""
+    first = errors.diagnostics[0]
+    place = f"{from_here(f'{first.span.file}:{first.span.line}')}: " if first.span else ""
+    return plain(f"not compiled: {place}{' '.join(first.message.split())}; {SLOWER}")
+
+
+def under_cpython(
+    spec: type[Spec],
+    parameters: Mapping[str, Any] | None = None,
+    flaws: tuple[str, ...] = (),
+    properties: Mapping[str, Callable[..., Any]] | None = None,
+    *,
+    refused: SpecErrors | None = None,
+) -> Instance:
+    """An instance that is not compiled. The arguments are those of `instantiate`.
+
+    `refused` are the compiler's errors, if it has some. Raises UsageError for parameters or flaws
+    that are not allowed, and SpecErrors for a class that has no meaning as a spec.
+    """
+    require_no_mistakes(spec)
+    guard = partial(_refusing, spec, refused)
+    for function in (properties or {}).values():
+        property_mark(function)
+    with guard():
+        spec = with_parameters(spec, parameters or {})
+        known = flaws_of(spec)
+        check_flaws(spec, known, flaws)
+        program = program_of(
+            spec, {**(parameters or {}), **dict.fromkeys(flaws, True)}, inferred_hint
+        )
+        machine = Machine(program, {**(properties or {}), **refined_claims(spec)})
+        _require_meaning(machine)
+    return Instance(
+        spec,
+        spec.__name__,
+        {name: value for name, value in sizes(program.parameters).items() if name not in known},
+        flaws,
+        outline_of(CPython(machine, guard), reason_of(refused) if refused else ""),
+        universe_of(machine),
+        assumptions_among(program.methods),
+    )
+
+
+def _require_meaning(machine: Machine) -> None:
+    sources, sink = Sources(), Diagnostics()
+    for owner in spec_classes(machine.program.spec):
+        check_methods(owner, sources, sink)
+    found = [one for one in sink.all() if one.code is Code.DECLARATION]
+    for message, place, advice in machine.reach.refusals:
+        span = place if isinstance(place, Span) else sources.attribute(*place)
+        found.append(Diagnostic(Code.SUBSET, message, span, advice))
+    if found:
+        raise SpecErrors(list(dict.fromkeys(found)))
+
+
+@contextlib.contextmanager
+def _refusing(spec: type, refused: SpecErrors | None) -> Iterator[None]:
+    """Within it, mistakes are SpecErrors. The compiler's words for a line are preferred."""
+    try:
+        with declarations(None, Diagnostics()):
+            yield
+    except SpecErrors as errors:
+        theirs = refused.diagnostics if refused else ()
+        found = [
+            told
+            for one in errors.diagnostics
+            for told in [other for other in theirs if _line(other) == _line(one)] or [one]
+        ]
+        raise explained(spec, SpecErrors(list(dict.fromkeys(found)))) from None
+
+
+def _line(one: Diagnostic) -> object:
+    return (one.span.file, one.span.line) if one.span else one
