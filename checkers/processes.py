@@ -17,6 +17,7 @@ import pickle
 import signal
 import sys
 import tempfile
+import threading
 import time
 import traceback
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
@@ -140,6 +141,35 @@ class Pool:
                     worker.kill()
                     workers.remove(worker)
                 yield Finished(worker.number, worker.task, value, error)
+
+
+class Aside(Generic[Result]):
+    """One task that starts at once in a process of its own, with its output hidden.
+
+    A process with several threads cannot fork safely. There the task runs when it is waited for.
+    """
+
+    def __init__(self, work: Callable[[], Result]) -> None:
+        self._work = work
+        self._worker: _Worker | None = None
+        if threading.active_count() == 1 and not multiprocessing.current_process().daemon:
+            with lifeline.blocked(lifeline.INTERRUPTS), contextlib.suppress(OSError):
+                self._worker = _Worker(Pool(capture=True), lambda _: work(), None)
+
+    def result(self, seconds: float) -> Result:
+        """Wait for the result. Raises Overdue, ProcessDied, or the error of the task."""
+        if self._worker is None:
+            return self._work()
+        self._worker.deadline = time.monotonic() + seconds
+        while (answer := self._worker.poll()) is None:
+            wait([self._worker.pipe], _POLL)
+        return Finished[None, Result](0, None, *answer).result()
+
+    def close(self) -> None:
+        """End the process."""
+        if self._worker is not None:
+            self._worker.kill()
+            self._worker = None
 
 
 class _Worker:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Self
 
+from ..language.counting import counted
 from ..traces.trace import Trace
 
 
@@ -87,6 +88,49 @@ class OtherSize:
     cut: str = ""
 
 
+PYTHON = "python"
+"""The name of the engine that runs a spec under CPython."""
+
+
+@dataclass(frozen=True)
+class SecondOpinion:
+    """The comparison of a compiled spec with its class under CPython.
+
+    They agree on the steps out of `states` states: on the first `depth` levels and along `runs`
+    random runs or, if it is `whole`, everywhere. `failed`: both met the same failure, and stopped.
+    `difference` says where they differ, and `obstacle` why the comparison could not go on.
+    `unconfirmed` are the variables in which they may differ beyond the compared states.
+    """
+
+    states: int = 0
+    whole: bool = False
+    depth: int = 0
+    runs: int = 0
+    failed: bool = False
+    difference: str = ""
+    obstacle: str = ""
+    unconfirmed: tuple[str, ...] = ()
+
+    def lines(self) -> list[str]:
+        """The opinion in words; the first line alone if there is nothing to doubt."""
+        if self.difference:
+            return [f"CPython decides, since compiled code differs from it: {self.difference}"]
+        states = counted(self.states, "state")
+        if self.whole:
+            return [f"confirmed by CPython on {'all ' * (self.states != 1)}{states}"]
+        told = f"confirmed by CPython on {states}" if self.states else "not confirmed by CPython"
+        if self.failed:
+            told = "confirmed by CPython up to the failure"
+        elif self.obstacle:
+            told += f": {self.obstacle}"
+        elif self.states:
+            told += f": {counted(self.depth, 'level')} and {counted(self.runs, 'random run')}"
+        if not self.unconfirmed:
+            return [told]
+        doubt = "may share a mutable object or change its class, where compiled code copies"
+        return [told, f"a store into {', '.join(self.unconfirmed)} {doubt}: see --confirm all"]
+
+
 INTERRUPTED = "interrupted"
 """The reason given when the user stops a run."""
 
@@ -156,6 +200,8 @@ class CheckResult:
     13. `skipped_steps` counts the steps that partial order reduction left out; None without it. If
         there are any, `coverage` and `left_out` are about the visited states only, and `coverage`
         includes the skipped steps. `unskipped` explains why it was requested but not applied.
+    14. `not_compiled` says why the compiler left a spec to CPython. `second_opinion` is that of
+        CPython on a compiled spec; commands add it.
     """
 
     engine: str
@@ -192,6 +238,8 @@ class CheckResult:
     skipped_steps: int | None = None
     unskipped: str = ""
     growth_limits: Mapping[str, str] = field(default_factory=dict)
+    not_compiled: str = ""
+    second_opinion: SecondOpinion | None = None
 
     def is_open_for(self, names: Iterable[str]) -> bool:
         """True if the reason is about one of these properties, and not a limit of the search."""

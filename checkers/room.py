@@ -53,6 +53,8 @@ def _answer(
     from .memory import peak_memory
     from .result import CheckResult, PropertyVerdict, Verdict
 
+    assert instance.compiled, "an outline has no bodies, so every claim would hold"
+
     def confirmed() -> CheckResult:
         if next(attempts) and seconds:
             result = _in_time(check, options, seconds, time.perf_counter() - begun)

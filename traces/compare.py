@@ -6,6 +6,7 @@ from collections import OrderedDict, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from ..language.cpython.views import ObjectView
 from ..language.frozen_dicts import OrderedItems
 from ..language.mutable import original
 from ..language.rows import is_row
@@ -60,6 +61,9 @@ def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
             yield from _spliced(left, tuple(right), field)
         case _ if record_fields(left) and original(type(left)) is original(type(right)):
             yield from _records(left, right, field)
+        case ObjectView(), _ if record_name(left) == record_name(right):
+            for name, value in record_fields(left):
+                yield from differences(value, getattr(right, name, IGNORE), f"{field}.{name}")
         case _:
             if left != right:
                 yield Difference(field, *_apart([left], [right]))

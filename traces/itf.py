@@ -10,10 +10,12 @@ import contextlib
 import json
 import os
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 
 from ..language.ir.nodes import Action, Kind, SpecIR
 from ..language.labels import Label
+from ..language.outline import Outline
 from ..language.values import State, Universe
 from .document import FORMAT, VERSION, Document, object_at
 from .itf_values import Json, ValueCodec, fail
@@ -21,6 +23,7 @@ from .trace import Trace, TraceError, TraceMeta
 from .var_types import apalache_type
 
 FORMAT_DESCRIPTION = "https://apalache-mc.org/docs/adr/015adr-trace.html"
+UNTYPED = "selfDescribing"
 
 
 def write(trace: Trace, path: str | Path, ir: SpecIR, universe: Universe) -> None:
@@ -77,6 +80,8 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
         item["trap"] = {"step": step, **about, "line": trap.line}
     if meta.forbidden is not None:
         item["forbidden"] = _encode_label(meta.forbidden, ir, codec)
+    if isinstance(ir, Outline):  # Its values describe themselves.
+        return item | {UNTYPED: True}
     item["varTypes"] = {one.name: apalache_type(one.type) for one in ir.variables}
     return item
 
@@ -158,7 +163,14 @@ def decode(document: Document, ir: SpecIR, universe: Universe) -> Trace:
     names = tuple(variable.name for variable in ir.variables)
     trace = Trace(names, tuple(states), tuple(labels), meta, document.loop)
     trace.validate()
+    if isinstance(ir, Outline):
+        return replace(trace, states=tuple(ir.semantics.restored(states, labels, trace.loop)))
     return trace
+
+
+def is_untyped(document: Document) -> bool:
+    """True for a trace of a spec that ran under CPython."""
+    return document.meta.get(UNTYPED) is True
 
 
 def _same_variables(document: Document, ir: SpecIR) -> None:

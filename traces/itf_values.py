@@ -25,12 +25,14 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from enum import Enum
+from keyword import iskeyword
 from typing import Any
 
 from ..language.chains import require_room
 from ..language.counting import counted
+from ..language.cpython.views import ObjectView, object_view
 from ..language.enums import members_of, name_of
-from ..language.frozen_dicts import CLASSES
+from ..language.frozen_dicts import CLASSES, OrderedItems
 from ..language.ir.room import admits, exceeds
 from ..language.ir.types import (
     BagType,
@@ -49,7 +51,8 @@ from ..language.ir.types import (
     cardinality,
     is_string,
 )
-from ..language.rows import Row, field_names, is_row
+from ..language.outline import OBJECT
+from ..language.rows import Row, assembled, field_names, is_row
 from ..language.values import FrozenBag, FrozenMap, Node, Text, Universe, Value, order_key
 from .show import show
 from .trace import TraceError
@@ -58,6 +61,7 @@ Json = Any
 """A value that `json` can read and write."""
 
 _INTEGER = re.compile(r"-?[0-9]{1,40}")
+_FLOAT = re.compile(r"-?(inf|[0-9]+(\.[0-9]+)?(e[-+][0-9]+)?)")
 _SHOWN = 60
 
 
@@ -131,6 +135,8 @@ class ValueCodec:
 
     def encode(self, value: Value, kind: Type) -> Json:
         """The JSON of a value of a type."""
+        if kind is OBJECT:
+            return self.describe(value)
         match kind:
             case BoolType():
                 return bool(value)
@@ -181,6 +187,8 @@ class ValueCodec:
 
     def decode(self, item: Json, kind: Type, where: str) -> Value:
         """The value that an item stands for; raises TraceError where it is not of the type."""
+        if kind is OBJECT:
+            return self.recognise(item, where)
         match kind:
             case BoolType():
                 if not isinstance(item, bool):
@@ -342,6 +350,10 @@ class ValueCodec:
                 return {"#set": [self.describe(one) for one in _ordered(value)]}
             case str():
                 return {"str": str(value)}
+            case float() if type(value) is float:
+                return {"float": repr(value)}
+            case OrderedItems() if self._universe.of_python:
+                return {"ordered": [[self.describe(one) for one in pair] for pair in value.items()]}
             case Row():
                 return {"#tup": [self.describe(one) for one in value]}
             case tuple() if not is_row(value):
@@ -351,8 +363,10 @@ class ValueCodec:
                     [self.describe(one), self.describe(value[one])] for one in _ordered(value)
                 ]
                 return {"bag": entries} if isinstance(value, FrozenBag) else {"#map": entries}
-        name = self._record_names[type(value)]
         fields = {field: self.describe(getattr(value, field)) for field in field_names(value)}
+        if isinstance(value, ObjectView):
+            return {"object": type(value).__name__, "fields": fields}
+        name = self._record_names[type(value)]
         return {"record": name, "fields": fields}
 
     def recognise(self, item: Json, where: str) -> Value:
@@ -386,6 +400,20 @@ class ValueCodec:
                 return FrozenBag(self._recognised_pairs({"#map": item["bag"]}, where))
             case ["fields", "record"]:
                 return self._recognised_record(item, where)
+        return self._of_python(item, where)
+
+    def _of_python(self, item: dict[str, Json], where: str) -> Value:
+        """A value that only a spec under CPython has."""
+        match item:
+            case {"float": str(text)} if _FLOAT.fullmatch(text):
+                return float(text)
+            case {"ordered": entries}:
+                return OrderedItems.of(dict(self._recognised_pairs({"#map": entries}, where)))
+            case {"object": str(name), "fields": dict(fields)}:
+                if all(one.isidentifier() and not iskeyword(one) for one in (name, *fields)):
+                    return object_view(
+                        name, {n: self.recognise(v, where) for n, v in fields.items()}
+                    )
         raise fail(where, "a value", item)
 
     def _recognised_pairs(self, item: Json, where: str) -> list[tuple[Value, Value]]:
@@ -401,7 +429,8 @@ class ValueCodec:
         fields = item["fields"]
         if not isinstance(fields, dict) or set(fields) != set(field_names(python)):
             raise fail(f"{where}, fields", ", ".join(field_names(python)), fields)
-        return python(**{name: self.recognise(one, where) for name, one in fields.items()})
+        values = {name: self.recognise(fields[name], where) for name in field_names(python)}
+        return assembled(python, values.values()) if self._universe.of_python else python(**values)
 
 
 def _ordered(values: Any) -> list[Value]:

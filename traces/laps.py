@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
+from ..language.cpython.semantics import CPython
 from ..language.ir.evaluator import Evaluator
 from ..language.ir.nodes import Fairness, Kind
 from ..language.ir.walk import state_written
@@ -31,7 +32,7 @@ class Lap:
 
     loop: Loop
     run: Run
-    evaluator: Evaluator
+    evaluator: Evaluator | CPython
     trusted: Collection[str | Kind]
 
     def require_fair(self) -> None:
@@ -86,7 +87,7 @@ class Lap:
     def _candidates(self, fairness: Fairness, at: int) -> Iterator[Label]:
         """The steps of a fairness that the code decides on, enabled in the spec or not."""
         state, left_out = self.loop.trace.states[at], {*BY_ENVIRONMENT, *self.trusted}
-        for action in self.evaluator.spec.actions:
+        for action in self.loop.ir.actions:
             if action.name not in fairness.actions or {action.name, action.kind} & left_out:
                 continue
             names = [one.name for one in action.parameters]
@@ -126,7 +127,7 @@ class Lap:
     def _invisible(self) -> set[str]:
         """The actions that write only variables which the adapter has never shown."""
         unshown = set(self.run.compared.never_shown(self.loop.trace.variables))
-        written = {one.name: state_written(one.body) for one in self.evaluator.spec.actions}
+        written = {one.name: state_written(one.body) for one in self.loop.ir.actions}
         return {name for name, variables in written.items() if variables and variables <= unshown}
 
     def _is_other(self, kind: Kind, at: int, shown: Named) -> bool:

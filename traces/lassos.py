@@ -98,7 +98,7 @@ class Loop:
 
     def __init__(self, trace: Trace, semantics: Semantics, ir: SpecIR) -> None:
         assert trace.loop is not None
-        self.trace, self.semantics = trace, semantics
+        self.trace, self.semantics, self.ir = trace, semantics, ir
         self.claim: Property = next(p for p in ir.properties if p.name == trace.meta.property)
         self.fairness = assumed(ir, self.claim)
         self.places = range(trace.loop, max(trace.loop + 1, len(trace.labels)))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ..language.cpython.semantics import CPython
 from ..language.instance import Instance
 from ..language.interpreter import Reference
 from ..language.plain import plain
@@ -11,7 +12,7 @@ from .trace import Trace
 def printed(trace: Trace, instance: Instance) -> dict[int, list[str]]:
     """The printed lines by step, with 0 for the start. Silent steps are left out."""
     reference = instance.reference()
-    if not isinstance(reference, Reference):
+    if not isinstance(reference, Reference | CPython):
         return {}
     labels = [*trace.labels, *([trace.meta.trap.label] if trace.meta.trap else [])]
     texts = [

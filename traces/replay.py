@@ -11,9 +11,9 @@ from copy import deepcopy
 from dataclasses import dataclass, field
 from dataclasses import replace as changed
 
-from ..language.ir.evaluator import Evaluator
 from ..language.ir.nodes import SpecIR
 from ..language.labels import Label, Transition, Trap
+from ..language.outline import semantics_of
 from ..language.semantics import Semantics
 from ..language.values import State, Universe
 from .adapter import IGNORE, AnyAdapter, Control, Named, Trusts
@@ -333,7 +333,7 @@ class _Implementation:
         if adapter.control is Control.CLIENT_ONLY:
             reason = f"{agree}, but the adapter does not control what happens by itself"
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
-        evaluator = Evaluator(self.ir, self.universe)
+        evaluator = semantics_of(self.ir, self.universe)
         trusted = adapter.trusted if isinstance(adapter, Trusts) else ()
         try:
             Lap(Loop(trace, evaluator, self.ir), run, evaluator, trusted).require_fair()

@@ -7,12 +7,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from ..language.ir.bounds import lifted
+from ..language.cpython.semantics import CPython, ExactState
 from ..language.ir.evaluator import Evaluator
 from ..language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ..language.ir.traps import is_limit
 from ..language.ir.walk import state_read
 from ..language.labels import Trap, Trapped
+from ..language.outline import semantics_of
 from ..language.progress import cases
 from ..language.semantics import Semantics
 from ..language.values import State, Universe
@@ -170,7 +171,9 @@ def _deadlock(subject: _Subject) -> Shown:
     if enabled:
         return Shown(False, f"{step_text(enabled[0].label)} is enabled in the last state")
     if subject.semantics.cut(subject.last):
-        for step in Evaluator(lifted(subject.ir), subject.universe).successors(subject.last):
+        for step in semantics_of(subject.ir, subject.universe, bounded=False).successors(
+            subject.last
+        ):
             return Shown(False, f"only a bound keeps {step_text(step.label)} from the last state")
     return Shown(True, "no step is enabled in the last state")
 
@@ -241,8 +244,10 @@ def fits(
     Without `before`, check for an abstract initial state. Raises `Trapped` if the mapping traps.
     A `Trap` is the limit that kept the abstract spec from showing all its steps.
     """
-    target = Evaluator(refinement.abstract, universe)
     image = semantics.abstract(refinement.name, after)
+    target: Semantics = Evaluator(refinement.abstract, universe)
+    if isinstance(image, ExactState):  # Only its values count.
+        target, image = CPython(image.machine), tuple(image)
     if before is None:
         ends = target.initial_states()
     elif (start := semantics.abstract(refinement.name, before)) == image:
@@ -273,7 +278,7 @@ def _reachable(
     semantics, start = subject.semantics, subject.last
     seen, queue = {start}, deque([start])
     # The evaluator says which steps there are: the reference takes long to try all.
-    evaluator = Evaluator(subject.ir, subject.universe)
+    evaluator = semantics_of(subject.ir, subject.universe)
     while queue:
         state = queue.popleft()
         if wanted(state):

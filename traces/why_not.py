@@ -26,6 +26,7 @@ from ..language.ir.nodes import (
     Var,
 )
 from ..language.labels import Label, Trapped
+from ..language.outline import Outline
 from ..language.semantics import Semantics
 from ..language.values import State, Universe, Value
 from .show import show, step_text
@@ -88,7 +89,7 @@ def why_not(
     if action is None:
         return WhyNot(f"{ir.name} has no action {label.action}", (), later)
     guards = false_guards(action, label, trace.states[index], ir, universe)
-    if guards:
+    if guards or (isinstance(ir, Outline) and not semantics.taken(trace.states[index], label)):
         reason = f"{step_text(label)} is not enabled"
     elif label.choices:
         chosen = ", ".join(show(value) for value in label.choices)

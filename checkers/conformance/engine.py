@@ -20,6 +20,7 @@ from ...traces.shows import variables_read
 from ...traces.trace import stored
 from ..explorer.graph import Graph, graph_of
 from ..explorer.search import Reason
+from ..opinion.graph import python_graph
 from ..result import BEYOND_CONSTRAINT
 from .crew import Wire, together
 from .driving import Drive, Driven, Failure, Walk
@@ -53,7 +54,8 @@ def run(instance: Instance, adapter: Adapter, options: Options) -> Conformance:
     """See `conform`."""
     started = time.perf_counter()
     options.progress("exploring")
-    graph = graph_of(instance, max_states=options.max_states, time_limit=options.time_limit)
+    explored = graph_of if instance.compiled else python_graph
+    graph = explored(instance, max_states=options.max_states, time_limit=options.time_limit)
     engine = _Engine(graph, adapter, options, started)
     with strict_awaiting():
         engine.drive()

@@ -113,7 +113,7 @@ def graph_of(
             raise KeyboardInterrupt
         if reason is Reason.FOUND:
             _require_room(compiled, search)
-            raise _no_next_state(instance, compiled.native.traps[search.findings[0].number - 1])
+            raise no_next_state(instance, compiled.native.traps[search.findings[0].number - 1])
         rows = found_by(search)
         return _expanded(instance, _Expansion(compiled, Labelled.of(instance)), rows, reason)
     finally:
@@ -131,7 +131,8 @@ def _require_room(compiled: Compiled, search: Search) -> None:
             evaluator.successors(state)
 
 
-def _no_next_state(instance: Instance, trap: Trap) -> SpecProblem:
+def no_next_state(instance: Instance, trap: Trap) -> SpecProblem:
+    """The error for a graph in which a step fails."""
     asserted = trap.kind is TrapKind.ASSERT
     what = "violates an assertion" if asserted else "has a step without a next state"
     return SpecProblem(

@@ -1,0 +1,216 @@
+"""Compares a compiled spec with its class under CPython, state by state."""
+
+from __future__ import annotations
+
+import random
+import time
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
+from typing import Any
+
+from ...language.cpython.machine import Machine, OutsideError
+from ...language.cpython.rules import Claim, Function
+from ...language.cpython.snapshots import Snapshot
+from ...language.growing import Growing
+from ...language.instance import Instance
+from ...language.ir.evaluator import Evaluator
+from ...language.ir.nodes import Refinement
+from ...language.ir.room import LimitError, OutOfRoom
+from ...language.kinds import PropertyKind
+from ...language.labels import Label, Trap, Trapped
+from ...language.members import DeclarationError
+from ...language.values import State
+from ...traces.show import show_briefly, step_text
+from ...traces.trace import Trace
+from ..result import SecondOpinion
+from .compiled import Compiled, Numbers
+from .sharing import cause_of
+from .sides import Differs, NoOpinion, Sides, Visit
+
+_BY_LEVELS = 0.8  # of the time; random runs get the rest
+_LONGEST_RUN = 200
+_CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
+
+
+class Comparison:
+    """Holds a compiled instance against a machine, in its steps and in the named properties."""
+
+    def __init__(self, instance: Instance, machine: Machine, names: Iterable[str] | None) -> None:
+        self._instance, self._machine = instance, machine
+        machine.ordering = False  # The compiler has looked at that.
+        asked = {*machine.rules.claims, *machine.rules.refinements} if names is None else {*names}
+        claims = [machine.rules.claims[p.name] for p in instance.ir.properties if p.name in asked]
+        self._of_steps = [one for one in claims if one.kind.of_steps]
+        self._of_states = [one for one in claims if not one.kind.of_steps]
+        self._refinements = [one for one in instance.ir.refinements if one.name in asked]
+        self._compiled = Compiled(instance.ir, partial(self._grown, Growing(instance, instance)))
+        self._abstract: dict[str, Sides] = {}
+        self._images: set[Snapshot] = set()
+        self._allowed: dict[Snapshot, bool] = {}
+        self._states: set[Numbers] = set()
+        self._at: Visit | None = None
+        self._depth = self._runs = 0
+        self._whole = self._failed = False
+
+    def _grown(self, growing: Growing, work: Callable[[Any], Any]) -> Any:
+        try:
+            return work(growing.evaluator())
+        except OutOfRoom:
+            with self._machine.left():  # The compiler runs again, and needs its patches.
+                return growing(work)
+
+    def searched(self, seconds: float, depth: int | None = None) -> SecondOpinion:
+        """Compare level by level, up to a `depth`. When time runs short, turn to random runs."""
+        return self._opinion(partial(self._search, time.thread_time(), seconds, depth))
+
+    def followed(self, traces: Iterable[Trace]) -> SecondOpinion:
+        """Compare along the runs of some traces of the compiled spec."""
+        return self._opinion(lambda: list(map(self._follow, traces)))
+
+    def _opinion(self, work: Callable[[], object]) -> SecondOpinion:
+        difference = obstacle = ""
+        with self._machine.entered():
+            try:
+                self._sides = Sides(self._machine, self._compiled)
+                work()
+                self._failed |= self._sides.ended
+            except Differs as differs:
+                cause = cause_of(self._machine, self._instance, self._way())
+                difference = f"{differs}{cause and '; '}{cause}"
+            except OutsideError as error:
+                difference = error.message
+            except (DeclarationError, NoOpinion, LimitError) as error:
+                obstacle = str(error)
+        figures = len(self._states), self._whole, self._depth, self._runs
+        return SecondOpinion(*figures, self._failed, difference, obstacle)
+
+    def _way(self) -> list[tuple[Snapshot, Label | None]]:
+        way, at = [], self._at
+        while at is not None:
+            way.append((at.snapshot, at.label))
+            at = at.before
+        return way[::-1]
+
+    def _search(self, begun: float, seconds: float, depth: int | None) -> None:
+        level = starts = list(
+            {s.snapshot: s for s in self._sides.starts() if self._judge(s)}.values()
+        )
+        while not (self._failed or self._sides.ended or self._depth == depth):
+            if not level:
+                self._whole = True
+                return
+            following: list[Visit] = []
+            for visit in level:
+                if time.thread_time() - begun > _BY_LEVELS * seconds:
+                    self._wander(starts, begun + seconds)
+                    return
+                following += self._expand(visit, new=True)
+            level, self._depth = following, self._depth + 1
+
+    def _wander(self, starts: list[Visit], deadline: float) -> None:
+        """Take random runs. Each action that is enabled is as likely as any other."""
+        chance = random.Random(0)
+        while time.thread_time() < deadline:
+            visit = chance.choice(starts)
+            self._runs += 1
+            for _ in range(_LONGEST_RUN):
+                by_action: dict[str, list[Visit]] = {}
+                for one in self._expand(visit):
+                    if one.label is not None and one.snapshot != visit.snapshot:
+                        by_action.setdefault(one.label.action, []).append(one)
+                if not by_action or time.thread_time() > deadline:
+                    break
+                visit = chance.choice(chance.choice(list(by_action.values())))
+
+    def _follow(self, trace: Trace) -> None:
+        """A lasso is followed twice around its loop."""
+        states = map(
+            self._compiled.numbered,
+            trace.states + trace.states[(trace.loop or 0) + 1 :] * trace.is_lasso,
+        )
+        visits = [one for one in self._sides.starts() if self._judge(one)]
+        for state in states:
+            here = {one.snapshot: one for one in visits if one.state == state}
+            visits = [one for visit in here.values() for one in self._expand(visit)]
+
+    def _expand(self, visit: Visit, *, new: bool = False) -> list[Visit]:
+        """Compare the steps out of a state. Return those inside the constraint, or the new ones."""
+        self._at, found = visit, []
+        for one in self._sides.successors(visit):
+            self._at, seen = one, one.snapshot in self._allowed
+            for claim in self._of_steps:
+                self._compare(claim, "holds", claim.function, (visit, one))
+            if not (new and seen) and self._judge(one):
+                found.append(one)
+        self._states.add(visit.state)
+        return found
+
+    def _judge(self, visit: Visit) -> bool:
+        """Compare all that is said about a state, once. True if it is inside the constraint."""
+        if visit.snapshot not in self._allowed:
+            self._at = visit
+            for claim in self._of_states:
+                for case in claim.cases:
+                    self._compare(claim, "holds", claim.function, (visit,), case)
+                    self._compare(claim, "demands", claim.when, (visit,), case)
+                self._compare(claim, "settled", claim.once, (visit,))
+            for refinement in self._refinements:
+                self._compare_image(refinement, visit)
+            own = partial(self._machine.allowed, visit.snapshot)
+            theirs = self._compiled.value("allowed", "", [visit.state])
+            self._allowed[visit.snapshot] = self._agreed("the constraint", own, theirs) is True
+        return self._allowed[visit.snapshot]
+
+    def _compare(
+        self,
+        claim: Claim,
+        method: str,
+        function: Function | None,
+        at: Sequence[Visit],
+        case: Any = (),
+    ) -> None:
+        if function is not None:
+            own = partial(self._machine.is_true, function, [one.snapshot for one in at], case)
+            theirs = self._compiled.value(method, claim.name, [one.state for one in at], case)
+            self._failed |= self._agreed(claim.name, own, theirs) is False and claim.kind in _CLAIMS
+
+    def _compare_image(self, refinement: Refinement, visit: Visit) -> None:
+        """Compare a refinement's mapping and, once for each abstract state, the steps out of it."""
+        name, found = refinement.name, []
+
+        def own() -> State:
+            machine, snapshot = self._machine.abstract(name, visit.snapshot)
+            if name not in self._abstract:
+                evaluator = Evaluator(refinement.abstract, self._instance.universe)
+                compiled = Compiled(refinement.abstract, lambda work: work(evaluator))
+                self._abstract[name] = Sides(machine, compiled)
+            found.append(snapshot)
+            return self._abstract[name].values(snapshot)
+
+        image = self._agreed(name, own, self._compiled.value("abstract", name, [visit.state]))
+        if image is not None and found[0] not in self._images:
+            self._images.add(found[0])
+            sides = self._abstract[name]
+            with sides.machine.entered():
+                sides.successors(Visit(found[0], sides.compiled.numbered(image)))
+
+    def _agreed(self, name: str, own: Callable[[], Any], theirs: Any) -> Any:
+        """The value that both sides give, or None if both fail. Raises Differs."""
+        try:
+            ours = own()
+        except Trapped as trapped:
+            ours = trapped.trap
+        if isinstance(ours, Trap) or isinstance(theirs, Trap):
+            first, second = ([one] if isinstance(one, Trap) else [] for one in (ours, theirs))
+            if self._sides.same_failure(first, second, own):
+                self._failed = True
+                return None
+        elif ours == theirs:
+            return theirs
+        left, right = (
+            f"fails ({one.message})" if isinstance(one, Trap) else f"is {show_briefly(one)}"
+            for one in (ours, theirs)
+        )
+        label = self._at.label if self._at else None
+        where = f"after {step_text(label)}" if label else "at the start"
+        raise Differs(f"{where}, {name} {left} under CPython and {right} when compiled")

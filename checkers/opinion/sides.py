@@ -1,0 +1,175 @@
+"""Holds the steps of a compiled spec against those of its class under CPython, in one state."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Any, NamedTuple
+
+from ...language.cpython.machine import Cut, Machine, Step
+from ...language.cpython.snapshots import Frozen, Snapshot
+from ...language.ir.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit
+from ...language.kinds import Kind, TrapKind
+from ...language.labels import Label, Trap
+from ...language.values import State
+from ...traces.compare import state_differences
+from ...traces.show import show_briefly, step_text
+from .compiled import Compiled, Numbers
+
+_LIBRARY_VALUES = "'FrozenSeq'", "'FrozenSet'", "'FrozenMap'", "'Empty'", "'Each'", "are fixed"
+"""Words of the errors that a change of one of the library's immutable values raises."""
+_START = Label("start", Kind.INTERNAL)
+
+
+class Visit(NamedTuple):
+    """A state of both sides, and the way there."""
+
+    snapshot: Snapshot
+    state: Numbers
+    before: Visit | None = None
+    label: Label | None = None
+
+
+class Differs(Exception):
+    """The two sides differ. The argument says how."""
+
+
+class NoOpinion(Exception):
+    """CPython cannot be asked. The argument says why."""
+
+
+class Sides:
+    """One spec, compiled and under CPython. Its methods raise Differs and NoOpinion."""
+
+    def __init__(self, machine: Machine, compiled: Compiled) -> None:
+        self.machine, self.compiled = machine, compiled
+        own = list(machine.program.variables)
+        if missing := [name for name in compiled.names if name not in own]:
+            raise NoOpinion(f"the class does not declare {missing[0]}")
+        self._places = [own.index(name) for name in compiled.names]
+        self._numbers: list[dict[Frozen, int]] = [{} for _ in self._places]
+        self._actions = {one.name for one in compiled.ir.actions}
+        self.ended = False
+        """True once both sides have met the same failure."""
+
+    def values(self, snapshot: Snapshot) -> State:
+        """The values that a snapshot gives the variables of the compiled spec."""
+        value = self.machine.objects.value
+        return tuple([value(snapshot[at], snapshot, at) for at in self._places])
+
+    def _numbered(self, snapshot: Snapshot) -> tuple[int | None, ...]:
+        found = [
+            known.get(snapshot[at]) for known, at in zip(self._numbers, self._places, strict=True)
+        ]
+        for place, at in enumerate(self._places if None in found else ()):
+            if found[place] is None:
+                value = self.machine.objects.value(snapshot[at], snapshot, at)
+                found[place] = number = self.compiled.number(place, value)
+                if number is not None and not snapshot[at].linked:
+                    self._numbers[place][snapshot[at]] = number
+        return tuple(found)
+
+    def starts(self) -> list[Visit]:
+        """The initial states."""
+        own = [Step(_START, one) for one in self.machine.initial_states()]
+        theirs = [
+            one if isinstance(one, Trap) else self.compiled.numbered(one)
+            for one in self.compiled.ask(lambda one: one.initial_states())
+        ]
+        return self._matched(own, theirs, None, _START, self.machine.initial_states)
+
+    def successors(self, visit: Visit) -> list[Visit]:
+        """The states after each step."""
+        found, machine = [], self.machine
+        for name, rule in machine.rules.actions.items():
+            cuts: list[Cut] = []
+            steps = machine.steps(visit.snapshot, [rule], cuts)
+            theirs, cut = (
+                self.compiled.successors(name, visit.state)
+                if name in self._actions
+                else ([], False)
+            )
+            groups: dict[Any, tuple[Label, list[Step], list[Numbers | Trap]]] = {}
+            for step in steps:
+                groups.setdefault(step.label.parameters, (step.label, [], []))[1].append(step)
+            for label, end in theirs:
+                groups.setdefault(label.parameters, (label, [], []))[2].append(end)
+            for label, own, ends in groups.values():
+                again = partial(machine.labelled, visit.snapshot, label)
+                # The compiler knows strings that the class builds, and tries them too.
+                found += self._matched(
+                    own or (again() if machine.guesses(name) else []), ends, visit, label, again
+                )
+            if cut != bool(cuts) and not self.ended:
+                side = "when compiled" if cut else "under CPython"
+                raise Differs(f"{name} ends at a `within` only {side}")
+        return found
+
+    def _matched(
+        self,
+        own: list[Step],
+        theirs: Sequence[Numbers | Trap],
+        before: Visit | None,
+        label: Label,
+        again: Callable[[], object],
+    ) -> list[Visit]:
+        """Pair the ends of one step on both sides."""
+        traps = [one.target for one in own if isinstance(one.target, Trap)]
+        others = [one for one in theirs if isinstance(one, Trap)]
+        if not (traps or others):
+            found: Any = [
+                Visit(one.target, self._numbered(one.target), before, before and one.label)  # type: ignore[arg-type]
+                for one in own
+            ]
+            if {one.state for one in found} == set(theirs):
+                return found  # type: ignore[no-any-return]
+        elif self.same_failure(traps, others, again):
+            self.ended = True
+            return []
+        if any(step.blurred for step in own):
+            raise NoOpinion("a step keeps one Set, Seq, Map or Bag in two places of Python's own")
+        where = f"after {step_text(replace(label, choices=()))}" if before else "at the start"
+        if traps or others:
+            side, trap = ("under CPython", traps[0]) if traps else ("when compiled", others[0])
+            how = "in another way" if traps and others else "only"
+            raise Differs(f"{where}, the step fails {how} {side} ({trap.message})")
+        ours = [self.values(one.snapshot) for one in found]
+        raise Differs(f"{where}, {self._told(ours, [self.compiled.state(one) for one in theirs])}")  # type: ignore[arg-type]
+
+    def same_failure(
+        self, own: list[Trap], theirs: list[Trap], again: Callable[[], object]
+    ) -> bool:
+        """True if the traps of both sides mean the same verdict. `again` repeats CPython's side."""
+        if own and theirs:
+            asserted = [{one.kind is TrapKind.ASSERT for one in side} for side in (own, theirs)]
+            return bool(asserted[0] & asserted[1]) or any(map(_is_bound, theirs))
+        if any(words in one.message for one in own for words in _LIBRARY_VALUES):
+            raise NoOpinion("a step changes a value of the library inside a collection of Python's")
+        if any(map(_is_bound, theirs)):
+            return True
+        # Compiled code fails if some order of a set does, and CPython has taken one order.
+        ordinary = any(_is_about_order(one) or not is_limit(one) for one in theirs)
+        return ordinary and self.machine.sees_order(again)
+
+    def _told(self, own: list[State], theirs: list[State]) -> str:
+        ours = next((one for one in own if one not in theirs), None)
+        other = next((one for one in theirs if one not in own), None)
+        if ours is None or other is None:
+            side = "CPython" if other is None else "compiled code"
+            return f"there is a next state that only {side} has"
+        named = (dict(zip(self.compiled.names, one, strict=True)) for one in (ours, other))
+        for found in state_differences(*named):
+            left, right = (", ".join(side) or "nothing" for side in (found.left, found.right))
+            verb = "has" if found.elements else "is"
+            return f"{found.field} {verb} {left} under CPython and {right} when compiled"
+        return f"the state is {show_briefly(ours)} under CPython, and another when compiled"
+
+
+def _is_bound(trap: Trap) -> bool:
+    """True for a declared bound: compiled code enforces it within a step, and CPython after it."""
+    return trap.kind is TrapKind.BOUND and not is_limit(trap)
+
+
+def _is_about_order(trap: Trap) -> bool:
+    return trap.subject in (HIDDEN, ORDER_MATTERS, TOO_MANY_ORDERS) or trap.subject.startswith(TIE)
