@@ -9,13 +9,15 @@ from typing import Annotated, Any
 
 import typer
 
-from ..checkers.result import INTERRUPTED, NO_START, CheckResult, Verdict
+from ..checkers.result import INTERRUPTED, NO_START, PYTHON, CheckResult, Verdict
 from ..language.failures import UsageError
 from ..language.instance import Instance
-from .engines import EXPLORE, Limits, answer, require_options
-from .instances import build
+from .engines import EXPLORE, Limits, require_options
+from .instances import build, runnable, under_python
 from .layers import counterpart, select
+from .opinions import decided
 from .options import (
+    ConfirmOption,
     FlawOption,
     InstanceOption,
     JsonOption,
@@ -38,7 +40,8 @@ from .settings import Settings, stored
 from .status import Status, guarded, unread
 
 _ENGINE_HELP = (
-    "explore: every reachable state. stateful: random runs. simulate: seeded runs under faults. "
+    "explore: every reachable state. python: the same, under CPython alone. "
+    "stateful: random runs. simulate: seeded runs under faults. "
     "bmc: runs up to a length, with a solver. induction: show that invariants are inductive. "
     "prove: the same, for any number of nodes."
 )
@@ -82,6 +85,7 @@ def command(
     runs: RunsOption = None,
     seed: SeedOption = None,
     against: AgainstOption = None,
+    confirm: ConfirmOption = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
 ) -> Status:
@@ -90,7 +94,9 @@ def command(
     found, settings = select(named, instance, set_, flaw, property_, symmetry=symmetry, shown=True)
     settings = settings.with_partial_order(partial_order)
     against = against and counterpart(against, named, found)
-    limits = Limits(workers, max_states, max_depth, time_limit, k, runs, seed, against)
+    limits = Limits(
+        workers, max_states, max_depth, time_limit, k, runs, seed, against, confirm=confirm
+    )
     return check(found, settings, engine=engine, limits=limits, trace_dir=trace_dir, json=json)
 
 
@@ -139,8 +145,9 @@ def run(
 
     Pass `instance` if it has already been built from these settings.
     """
-    instance = instance or build(model, settings.parameters, settings.flaws)
-    result = answer(engine, model, instance, settings, limits, quiet=quiet)
+    make = {EXPLORE: runnable, PYTHON: under_python}.get(engine, build)
+    instance = instance or make(model, settings.parameters, settings.flaws)
+    instance, result = decided(engine, model, instance, settings, limits, quiet=quiet)
     _require_start(model, result)
     command = command_line(model, settings, stored(instance.parameters), limits, engine)
     return finished(

@@ -26,7 +26,7 @@ from ..traces.trace import Outcome, Trace
 from . import conform, replay
 from .code_lines import code_lines
 from .engines import EXPLORE, Limits
-from .instances import CORRECT, build
+from .instances import CORRECT
 from .judging import actions
 from .lifts import lift_of
 from .manifest import ImplementationEntry, InstanceEntry, Manifest
@@ -211,7 +211,8 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
     if not diverged:
         return _judged(case, document=document)
     group, saved = result.groups[0], report.saved[0]
-    instance = build(model, settings.parameters, settings.flaws)
+    instance = report.instance
+    assert instance is not None
     found = _judged(
         case,
         document=document,

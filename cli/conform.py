@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -19,10 +19,11 @@ from ..language.ir.bounds import bounds
 from ..traces.compared import pending_lines, unshown_lines
 from ..traces.show import step_text
 from ..traces.trace import Outcome, Setting
-from .instances import CORRECT, build, implementation
+from .instances import CORRECT, build, implementation, under_python
 from .layers import counterpart, select
 from .manifest import ImplementationEntry
 from .named_code import replay_command
+from .opinions import trusted
 from .options import (
     AGAINST_HELP,
     FlawOption,
@@ -98,6 +99,9 @@ class ConformanceReport:
     result: Conformance
     saved: tuple[Path | None, ...]
     command: str
+    instance: Instance | None = None
+    standing: Sequence[str] = ()
+    """Lines on the spec's side: that it runs under CPython, or is not confirmed by it."""
 
     def replayed(self, number: int) -> str | None:
         """The command that shows a group's divergence again."""
@@ -162,7 +166,7 @@ def run(
     kinds = [one.value for one in Cover]
     if asked.cover not in kinds:
         raise unknown("kind of cover", asked.cover, kinds)
-    instance = build(model, settings.parameters, settings.flaws)
+    instance, standing = trusted(model, settings)
     adapter, flaws = implementation(model, asked.against, settings.flaws)
     max_states, time_limit = asked.limits
     with Progress(quiet=quiet) as progress, stdout_is_ours():
@@ -193,7 +197,8 @@ def run(
     saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
     result = replace(result, groups=groups)
-    return ConformanceReport(model, settings, asked, parameters, result, places, command), problem
+    about = model, settings, asked, parameters
+    return ConformanceReport(*about, result, places, command, instance, standing), problem
 
 
 def small_instance(model: Model, against: str) -> str | None:
@@ -213,14 +218,15 @@ def _roomy(model: Model, settings: Settings, instance: Instance) -> Instance | N
     A bound is a parameter that a `within` reads, or that is called `max_...`. Other numbers, such
     as the size of a quorum, belong to the protocol.
     """
+    make = build if instance.compiled else under_python
     named = set(re.findall(r"(\w+)=-?\d", " ".join(bounds(instance.ir))))
     far = {n: high for n, (_, high) in numbers(model).items() if n in named or n.startswith("max_")}
     with suppress(UsageError):
-        return build(model, {**settings.parameters, **far}, settings.flaws)
+        return make(model, {**settings.parameters, **far}, settings.flaws)
     found, chosen = None, dict(settings.parameters)
     for name, high in far.items():
         with suppress(UsageError):
-            found = build(model, {**chosen, name: high}, settings.flaws)
+            found = make(model, {**chosen, name: high}, settings.flaws)
             chosen[name] = high
     return found
 
@@ -296,6 +302,7 @@ def document(report: ConformanceReport) -> dict[str, Any]:
         "compared": dict(result.compared),
         "never_shown": list(result.never_shown),
         "steps_overlapped": False,
+        "about_the_spec": list(report.standing),
         "pending": list(result.pending),
         "effects_not_looked_at": list(result.overlooked),
         "crashes_within_steps": result.tears,
@@ -333,7 +340,7 @@ def interrupted(model: str, asked: Asked, json: str | None) -> None:
     about |= {"verdict": "inconclusive", "reasons": ["interrupted"], "actions": {}, "groups": []}
     about |= {"not_driven": [], "never_shown": [], "excused": {}, "refused": {}, "compared": {}}
     about |= {"effects_not_looked_at": [], "crashes_within_steps": 0, "refused_halfway": {}}
-    about |= {"not_checked": [], "steps_overlapped": False, "pending": []}
+    about |= {"not_checked": [], "steps_overlapped": False, "pending": [], "about_the_spec": []}
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
     about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
@@ -369,7 +376,7 @@ def _present(report: ConformanceReport) -> None:
     coverage, *figures = _figures(result)
     limits = NO_OVERLAP, *pending_lines(result.pending)
     first = (*limits, coverage) if told == "conforms" else (coverage, *limits)
-    for text in (*first, *figures, *_unseen(report), "", *_actions(result)):
+    for text in (*report.standing, *first, *figures, *_unseen(report), "", *_actions(result)):
         console.print(Text(text))
     for number in range(len(result.groups)):
         _show(report, number, console)

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from ..checkers.result import CheckResult
+from ..checkers.result import PYTHON, CheckResult
 from ..language.failures import UsageError
 from ..language.instance import Instance
 from ..language.ir.nodes import PropertyKind
@@ -28,6 +28,7 @@ class Limits:
 
     `k` is for k-induction. `runs`, `seed` and `against` (an implementation) are for random runs.
     `memory_bytes` limits the explorer's data and defaults to a share of the machine's memory.
+    `confirm` has the seconds of the second opinion; see `opinions.budget`.
     """
 
     workers: int = 1
@@ -39,6 +40,7 @@ class Limits:
     seed: int | None = None
     against: str | None = None
     memory_bytes: int | None = None
+    confirm: float | None = None
 
 
 def require_options(engine: str, settings: Settings, limits: Limits) -> None:
@@ -66,7 +68,7 @@ def require_options(engine: str, settings: Settings, limits: Limits) -> None:
             shown = f"--no-{option[2:]}" if switches.get(option) is False else option
             there = ", ".join(accepted)
             raise UsageError(f"--engine {engine} has no {shown}; it has: {there}")
-    if engine != EXPLORE and DEADLOCK in settings.given.properties:
+    if engine not in (EXPLORE, PYTHON) and DEADLOCK in settings.given.properties:
         raise UsageError(f"--engine {engine} does not look for deadlocks: --engine {EXPLORE} does")
 
 
@@ -117,6 +119,27 @@ def _explore(job: _Job) -> CheckResult:
             deadlock=job.settings.deadlock,
             progress=job.progress.show,
         )
+
+
+def _python(job: _Job) -> CheckResult:
+    from ..checkers.cpython.search import Limits as Budget
+    from ..checkers.opinion.verdict import under_python
+
+    limits, settings = job.limits, job.settings
+    result = under_python(
+        job.instance,
+        properties=settings.properties,
+        limits=Budget(limits.max_states, limits.max_depth, limits.time_limit, limits.memory_bytes),
+        deadlock=settings.deadlock,
+        progress=job.progress.say,
+        announce=job.progress.tell,
+    )
+    why = "the spec runs under CPython"
+    return replace(
+        result,
+        unreduced=(why,) if settings.symmetry else (),
+        unskipped=why if settings.partial_order else "",
+    )
 
 
 def _stateful(job: _Job) -> CheckResult:
@@ -225,6 +248,7 @@ _ENGINES = {
     EXPLORE: _Engine(
         _explore, "--workers --symmetry --partial-order --max-states --max-depth --time-limit"
     ),
+    PYTHON: _Engine(_python, "--max-states --max-depth --time-limit"),
     "simulate": _Engine(_simulate, "--against --workers --seed --max-depth --time-limit"),
     "stateful": _Engine(_stateful, "--runs --max-depth --time-limit --seed --against"),
     "bmc": _Engine(_bmc, "--max-depth --time-limit"),

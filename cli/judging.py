@@ -9,16 +9,18 @@ from typing import Any
 
 from ..checkers.errors import SpecProblem
 from ..checkers.explorer.compiled import chosen
-from ..checkers.explorer.meaning import meaning
+from ..checkers.explorer.meaning import Meaning, meaning
+from ..checkers.opinion.sharing import may_differ
 from ..language.declarations import mark_of
 from ..language.diagnostics import SpecErrors
 from ..language.failures import UsageError
+from ..language.instance import Instance
 from ..reports.judged import Claim, Judged, SourceLine
 from ..traces.document import Document
 from .check import run
 from .engines import EXPLORE, Limits
 from .expectations import surprises
-from .instances import build
+from .instances import build, runnable
 from .manifest import DEADLOCK, InstanceEntry, Manifest
 from .places import entry_in, place_of, relative
 from .registry import Model, from_manifest
@@ -88,10 +90,10 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
         question = _question(case, limits)
         model, settings = question.model, question.settings
         source = source_of(model) if cache else None
-        instance = build(model, settings.parameters, settings.flaws)
+        make = runnable if case.engine == EXPLORE else build
+        instance = make(model, settings.parameters, settings.flaws)
         means = None
-        if cache and case.engine == EXPLORE:
-            means = meaning(chosen(instance.ir, settings.properties))
+        if cache and case.engine == EXPLORE and (means := _meaning(instance, settings, source)):
             keep_meaning(question, means, source)
             known = recall(question, means, trace_dir)
             if known is not None:
@@ -120,12 +122,24 @@ def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) ->
     return replace(told, code=_code(case, model, report)) if found else told
 
 
+def _meaning(instance: Instance, settings: Settings, source: str | None) -> Meaning | None:
+    """The key of a verdict. Where equal IR may hide a copy from Python, the source counts."""
+    if not instance.compiled:
+        return None
+    means = meaning(chosen(instance.ir, settings.properties))
+    if not may_differ(instance):
+        return means
+    return None if source is None else replace(means, structure=f"{means.structure} {source}")
+
+
 def _not_saved(report: CheckReport) -> dict[str, Document]:
     """The unsaved counterexamples by property, so that they can still be replayed."""
     found = {}
     for one in (*report.result.unproved, *report.result.violations):
         if one.trace is not None and one.property not in report.saved:
-            instance = build(report.model, one.trace.meta.parameters, report.settings.flaws)
+            instance = report.instance
+            if instance.compiled:
+                instance = build(report.model, one.trace.meta.parameters, report.settings.flaws)
             found[one.property] = in_memory(one.trace, instance)
     return found
 

@@ -76,6 +76,16 @@ def _seconds(text: str) -> float:
     return number
 
 
+def parse_confirm(text: str) -> float:
+    """Convert the budget of a second opinion to seconds."""
+    if text in ("all", "none"):
+        return math.inf if text == "all" else 0.0
+    try:
+        return _seconds(text)
+    except typer.BadParameter as error:
+        raise typer.BadParameter(f"{error.message}, `all` or `none`") from None
+
+
 MODEL_HELP = "A name from `quorate list`, path/to/file.py[:Class] or package.module:Class."
 AGAINST_HELP = "Implementation: a name from the manifest, or module:name."
 ModelArgument = Annotated[str, typer.Argument(metavar="MODEL", help=MODEL_HELP)]
@@ -102,6 +112,10 @@ MaxStatesOption = Annotated[int | None, int_option("Stop as inconclusive after N
 TimeLimitOption = Annotated[
     float | None,
     typer.Option(metavar="SECONDS", parser=_seconds, help="Stop as inconclusive after this time."),
+]
+_CONFIRM = "Seconds in which CPython confirms the compiled spec. Default: QUORATE_CONFIRM, or 1."
+ConfirmOption = Annotated[
+    float | None, typer.Option(metavar="SECONDS|all|none", parser=parse_confirm, help=_CONFIRM)
 ]
 TraceDirOption = Annotated[Path | None, path_option("DIR", "Folder for counterexamples.")]
 JsonOption = Annotated[str | None, output_option("Write the result as one JSON object.")]

@@ -12,6 +12,7 @@ from rich.text import Text
 from ..checkers.growth import keeps_growing
 from ..checkers.result import CheckResult, Reach, Verdict, Violation, premises
 from ..language.counting import counted
+from ..language.plain import plain
 from ..traces.printing import printed
 from ..traces.render import console_for, render
 from ..traces.trace import Setting
@@ -19,7 +20,7 @@ from .expectations import surprises
 from .named_code import replay_command
 from .progress import not_reduced, size
 from .registry import Model
-from .results import CheckReport, left_out_by_refinements
+from .results import CheckReport, left_out_by_refinements, standing
 from .settings import Settings, chosen
 
 _STYLE = {
@@ -38,6 +39,8 @@ def present(report: CheckReport, file: IO[str]) -> None:
     result = report.result
     console.print(title(report.model, report.settings, report.parameters))
     console.print(_verdict(report))
+    for note in standing(result):
+        console.print(Text(plain(note), style="" if note.startswith("confirmed") else "yellow"))
     for note in left_out_by_refinements(report.model, result):
         console.print(Text(note, style="yellow"))
     console.print(Text(figures(result)))

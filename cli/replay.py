@@ -29,7 +29,7 @@ from ..traces.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay
 from ..traces.show import step_text
 from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError, TraceMeta
 from .doing import shown
-from .instances import CORRECT, build, implementation, without_flaws
+from .instances import CORRECT, build, implementation, under_python, without_flaws
 from .lifts import Lift, lift_of
 from .named_code import named
 from .options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
@@ -176,7 +176,9 @@ def load(path: Path | Document, model: str | None = None, *, anywhere: bool = Fa
         if flaw not in known.flaws:
             raise TraceError(f"{path}: {known.name} has no flaw {flaw!r} (any more)")
     try:
-        instance = build(known, header.parameters, header.flaws)
+        instance = (under_python if itf.is_untyped(document) else build)(
+            known, header.parameters, header.flaws
+        )
     except UsageError as error:
         raise TraceError(f"{path}: {error}") from None
     return Loaded(path, known, instance, _decode(document, instance))

@@ -85,6 +85,7 @@ def _document(
     saved: Mapping[str, Path],
     not_checked: Sequence[str],
 ) -> dict[str, Any]:
+    opinion = result.second_opinion
     counted = result.distinct_states is not None and result.seconds > 0
     rate = (result.distinct_states or 0) / result.seconds if counted else None
     return {
@@ -93,6 +94,8 @@ def _document(
         "parameters": about["parameters"],
         "flaws": about["flaws"],
         "engine": result.engine,
+        "not_compiled": result.not_compiled,
+        "second_opinion": opinion and {**dataclasses.asdict(opinion), "lines": opinion.lines()},
         "workers": about["workers"],
         "verdict": result.verdict.value,
         "reason": result.reason or None,

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import dataclasses
+import math
 import platform
 import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..checkers.result import CheckResult, Verdict, Violation
+from ..checkers.result import PYTHON, CheckResult, Verdict, Violation
 from ..language.instance import Instance
 from ..language.progress import assumptions
 from ..language.temporal import left_out_of
@@ -91,10 +92,6 @@ def finished(
 
     saved, unsaved = save(traces, names, instance_of, trace_dir or DEFAULT_TRACE_DIR)
     silent = not_checked_by(model, settings, parameters, result)
-    if instance.shape and (copies := ", ".join(sorted(instance.shape.unshared))):
-        silent += (f"later changes of objects that plain Python would share: {copies}",)
-    if instance.shape and (stores := ", ".join(sorted(instance.shape.converted))):
-        silent += (f"comparisons that plain Python would answer by the stored class: {stores}",)
     return CheckReport(
         model,
         settings,
@@ -174,7 +171,18 @@ def command_line(
         limit = getattr(limits, option)
         if limit is not None:
             words += ["--" + option.replace("_", "-"), str(limit)]
+    if limits.confirm is not None:
+        words += [
+            "--confirm",
+            {math.inf: "all", 0: "none"}.get(limits.confirm, str(limits.confirm)),
+        ]
     return shlex.join(words)
+
+
+def standing(result: CheckResult) -> list[str]:
+    """The lines below a verdict that say who has given it, and how far CPython agrees."""
+    opinion = result.second_opinion
+    return [*filter(None, [result.not_compiled]), *(opinion.lines() if opinion else ())]
 
 
 def left_out_by_refinements(model: Model, result: CheckResult) -> list[str]:
@@ -189,6 +197,8 @@ def not_checked_by(
 ) -> tuple[str, ...]:
     """List everything the check does not cover, according to the engine and the settings."""
     notes = [*result.not_checked, *left_out_by_refinements(model, result)]
+    if result.second_opinion and (names := result.second_opinion.unconfirmed):
+        notes.append(f"objects that Python may share or keep in another class: {', '.join(names)}")
     bound = {n: value for n, value in parameters.items() if n not in result.any_value}
     if bound:
         given = ", ".join(assignments(bound))
@@ -197,7 +207,7 @@ def not_checked_by(
     if result.verdict is Verdict.INCONCLUSIVE and not (result.obligations or drawn):
         if not result.is_open_for(result.assumed):
             notes.append(f"states not reached yet: {result.reason}")
-    elif result.engine == EXPLORE and _lassos(result):
+    elif result.engine in (EXPLORE, PYTHON) and _lassos(result):
         pass  # lassos are looked for after a complete search
     elif not result.any_value and any(violation.trace for violation in result.violations):
         notes.append(f"states beyond depth {result.depth}: the search stops at the first violation")

@@ -27,7 +27,7 @@ from .code_judging import REPLAY
 from .conform import ENGINE
 from .flaw_table import named, source_of
 from .instances import CORRECT as WITHOUT_FLAWS
-from .instances import build
+from .instances import runnable
 from .manifest import Manifest
 from .places import relative
 from .registry import Model, from_manifest, manifests
@@ -59,7 +59,7 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
     model = from_manifest(manifest)
     flaws = _flaws(model)
     settings = settle(model)
-    instance = build(model, settings.parameters, settings.flaws)
+    instance = runnable(model, settings.parameters, settings.flaws)
     entry = settings.entry.name if settings.entry else ""
     cases = tuple(
         _case(model, one, flaws, _code_of(model, one.instance, judged)) for one in instances(judged)
@@ -192,9 +192,11 @@ def _conformed(judged: Judged) -> Conformed:
 
 
 def _listing(model: Model, instance: Instance, entry: str, effort: Effort) -> Listing | None:
-    """Measure line coverage; None if a step of the spec fails to evaluate."""
+    """Measure line coverage; None if the spec is not compiled, or a step fails."""
     from ..checkers.lines import lines_of
 
+    if not instance.compiled:
+        return None
     path = Path(sys.modules[model.spec.__module__].__file__ or "")
     try:
         lines = lines_of(instance, max_states=effort.max_states, time_limit=effort.seconds)

@@ -23,12 +23,13 @@ from typing import Any
 
 from ..checkers.explorer.cache import cache_directory, read, write
 from ..checkers.explorer.meaning import Meaning
-from ..checkers.result import NOT_ASKED_FOR, CheckResult, PropertyVerdict, Verdict
+from ..checkers.result import NOT_ASKED_FOR, CheckResult, PropertyVerdict, SecondOpinion, Verdict
 from ..language.files import write_whole
 from .engines import Limits
 from .identity import identity
 from .loading import SUITE
 from .manifest import InstanceEntry
+from .opinions import budget
 from .registry import Model
 from .result_json import about, document, remembered
 from .results import CheckReport, command_line
@@ -36,7 +37,7 @@ from .settings import Settings, full
 
 _SOURCES = (
     *("language/**/*.py", "traces/**/*.py", "checkers/*.py", "checkers/explorer/**/*.py"),
-    *("checkers/conformance/*.py", "cli/*.py"),
+    *("checkers/conformance/*.py", "checkers/cpython/*.py", "checkers/opinion/*.py", "cli/*.py"),
 )
 
 
@@ -70,7 +71,8 @@ class Question:
         expected = (entry.expected, entry.violates, entry.length, entry.loop, entry.witnesses)
         counts = (entry.distinct, entry.generated, entry.depth)
         asked = (bool(settings.symmetry), settings.deadlock, limits.max_states, limits.max_depth)
-        return _key("verdict", meaning.structure, asked, settings.partial_order, expected, counts)
+        effort = settings.partial_order, budget(limits.confirm)
+        return _key("verdict", meaning.structure, asked, effort, expected, counts)
 
     def source_key(self, source: str) -> str:
         """The cache key of the spec's meaning."""
@@ -187,9 +189,16 @@ def _result(question: Question, found: Mapping[str, Any], notes: list[str]) -> C
         "reason": "",
         "properties": {n: PropertyVerdict(verdict) for n, verdict in found["properties"].items()},
         "violations": (),
+        "second_opinion": _opinion(found["second_opinion"]),
         "not_checked": tuple(now),
     }
     return CheckResult(**told)
+
+
+def _opinion(found: Mapping[str, Any] | None) -> SecondOpinion | None:
+    return (
+        found and SecondOpinion(**{one.name: found[one.name] for one in fields(SecondOpinion)})
+    ) or None
 
 
 # Entries: the key and a digest of the content, then the content

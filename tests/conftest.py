@@ -28,6 +28,9 @@ settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "repeatable"))
 # with `make clean`.
 os.environ.setdefault("QUORATE_CACHE", str(Path(__file__).parent.parent / ".pytest_cache/quorate"))
 
+# Most checks here are about something else, and would each spend up to a second on it.
+os.environ.setdefault("QUORATE_CONFIRM", "none")
+
 # A shell starts background jobs with SIGINT ignored. Commands that tests interrupt would inherit
 # that, and never end.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
