@@ -204,12 +204,12 @@ def _import_error(error: BaseException, what: str) -> Exception:
         return UsageError(f"{what} cannot be imported: {error}")
     file, number, text = authors[-1].filename, authors[-1].lineno or 0, authors[-1].line or ""
     place = f"\n  at {file}:{number}" + (f"\n  {text}" if text else "")
-    if isinstance(error, UsageError):
-        return UsageError(f"{error}{place}")
     if re.search(r"\bpart\([\w.]+(\[.*\])?\(", text):
         place += "\n  help: part() takes a class, not an instance: leave out the inner parentheses"
-    elif advice := advice_at(file, number):
+    elif not isinstance(error, UsageError) and (advice := advice_at(file, number)):
         place += f"\n  help: {advice}"
+    if isinstance(error, UsageError):
+        return UsageError(f"{error}{place}")
     return UsageError(f"{what} cannot be imported: {type(error).__name__}: {error}{place}")
 
 

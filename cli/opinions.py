@@ -11,7 +11,7 @@ import typer
 from ..checkers.errors import InternalDisagreement
 from ..checkers.opinion.second import Asking
 from ..checkers.result import INTERRUPTED, PYTHON, CheckResult, SecondOpinion, Verdict
-from ..language.diagnostics import SpecErrors
+from ..language.diagnostics import Code, SpecErrors
 from ..language.failures import UsageError
 from ..language.instance import Instance
 from .doing import doing
@@ -60,7 +60,7 @@ def decided(
         try:
             result = answer(engine, model, instance, settings, limits, quiet=quiet)
         except SpecErrors as errors:  # Some limits show only in native code.
-            if engine != EXPLORE:
+            if engine != EXPLORE or errors.diagnostics[0].code is not Code.SIZE:
                 raise
             return decided(engine, model, python(refused=errors), settings, limits, quiet=quiet)
         except InternalDisagreement:

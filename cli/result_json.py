@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..checkers.result import CheckResult, Verdict, Violation
+from ..checkers.result import CheckResult, SecondOpinion, Verdict, Violation
 from ..traces.trace import Setting
 from .engines import EXPLORE, Limits
 from .registry import Model
@@ -95,7 +95,7 @@ def _document(
         "flaws": about["flaws"],
         "engine": result.engine,
         "not_compiled": result.not_compiled,
-        "second_opinion": opinion and {**dataclasses.asdict(opinion), "lines": opinion.lines()},
+        "second_opinion": opinion and _of_opinion(opinion),
         "workers": about["workers"],
         "verdict": result.verdict.value,
         "reason": result.reason or None,
@@ -131,6 +131,11 @@ def _document(
         "not_checked": list(not_checked),
         "command": about["command"],
     }
+
+
+def _of_opinion(opinion: SecondOpinion) -> dict[str, Any]:
+    lists = {"unconfirmed": list(opinion.unconfirmed), "lines": opinion.lines()}
+    return dataclasses.asdict(opinion) | lists
 
 
 def _described(violation: Violation, saved: Mapping[str, Path]) -> dict[str, Any]:

@@ -197,6 +197,8 @@ def not_checked_by(
 ) -> tuple[str, ...]:
     """List everything the check does not cover, according to the engine and the settings."""
     notes = [*result.not_checked, *left_out_by_refinements(model, result)]
+    if result.not_compiled:
+        notes.append(f"compiled code, as the spec is {result.not_compiled}")
     if result.second_opinion and (names := result.second_opinion.unconfirmed):
         notes.append(f"objects that Python may share or keep in another class: {', '.join(names)}")
     bound = {n: value for n, value in parameters.items() if n not in result.any_value}

@@ -18,7 +18,7 @@ from .instance import Instance, check_flaws, declarations
 from .interpreter import property_mark
 from .kinds import Span
 from .members import assumptions_among, spec_classes
-from .mistakes import explained, require_no_mistakes
+from .mistakes import Mistakes, explained, require_no_mistakes
 from .outline import outline_of, universe_of
 from .plain import plain
 from .settable import with_parameters
@@ -58,6 +58,8 @@ def under_cpython(
     that are not allowed, and SpecErrors for a class that has no meaning as a spec.
     """
     require_no_mistakes(spec)
+    if isinstance(refused, Mistakes):
+        raise refused
     guard = partial(_refusing, spec, refused)
     for function in (properties or {}).values():
         property_mark(function)
@@ -86,8 +88,11 @@ def _require_meaning(machine: Machine) -> None:
     for owner in spec_classes(machine.program.spec):
         check_methods(owner, sources, sink)
     found = [one for one in sink.all() if one.code is Code.DECLARATION]
-    for message, place, advice in machine.reach.refusals:
-        span = place if isinstance(place, Span) else sources.attribute(*place)
+    for name, place in machine.program.undeclared():
+        advice = "declare it in the class body, or set it in `__init__`"
+        found.append(Diagnostic(Code.NAME, f"{name!r} is not a variable", place, advice))
+    for message, at, advice in machine.reach.refusals:
+        span = at if isinstance(at, Span) else sources.attribute(*at)
         found.append(Diagnostic(Code.SUBSET, message, span, advice))
     if found:
         raise SpecErrors(list(dict.fromkeys(found)))

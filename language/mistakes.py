@@ -34,6 +34,10 @@ _MIXINS = f"{_MODULE}environment"
 _EMPTY: dict[type, str] = {set: "set()", list: "[]", dict: "{}"}
 
 
+class Mistakes(SpecErrors):
+    """Errors that are plain mistakes, so that CPython does not take the spec over."""
+
+
 def require_no_mistakes(spec: type) -> None:
     """Raise SpecErrors for declarations that Python would drop or ignore in silence."""
     if found := _silent(typing.cast(Any, spec)):
@@ -47,7 +51,7 @@ def explained(spec: type, errors: SpecErrors) -> SpecErrors:
     for written in _written(spec):
         found += [*_wrong_values(spec, written), *_wrong_calls(spec, written)]
         found += [*_without_types(written), *_redeclared(spec, written)] if ours else []
-    return SpecErrors(found) if found else errors
+    return Mistakes(found) if found else errors
 
 
 @dataclass(frozen=True)

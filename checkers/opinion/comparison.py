@@ -42,6 +42,7 @@ class Comparison:
         claims = [machine.rules.claims[p.name] for p in instance.ir.properties if p.name in asked]
         self._of_steps = [one for one in claims if one.kind.of_steps]
         self._of_states = [one for one in claims if not one.kind.of_steps]
+        self._fair = any(one.fairness for one in claims)
         self._refinements = [one for one in instance.ir.refinements if one.name in asked]
         self._compiled = Compiled(instance.ir, partial(self._grown, Growing(instance, instance)))
         self._abstract: dict[str, Sides] = {}
@@ -59,9 +60,14 @@ class Comparison:
             with self._machine.left():  # The compiler runs again, and needs its patches.
                 return growing(work)
 
-    def searched(self, seconds: float, depth: int | None = None) -> SecondOpinion:
-        """Compare level by level, up to a `depth`. When time runs short, turn to random runs."""
-        return self._opinion(partial(self._search, time.thread_time(), seconds, depth))
+    def searched(self, seconds: float) -> SecondOpinion:
+        """Compare level by level for some processor time. When it runs short, take random runs."""
+        return self._opinion(partial(self._search, time.thread_time(), seconds))
+
+    def walked(self, steps: int) -> SecondOpinion:
+        """Compare along random runs, for a number of steps."""
+        left = iter(range(steps, 0, -1))
+        return self._opinion(lambda: self._wander(self._starts(), lambda: bool(next(left, 0))))
 
     def followed(self, traces: Iterable[Trace]) -> SecondOpinion:
         """Compare along the runs of some traces of the compiled spec."""
@@ -91,36 +97,36 @@ class Comparison:
             at = at.before
         return way[::-1]
 
-    def _search(self, begun: float, seconds: float, depth: int | None) -> None:
-        level = starts = list(
-            {s.snapshot: s for s in self._sides.starts() if self._judge(s)}.values()
+    def _starts(self) -> list[Visit]:
+        return list(
+            {one.snapshot: one for one in self._sides.starts() if self._judge(one)}.values()
         )
-        while not (self._failed or self._sides.ended or self._depth == depth):
+
+    def _search(self, begun: float, seconds: float) -> None:
+        level = starts = self._starts()
+        while not (self._failed or self._sides.ended):
             if not level:
                 self._whole = True
                 return
             following: list[Visit] = []
             for visit in level:
                 if time.thread_time() - begun > _BY_LEVELS * seconds:
-                    self._wander(starts, begun + seconds)
+                    self._wander(starts, lambda: time.thread_time() - begun < seconds)
                     return
                 following += self._expand(visit, new=True)
             level, self._depth = following, self._depth + 1
 
-    def _wander(self, starts: list[Visit], deadline: float) -> None:
+    def _wander(self, starts: list[Visit], goes_on: Callable[[], bool]) -> None:
         """Take random runs. Each action that is enabled is as likely as any other."""
-        chance = random.Random(0)
-        while time.thread_time() < deadline:
-            visit = chance.choice(starts)
-            self._runs += 1
-            for _ in range(_LONGEST_RUN):
-                by_action: dict[str, list[Visit]] = {}
-                for one in self._expand(visit):
-                    if one.label is not None and one.snapshot != visit.snapshot:
-                        by_action.setdefault(one.label.action, []).append(one)
-                if not by_action or time.thread_time() > deadline:
-                    break
-                visit = chance.choice(chance.choice(list(by_action.values())))
+        chance, options, length = random.Random(0), list[list[Visit]](), 0
+        while starts and goes_on():
+            if not options or length == _LONGEST_RUN:
+                options, length, self._runs = [starts], 0, self._runs + 1
+            visit, by_action = chance.choice(chance.choice(options)), dict[str, list[Visit]]()
+            for one in self._expand(visit):
+                if one.label is not None and one.snapshot != visit.snapshot:
+                    by_action.setdefault(one.label.action, []).append(one)
+            options, length = list(by_action.values()), length + 1
 
     def _follow(self, trace: Trace) -> None:
         """A lasso is followed twice around its loop."""
@@ -128,7 +134,7 @@ class Comparison:
             self._compiled.numbered,
             trace.states + trace.states[(trace.loop or 0) + 1 :] * trace.is_lasso,
         )
-        visits = [one for one in self._sides.starts() if self._judge(one)]
+        visits = self._starts()
         for state in states:
             here = {one.snapshot: one for one in visits if one.state == state}
             visits = [one for visit in here.values() for one in self._expand(visit)]
@@ -138,6 +144,11 @@ class Comparison:
         self._at, found = visit, []
         for one in self._sides.successors(visit):
             self._at, seen = one, one.snapshot in self._allowed
+            if self._fair and one.state == visit.state and one.snapshot != visit.snapshot:
+                what = (
+                    "changes only an order or what is shared, which fairness counts under CPython"
+                )
+                raise Differs(f"{step_text(one.label) if one.label else 'a step'} {what}")
             for claim in self._of_steps:
                 self._compare(claim, "holds", claim.function, (visit, one))
             if not (new and seen) and self._judge(one):
@@ -184,6 +195,8 @@ class Comparison:
                 evaluator = Evaluator(refinement.abstract, self._instance.universe)
                 compiled = Compiled(refinement.abstract, lambda work: work(evaluator))
                 self._abstract[name] = Sides(machine, compiled)
+                with machine.entered():
+                    machine.initial_states()
             found.append(snapshot)
             return self._abstract[name].values(snapshot)
 

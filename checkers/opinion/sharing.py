@@ -6,10 +6,12 @@
 from __future__ import annotations
 
 import sys
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from types import FrameType
 from typing import Any
 
+from ...language.computed import parts_of
 from ...language.cpython.machine import Machine
 from ...language.cpython.reach import Reach
 from ...language.cpython.snapshots import Snapshot
@@ -19,6 +21,7 @@ from ...language.ir.types import DictType, OptionType, RecordType, SeqType, SetT
 from ...language.ir.unions import is_mixed
 from ...language.labels import Label
 from ...language.members import assigned
+from ...language.shape import computed_attributes
 
 
 def may_differ(instance: Instance) -> list[str]:
@@ -34,6 +37,10 @@ def may_differ(instance: Instance) -> list[str]:
     if whole := {name for name, kind in kinds.items() if _is_object(kind)} - found:
         reach = Reach(instance.shape.spec, ())
         stored = {name for code in reach.codes() for name in assigned(code)}
+        starts = [one.initial for one in instance.shape.variables.values()]
+        counts = Counter(id(part) for part in parts_of(starts))
+        stored |= {name for name in whole if counts[id(instance.shape.variables[name].initial)] > 1}
+        stored |= {one.name for one in computed_attributes(instance.shape.spec)}
         found |= whole if {"setattr", "__dict__", "vars"} & reach.names else whole & stored
     return [name for name in kinds if name in found]
 

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import inspect
 import math
 from collections.abc import Callable, Iterable, Iterator
 from itertools import product
-from typing import Any
+from typing import Any, NamedTuple
 
+from ..computed import parts_of
 from ..members import DeclarationError
-from .declared import Declared, Ints, Listed, OneOf, Record, Strings
+from .declared import ANYTHING, Declared, Ints, OneOf, Record, Strings
+from .guards import guarded_values
 from .objects import Objects
 from .probes import Needed, Probe, Split
 from .rules import Rule
@@ -20,12 +23,36 @@ MOST = 100_000
 """Values of a parameter, at most, that are tried if no guard narrows them down."""
 
 Binding = tuple[Frozen, ...]
-Range = tuple[float, float]
-Partial = tuple[Frozen | Range, ...]
-"""A binding in which a range stands for a parameter that is still open."""
 
 Attempt = Callable[[Rule, Snapshot, Callable[[Thawing], list[Any]]], bool]
 """Runs a step on the arguments that a function makes, with all choices. True if it is disabled."""
+
+
+class _Open(NamedTuple):
+    """A parameter without a value yet. If it may be an int, `span` is its range."""
+
+    kind: Declared
+    span: tuple[float, float] | None
+
+    @property
+    def size(self) -> float:
+        """The number of its values, if those of `str` are the strings that the spec names."""
+        return self.span[1] - self.span[0] + 1 if self.span else _size(self.kind)
+
+    def admitted(self, value: Any) -> Iterator[Any]:
+        """The value of the parameter that is equal to a given one, if there is one."""
+        if isinstance(self.kind, Ints) and isinstance(value, int | float) and value % 1 == 0:
+            value = int(value)
+        inside = (
+            self.span is None or type(value) is not int or self.span[0] <= value <= self.span[1]
+        )
+        if inside and self.kind.has(value):
+            yield value
+
+
+Partial = tuple[Frozen | _Open, ...]
+Options = list[tuple[int, Iterable[Frozen | _Open]]]
+"""Ways to bind an open parameter, or to narrow it, that together miss no binding."""
 
 
 class Arguments:
@@ -33,17 +60,30 @@ class Arguments:
 
     def __init__(self, rule: Rule, objects: Objects, attempt: Attempt) -> None:
         self._rule, self._objects, self._attempt = rule, objects, attempt
-        self._kinds = list(rule.parameters.values())
-        self._all: dict[int, list[Frozen]] = {}
+        self._names = list(rule.parameters)
+        self._all: dict[Declared, list[Frozen]] = {}
         self.guessed: set[str] = set()
         """The parameters that have taken the strings which the spec names."""
-        ranges: list[Iterable[Any]] = [
-            self._every(at) if one.count <= FEW else [_range(one)]
-            for at, one in enumerate(self._kinds)
-        ]
-        self._partial: list[Any] = list(product(*ranges))
-        self.vary = any(one.count > FEW for one in self._kinds)
+        self._partial: list[Any] = list(product(*map(self._first, rule.parameters.values())))
+        self.vary = any(isinstance(one, _Open) for row in self._partial for one in row)
         """True if the bindings depend on the state."""
+
+    def _first(self, kind: Declared) -> list[Frozen | _Open]:
+        """The values of the small variants of a type, its ints, and the rest."""
+        found: list[Frozen | _Open] = []
+        large = []
+        for one in _variants(kind):
+            if one.count <= FEW and not (isinstance(one, Record) and one.is_mutable):
+                found += self._every(one)
+            elif isinstance(one, Ints):
+                found.append(_Open(one, (one.low, one.high)))
+            elif one is ANYTHING:
+                found.append(_Open(one, (-math.inf, math.inf)))
+            else:
+                large.append(one)
+        return (
+            [*found, _Open(large[0] if len(large) == 1 else OneOf(large), None)] if large else found
+        )
 
     def bindings(self, snapshot: Snapshot) -> list[Binding]:
         """The bindings to try. Raises DeclarationError if they are not finitely many."""
@@ -55,21 +95,16 @@ class Arguments:
 
     def binding_of(self, values: list[Any]) -> list[Binding]:
         """The binding with some immutable values, if they are of the types of the parameters."""
-        fit = len(values) == len(self._kinds) and all(
-            map(lambda k, v: k.has(v), self._kinds, values)
+        kinds = self._rule.parameters.values()
+        fit = len(values) == len(kinds) and all(
+            k.has(v) for k, v in zip(kinds, values, strict=True)
         )
         return [tuple(self._frozen(one, None) for one in values)] if fit else []
 
-    def _every(self, at: int) -> list[Frozen]:
-        if at not in self._all:
-            kind, name = self._kinds[at], list(self._rule.parameters)[at]
-            if _size(kind) > MOST:
-                message = f"the parameter {name} of {self._rule.name} has too many values to try"
-                advice = f"begin with `require({name} in ...)`, or give it a small type"
-                raise DeclarationError(message, self._rule.owner, self._rule.name, advice)
-            self.guessed.update([name] if kind.count > MOST else [])
-            self._all[at] = [self._frozen(one, None) for one in kind.values()]
-        return self._all[at]
+    def _every(self, kind: Declared) -> list[Frozen]:
+        if kind not in self._all:
+            self._all[kind] = [self._frozen(one, None) for one in kind.values()]
+        return self._all[kind]
 
     def _frozen(self, value: object, thawing: Thawing | None) -> Frozen:
         """An argument. An object of the state stays that object."""
@@ -78,68 +113,88 @@ class Arguments:
         return store.variable(-1, value)
 
     def _completed(self, partial: Partial, snapshot: Snapshot) -> Iterator[Binding]:
-        places = [at for at, one in enumerate(partial) if isinstance(one, tuple)]
-        if not places:
+        left = {at: one for at, one in enumerate(partial) if isinstance(one, _Open)}
+        if not left:
             yield partial  # type: ignore[misc]
             return
-        for at, options in self._narrowed(partial, places, snapshot):
+        short = [at for at, one in left.items() if one.span and one.size <= FEW]
+        ways = self._exhausted(short[0], left[short[0]], snapshot) if short else None
+        ways = ways or self._probed(partial, left, snapshot) or self._read(partial, left, snapshot)
+        at = min(left, key=lambda at: left[at].size)
+        for place, options in ways or self._exhausted(at, left[at], snapshot):
             for one in options:
-                yield from self._completed((*partial[:at], one, *partial[at + 1 :]), snapshot)
+                yield from self._completed((*partial[:place], one, *partial[place + 1 :]), snapshot)
 
-    def _narrowed(
-        self, partial: Any, places: list[int], snapshot: Snapshot
-    ) -> list[tuple[int, Iterable[Frozen | Range]]]:
-        """Ways to bind one open parameter, or to narrow it, that together miss no binding."""
-        for at in places:
-            if partial[at][1] - partial[at][0] < FEW:
-                return [(at, self._within(at, partial[at]))]
-        met: dict[int, list[tuple[Thawing, list[Any]]]] = {at: [] for at in places}
+    def _probed(self, partial: Any, left: dict[int, _Open], snapshot: Snapshot) -> Options:
+        """The values that the step compares its probes with; none if it does more with them."""
+        met: dict[int, list[tuple[Thawing, list[Any]]]] = {at: [] for at in left}
         probes: dict[int, int] = {}
 
         def made(thawing: Thawing) -> list[Any]:
-            found = [None if at in met else thawing.one(one) for at, one in enumerate(partial)]
-            for at in places:
+            found = [None if at in left else thawing.one(one) for at, one in enumerate(partial)]
+            for at in left:
                 met[at].append((thawing, []))
-                found[at] = Probe(met[at][-1][1], _classes(self._kinds[at]), *partial[at])
+                found[at] = Probe(met[at][-1][1], left[at].span)
                 probes[id(found[at])] = at
             return found
 
         try:
-            if self._attempt(self._rule, snapshot, made):
-                return [(at, self._fitting(at, partial[at], met[at])) for at in places]
+            if self._objects.trials.has_copy(self._rule.function) and self._attempt(
+                self._rule, snapshot, made
+            ):
+                return [(at, self._fitting(left[at], met[at])) for at in left]
         except Split as split:
-            low, high = partial[at := probes[id(split.probe)]]
-            return [(at, [(low, split.at - 1), (split.at, high)])]
+            kind, span = left[at := probes[id(split.probe)]]
+            assert span is not None
+            return [(at, [_Open(kind, (span[0], split.at - 1)), _Open(kind, (split.at, span[1]))])]
         except Needed:
             pass
-        at = min(
-            places, key=lambda at: min(partial[at][1] - partial[at][0], _size(self._kinds[at]))
+        return []
+
+    def _read(self, partial: Any, left: dict[int, _Open], snapshot: Snapshot) -> Options:
+        """The values that the text of a guard gives a parameter; none if there is no such guard."""
+        live, thawing = self._objects.live(snapshot)
+        known = {next(iter(inspect.signature(self._rule.function).parameters)): live}
+        known |= {
+            self._names[at]: thawing.one(one) for at, one in enumerate(partial) if at not in left
+        }
+        for at in left:
+            found = guarded_values(self._rule.function, self._names[at], known)
+            if found is not None:
+                return [(at, self._fitting(left[at], [(thawing, found)]))]
+        return []
+
+    def _fitting(self, open_: _Open, met: list[tuple[Thawing, list[Any]]]) -> list[Frozen]:
+        pairs = (
+            (one, thawing) for thawing, values in met for v in values for one in open_.admitted(v)
         )
-        return [(at, self._within(at, partial[at]))]
+        return list(dict.fromkeys(self._frozen(one, thawing) for one, thawing in pairs))
 
-    def _within(self, at: int, span: Range) -> list[Frozen]:
-        if span[1] - span[0] > MOST:
-            return self._every(at)
-        ints = filter(self._kinds[at].has, Ints(*span).values())
-        return [self._frozen(one, None) for one in ints]
+    def _exhausted(self, at: int, open_: _Open, snapshot: Snapshot) -> Options:
+        """All values of a parameter."""
+        name = self._names[at]
+        if open_.size > MOST:
+            message = f"the parameter {name} of {self._rule.name} has too many values to try"
+            advice = f"begin with `require({name} in ...)`, or give it a small type"
+            raise DeclarationError(message, self._rule.owner, self._rule.name, advice)
+        if open_.span:
+            return [(at, [self._frozen(one, None) for one in Ints(*open_.span).values()])]
+        found = self._every(open_.kind)
+        if open_.kind.count > MOST:  # Some strings were built, and are in the state.
+            self.guessed.add(name)
+            self._objects.read.update(range(len(snapshot)))
+            texts = (one for one in parts_of(self._objects.state(snapshot)) if isinstance(one, str))
+            found = found + [self._frozen(one, None) for one in texts if open_.kind.has(one)]
+        return [(at, found)]
 
-    def _fitting(self, at: int, span: Range, met: list[tuple[Thawing, list[Any]]]) -> list[Frozen]:
-        has = self._kinds[at].has
-        found = (
-            self._frozen(one, thawing)
-            for thawing, values in met
-            for one in values
-            if has(one) and (type(one) is not int or span[0] <= one <= span[1])
-        )
-        return list(dict.fromkeys(found))
 
-
-def _range(kind: Declared) -> Range:
-    return (kind.low, kind.high) if isinstance(kind, Ints) else (-math.inf, math.inf)
+def _variants(kind: Declared) -> list[Declared]:
+    return (
+        [v for one in kind.variants for v in _variants(one)] if isinstance(kind, OneOf) else [kind]
+    )
 
 
 def _size(kind: Declared) -> float:
-    """The number of values, if those of `str` are the strings that the spec names."""
     match kind:
         case Strings():
             return len(list(kind.values()))
@@ -148,20 +203,3 @@ def _size(kind: Declared) -> float:
         case Record() if kind.count > MOST and kind.is_flat:
             return math.prod(map(_size, kind.fields.values()))
     return kind.count
-
-
-def _classes(kind: Declared) -> list[type]:
-    """The classes of the values of a type; none if they are not known."""
-    match kind:
-        case Ints():
-            return [int]
-        case Strings():
-            return [str]
-        case Listed(members):
-            return list(dict.fromkeys(map(type, members)))
-        case Record(cls=cls) if not issubclass(cls, dict):
-            return [cls]
-        case OneOf(variants):
-            found = [_classes(one) for one in variants]
-            return [cls for some in found for cls in some] if all(found) else []
-    return []

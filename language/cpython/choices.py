@@ -11,7 +11,7 @@ from ..failures import Disabled
 from ..frozen import FrozenSeq
 from ..values import Value
 from .objects import Objects
-from .probes import Unknown, probing
+from .probes import Probe, probing
 
 
 class Script(Run):
@@ -35,7 +35,7 @@ class Script(Run):
         found = list(options)
         if not isinstance(options, list | tuple | Seq | FrozenSeq):
             # Equal values are one option; objects that can change are not.
-            apart = {one if _is_immutable(one) else (id(one), self): one for one in found}
+            apart = {self._objects.identity(one): one for one in found}
             found = sorted(apart.values(), key=self._objects.rank)
         if not found:
             self.stopped = Disabled
@@ -46,7 +46,7 @@ class Script(Run):
 
     def complete(self, record: Any, names: Sequence[str]) -> None:
         """Freeze the fields of a new `@record`, unless one of them is a probe."""
-        if probing.either is None or not any(map(_is_open, vars(record).values())):
+        if probing.either is None or Probe not in map(type, vars(record).values()):
             self._objects.program.hints.record(type(record)).complete(record)
 
     def rewind(self) -> None:
@@ -63,15 +63,3 @@ class Script(Run):
             script[-1] += 1
         self.sizes, self.chosen = [], []
         return bool(script)
-
-
-def _is_immutable(value: object) -> bool:
-    try:
-        hash(value)
-    except TypeError:
-        return False
-    return not hasattr(value, "_items")
-
-
-def _is_open(value: Any) -> bool:
-    return issubclass(type(value), Unknown)

@@ -194,6 +194,11 @@ class Record(Declared):
         return math.prod(one.count for one in self.fields.values())
 
     @property
+    def is_mutable(self) -> bool:
+        """True if its objects can change, or have an identity."""
+        return not (issubclass(self.cls, tuple) or is_frozen(self.cls))
+
+    @property
     def is_flat(self) -> bool:
         """True if its constructor takes its fields, and none of them is a record or a union."""
         inner = (isinstance(one, Record | OneOf) for one in self.fields.values())

@@ -72,6 +72,7 @@ class Machine:
         """Takes what the last run printed, if it is set."""
         self.on_end: Callable[[Step], object] | None = None
         """Is told of each step, while `output` is still that of the step."""
+        self.is_abstract = False
         self.remembering = True
         """False if every call has to run the author's code."""
         self._memo = Memo()
@@ -129,6 +130,7 @@ class Machine:
                 steps = [] if isinstance(one, Trap) else self.steps(one, [rule], cuts)
                 found += [one] if isinstance(one, Trap) else [step.target for step in steps]
         for one in found:
+            self._require_values(one)
             for name in [] if isinstance(one, Trap) else self.objects.unset(one):
                 advice = "give it one in the class body, or set it in a `@start` method"
                 owner = self.program.variables[name].owner
@@ -251,6 +253,7 @@ class Machine:
             target = self._ended(rule.function, live, arguments)
             if target is not None:
                 self._require_no_change(rule)
+                self._require_values(target)
                 label = self._label(rule, state, binding)
                 if run.chosen:
                     label = Label(label.action, label.kind, label.parameters, tuple(run.chosen))
@@ -330,6 +333,12 @@ class Machine:
             probing.either = None
             run.rewind()
 
+    def _require_values(self, end: Snapshot | Trap) -> None:
+        if self.is_abstract and not isinstance(end, Trap) and self.objects.is_linked(end):
+            spec = self.program.spec
+            message = f"{spec.__name__} keeps one object in two places, which no mapping can say"
+            raise DeclarationError(message, spec, None, "store a copy in the abstract spec")
+
     def _require_no_change(self, rule: Rule | None) -> None:
         assert self._outside is not None
         if name := self._outside.changed():
@@ -354,7 +363,7 @@ class Machine:
             found = [work(trials.sets)]
         if trials.longest < 2:
             return []
-        for turn in (-1, *range(1, trials.longest if trials.longest > 2 else 1)):
+        for turn in trials.other_turns():
             with trials.trying(turn):
                 found.append(work(trials.sets))
         return found
@@ -412,8 +421,13 @@ class Machine:
             raise TypeError(f"a refinement returns a spec, not {live!r}")
         if program not in self._abstract:
             self._abstract[program] = Machine(program, {}, ordering=self.ordering)
+            self._abstract[program].is_abstract = True
         other = self._abstract[program]
-        return other, other.objects.snapshot(live)
+        other.objects.store.apart = True  # A mapping gives values.
+        try:
+            return other, other.objects.snapshot(live)
+        finally:
+            other.objects.store.apart = False
 
     def _value(
         self,

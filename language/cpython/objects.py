@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 from ..members import MISSING
 from ..values import State, Value, order_key
+from .probes import probing
 from .program import Program
 from .reach import Reach
 from .snapshots import Frozen, Snapshot, Store, Thawing, first_places
@@ -185,6 +186,14 @@ class Objects:
             unset = frozen is self._unset
             frozen.view = None if unset else self.view(Thawing((), None, None).one(frozen))
         return frozen.view
+
+    def identity(self, value: object) -> object:
+        """A key that only options which nothing can tell apart have in common."""
+        if probing.either is None:
+            self.store.begin(self)
+            if (frozen := self.store.variable(-1, value)).fixed:
+                return frozen
+        return id(value)
 
     def rank(self, value: object) -> tuple[object, ...]:
         """A sort key that is the same in every process."""

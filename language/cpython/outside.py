@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import pickle
+import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 from enum import Enum
@@ -11,7 +12,7 @@ from types import CellType
 from typing import Any
 
 from .reach import Reach
-from .snapshots import attributes_of
+from .snapshots import LOCKS, attributes_of
 
 _ABSENT = object()
 
@@ -52,8 +53,14 @@ class Outside:
 
 def _reader(value: object) -> Callable[[Any], Any]:
     """A function that gives the content of an object, which `==` can compare."""
-    if isinstance(value, dict | list | set | deque | bytearray):
+    if type(value) in (dict, list, set):
         return lambda one: one
+    if isinstance(value, dict | list | set | deque | bytearray):
+        return dict if isinstance(value, dict) else set if isinstance(value, set) else list
+    if isinstance(value, LOCKS):
+        return lambda one: repr(one).startswith("<locked")
+    if isinstance(value, threading.local):
+        return vars
     if isinstance(value, CellType):
         return lambda cell: [cell.cell_contents]
     return _progress if isinstance(value, Iterator) else attributes_of

@@ -18,7 +18,7 @@ from ..binding import bind, node_sets
 from ..computed import CachedProperty, Computed, parts_of
 from ..declarations import FlawDeclaration, InitialValue, ParameterDeclaration
 from ..flaws import needs_flaws, with_flaws
-from ..kinds import Durability
+from ..kinds import Durability, Span
 from ..labels import Trapped
 from ..members import (
     MISSING,
@@ -38,7 +38,7 @@ from ..temporal import FairnessDeclaration
 from ..values import Node, State
 from .declared import ANYTHING, Declared, Keyed, Way
 from .hints import Hints
-from .reach import Reach
+from .reach import Reach, has_identity, span_in
 from .views import Viewer
 
 Inferred = Callable[[Any, str], Any]
@@ -138,20 +138,35 @@ class Program:
         """The attributes that `__init__`, `@start` and their helpers assign through `self`."""
         todo = [(one.function, one.owner) for one in self.methods if one.mark.role == "start"]
         for function, owner in todo:
-            yield from ((name, owner) for name in _own_attributes(function))
+            yield from ((name, owner) for name, _ in _own_attributes(function))
             for name in function.__code__.co_names:
                 found = value_of(self.spec, name)
                 if inspect.isfunction(found) and all(found is not one for one, _ in todo):
                     todo.append((found, owner))
+
+    def undeclared(self) -> Iterator[tuple[str, Span]]:
+        """The attributes that a step assigns, though neither the class nor its start has them."""
+        for one in (one for one in self.methods if one.mark.role == "action"):
+            found = _own_attributes(one.function)
+            yield from (
+                at for at in found if at[0] not in self.variables and not hasattr(self.spec, at[0])
+            )
 
     @cached_property
     def reach(self) -> Reach:
         """The code and the objects that the class can reach."""
         return Reach(self.spec, ())
 
+    @cached_property
+    def _sentinels(self) -> dict[int, Any]:
+        """The objects that initial values keep, since code compares them with `is`."""
+        parts = [part for one in self.variables.values() for part in parts_of(one.initial)]
+        plain = [part for part in parts if has_identity(part)]
+        return {id(one): one for one in plain if type(one) is object or id(one) in self.reach.named}
+
     def initial(self, names: Mapping[str, object] | list[str]) -> dict[str, Any]:
         """New objects for some variables. They share what the class body has them share."""
-        memo: dict[int, Any] = {}
+        memo = dict(self._sentinels)
         found = {}
         for one in (self.variables[name] for name in names):
             value = one.initial
@@ -248,14 +263,18 @@ def _is_declared(value: object) -> bool:
     return isinstance(value, ParameterDeclaration | FlawDeclaration)
 
 
-def _own_attributes(function: Any) -> Iterator[str]:
-    """The names in `self.name = ...`."""
+def _own_attributes(function: Any) -> Iterator[tuple[str, Span]]:
+    """The names in `self.name = ...`, with their places."""
     own, before = function.__code__.co_varnames[:1], None
     for step in dis.get_instructions(function):
         loaded = before if not isinstance(before, tuple) else before[-1]
         if step.opname == "STORE_ATTR" and loaded in own:
-            yield step.argval
-        before = step.argval if step.opname.startswith(("LOAD_", "STORE_FAST_LOAD")) else None
+            yield step.argval, span_in(function.__code__, step.positions)
+        before = (
+            step.argval
+            if step.opname.startswith(("LOAD_FAST", "LOAD_DEREF", "STORE_FAST_LOAD"))
+            else None
+        )
 
 
 @contextlib.contextmanager

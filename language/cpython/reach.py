@@ -10,17 +10,18 @@ import dis
 import functools
 import inspect
 import sys
+import threading
 from collections import defaultdict, deque
 from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
-from types import CodeType, FunctionType, ModuleType
+from types import CodeType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
 from ..computed import Computed
 from ..declarations import mark_of
 from ..kinds import Span
 from ..patches import original_code, original_vars
-from .snapshots import attributes_of
+from .snapshots import LOCKS, attributes_of, is_written_in_python
 
 _LANGUAGE = __package__.rpartition(".")[0]
 
@@ -64,6 +65,8 @@ class Reach:
         self.classes: dict[type, None] = {}
         self.objects: dict[int, tuple[Any, str]] = {}
         self.rebound: list[tuple[dict[str, Any], str]] = []
+        self.named: dict[int, object] = {}
+        """The objects that code names as globals, and that only `is` can compare."""
         self.has_sets = False
         self.names: set[str] = set()
         self.refusals: list[Refusal] = []
@@ -112,11 +115,11 @@ class Reach:
             inner += [getattr(value, "default_factory", None), type(value)]
             if isinstance(value, dict | list | set | deque):
                 self.objects[id(value)] = value, name
-        elif self._is_own(type(value).__module__):
+        elif self._is_own(type(value).__module__) or _is_foreign_object(value):
             inner = type(value), *attributes_of(value).values()
-            if not isinstance(value, Enum):
+            if not isinstance(value, Enum) or any(one[0] != "_" for one in vars(value)):
                 self.objects[id(value)] = value, name
-        elif isinstance(value, Iterator | bytearray):
+        elif isinstance(value, (Iterator, bytearray, threading.local, *LOCKS)):
             self.objects[id(value)] = value, name
         else:  # a wrapper or a declaration
             known = "__wrapped__", "__func__", "func", "value", "default_factory"
@@ -166,6 +169,8 @@ class Reach:
         if code.co_qualname.startswith("__create_fn__"):  # made by `dataclass`
             return
         self.functions[function] = None
+        if any(not name.startswith("__") for name in vars(function)):
+            self._todo.append((vars(function), f"an attribute of {function.__name__}"))
         self.modules[function.__module__] = None
         for one in (*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()):
             self._judge(one, span_in(code))
@@ -184,6 +189,7 @@ class Reach:
         scope = function.__globals__
         used = {name: scope[name] for name in code.co_names if name in scope}
         self._todo.extend((value, name) for name, value in used.items())
+        self.named.update((id(one), one) for one in used.values() if has_identity(one))
         suspects = any(isinstance(v, ModuleType) or _forbidden(v) for v in used.values())
         suspects |= not {"open", "input", "id", "hash", "now", "utcnow", "today"}.isdisjoint(
             code.co_names
@@ -243,6 +249,18 @@ def _forbidden(value: Any) -> tuple[str, tuple[str, str]] | None:
     reason = next((_FORBIDDEN[key] for key in keys if key in _FORBIDDEN), None)
     shown = name.removeprefix("builtins.").removeprefix("_").replace("posix.", "os.")
     return (shown.removeprefix("io."), reason) if reason else None
+
+
+def _is_foreign_object(value: object) -> bool:
+    """True for an object of a library that consists of its attributes, such as a sentinel."""
+    of_language = type(value).__module__.startswith((_LANGUAGE, "typing", "dataclasses"))
+    plain = is_written_in_python(value) or type(value) is SimpleNamespace
+    return plain and not (of_language or _is_routine(value))
+
+
+def has_identity(value: Any) -> bool:
+    """True for an object that is equal to itself alone."""
+    return value.__class__.__eq__ is object.__eq__ and is_written_in_python(value)
 
 
 def _is_routine(value: object) -> bool:

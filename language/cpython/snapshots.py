@@ -16,11 +16,12 @@ import re
 import threading
 import types
 import uuid
+import weakref
 from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable, ItemsView, Iterable, KeysView, Mapping, Sequence, ValuesView
 from enum import Enum
 from functools import lru_cache
-from typing import Any
+from typing import Any, cast
 
 from ..adopt import Empty
 from ..collections import Bag, Map, Nodes, Seq, Set
@@ -39,7 +40,7 @@ _ATOMS = (
 _BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
 """Classes whose equal objects can be told apart, such as 0.0 and -0.0."""
 _IMMUTABLE_TYPE = 1 << 8  # the flag of classes that are written in C
-_LOCK, _REENTRANT = type(threading.Lock()), type(threading.RLock())
+LOCKS = _LOCK, _REENTRANT = type(threading.Lock()), type(threading.RLock())
 
 
 class UnstorableError(Exception):
@@ -79,7 +80,7 @@ Places = dict[int, tuple[Any, int, int]]
 class Thawing:
     """The objects of one snapshot, made as they are asked for."""
 
-    __slots__ = ("live", "made", "objects", "read", "sets", "snapshot", "values")
+    __slots__ = ("later", "live", "made", "objects", "read", "sets", "snapshot", "values")
 
     def __init__(self, snapshot: Snapshot, live: object, sets: Mapping[type, type] | None) -> None:
         self.snapshot = snapshot
@@ -89,6 +90,8 @@ class Thawing:
         self.values: dict[int, Any] = {}
         self.objects: dict[int, list[Any]] = {}
         self.made: list[Any] = []
+        # Sets and dicts in a circle of objects: their elements have a hash once it is closed.
+        self.later: list[tuple[Any, ...]] = []
 
     def variable(self, index: int) -> Any:
         """The value that a variable has in the snapshot."""
@@ -97,6 +100,8 @@ class Thawing:
             outer, self.made = self.made, self.objects.setdefault(index, [])
             self.values[index] = self.one(self.snapshot[index])
             self.made = outer
+            while self.later:
+                _fill(*self.later.pop(0))
         return self.values.get(index)
 
     def one(self, frozen: Frozen) -> Any:
@@ -131,10 +136,12 @@ class Store:
         self._index = self._count = 0
         self._live: object = None
         self._values: set[int] = set()
+        self.apart = False
+        """True if each place is to get an object of its own."""
         self.linked: set[Frozen] = set()
         self.blurred = False
         """True if the last objects had one collection of the library in two places."""
-        for one in (*constants, _itself, _function, _lock, _reduced):
+        for one in constants:
             self._atom(id(one), one)
 
     def begin(self, live: object, places: Places | None = None) -> None:
@@ -144,6 +151,7 @@ class Store:
 
     def variable(self, index: int, value: object) -> Frozen:
         """Freeze a variable, after those that come before it."""
+        self._places = None if self.apart else self._places
         self._index, self._count = index, 0
         return self._by_id.get(id(value)) or self._frozen(value)
 
@@ -156,15 +164,22 @@ class Store:
         if cls is Text:
             cls, value = str, str(value)
         kind = _kind_of(cls)
+        if isinstance(value, str | int | float) and not isinstance(value, Enum) and _dict_of(value):
+            raise UnstorableError(f"{cls.__name__} with attributes")
         if kind is _ATOMS:
             try:
-                return self._atom((cls, value), value)
+                fields = vars(value).values() if is_frozen(cls) else ()  # True is equal to 1.
+                return self._atom(
+                    (cls, value, *[one is True or one is False for one in fields]), value
+                )
             except TypeError:  # a record that holds a mutable object
                 kind = object if is_frozen(cls) else tuple
         if kind is _BY_TEXT:
             return self._atom((cls, repr(value)), value)
         if kind is Set:
             return self._of_library(cls, value)
+        if cls is types.FunctionType and "<" not in value.__qualname__:  # It exists once.
+            return self._atom(id(value), value)
         if value is self._live:
             return self._made(_the_spec, None, None, ())
         if self._places is not None and not (kind in (tuple, frozenset) or _is_value(cls)):
@@ -172,6 +187,10 @@ class Store:
                 return self._made(_shared, None, place[1:], ())
             self._places[id(value)] = value, self._index, self._count
             self._count += 1
+        if cls is types.FunctionType:
+            return self._of_function(value)
+        if cls is types.CellType:
+            return self._made(_cell, None, None, ())
         return self._of_python(kind, tuple if cls is Row else cls, value)
 
     def _of_library(self, cls: type, value: Any) -> Frozen:
@@ -189,6 +208,15 @@ class Store:
             self._places = places
         return self._made(_seq if type(items) is list else _map, cls, home, parts)
 
+    def _of_function(self, value: types.FunctionType) -> Frozen:
+        """A closure. Its cells come before their contents, which may lead back to it."""
+        cells, code = value.__closure__ or (), self._same.get(value.__code__, value.__code__)
+        scope = self._atom(id(value.__globals__), value.__globals__)
+        marks = self._all(cells)
+        own = (_content(cell) for cell, mark in zip(cells, marks, strict=True) if not mark.linked)
+        rest = self._all([value.__defaults__, value.__kwdefaults__, vars(value) or None, *own])
+        return self._made(_function, code, scope, marks + rest)
+
     def _of_python(self, kind: Any, cls: type, value: Any) -> Frozen:
         extra: object = None
         if kind in (list, tuple, deque):
@@ -203,6 +231,9 @@ class Store:
         else:
             return self._made(_called, cls, None, self._all(self._recipe(value)))
         own = attributes_of(value) if cls is not kind else {}
+        taken = self._by_id, self._places or ()
+        if own and (scope := _dict_of(value)) and any(id(scope) in one for one in taken):
+            raise UnstorableError(f"{cls.__name__} that shares its `__dict__`")
         parts = self._all([*items, *own.values()] if own else items)
         made = self._made(_python, cls, (kind, extra, *own), parts)
         made.unordered |= kind in (set, frozenset) and len(items) > 1
@@ -230,23 +261,24 @@ class Store:
     def _recipe(self, value: Any) -> Sequence[Any]:
         """A function and its arguments that make an object which is written in C."""
         match value:
-            case types.FunctionType():
-                code = self._same.get(value.__code__, value.__code__)
-                scope = self._atom(id(value.__globals__), value.__globals__).value
-                given = value.__defaults__, value.__closure__, value.__kwdefaults__
-                return _function, self._atom(code, code).value, scope, *given
             case types.MethodType():
                 return types.MethodType, value.__func__, value.__self__
-            case types.CellType():
-                return types.CellType, value.cell_contents
+            case weakref.ref():
+                return _weak, value()
+            case BaseException():
+                base = _kind_of(cast(Any, type(value)))
+                given = base.__reduce__(value)[1], vars(value).copy()
+                return _exception, base, type(value), *given, value.__cause__, value.__context__
             case types.MappingProxyType():
-                return types.MappingProxyType, dict(value)
+                return types.MappingProxyType, *gc.get_referents(value)
             case KeysView() | ValuesView() | ItemsView() if type(value).__name__.startswith(
                 "dict_"
             ):
                 return getattr(dict, type(value).__name__[5:]), *gc.get_referents(value)
         if isinstance(value, _LOCK | _REENTRANT):
-            return _lock, isinstance(value, _REENTRANT), repr(value).startswith("<locked")
+            return _lock, isinstance(value, _REENTRANT), _depth(repr(value))
+        if re.fullmatch(r"(o?dict|set)_\w*iterator", type(value).__name__):  # It would get a list.
+            raise UnstorableError(type(value).__name__)
         try:
             found = value.__reduce_ex__(4)
         except TypeError:
@@ -301,7 +333,6 @@ def _kind_of(cls: type) -> Any:
 @lru_cache(maxsize=4096)
 def _is_value(cls: type) -> bool:
     return is_frozen(cls) or cls in (
-        types.FunctionType,
         types.MethodType,
         types.BuiltinFunctionType,
     )
@@ -312,9 +343,13 @@ def is_written_in_python(value: Any) -> bool:
     return _kind_of(value.__class__) is object
 
 
+def _dict_of(value: object) -> Any:
+    return object.__getattribute__(value, "__dict__") if type(value).__dictoffset__ else None
+
+
 def attributes_of(value: Any) -> dict[str, Any]:
     """The attributes of an object, those in slots included."""
-    own = getattr(value, "__dict__", None) or {}
+    own = _dict_of(value) or {}
     if slots := _slots(value.__class__):
         own = {name: getattr(value, name) for name in slots if hasattr(value, name)} | own
     return own
@@ -338,9 +373,14 @@ def _python(frozen: Frozen, thawing: Thawing) -> Any:
         if not _is_value(cls):
             thawing.made.append(made)
         parts = thawing.all(frozen)
-        _fill(kind, made, parts[: -len(names)] if names else parts, extra)
+        filling = kind, made, parts[: -len(names)] if names else parts, extra
+        waits = frozen.linked and thawing.objects and -1 not in thawing.objects and kind is not list
+        thawing.later.append(filling) if waits else _fill(*filling)
     for name, part in zip(names, parts[len(parts) - len(names) :], strict=True):
-        object.__setattr__(made, name, part)
+        if name in _slots(cls):
+            object.__setattr__(made, name, part)
+        else:  # past any descriptor
+            _dict_of(made)[name] = part
     return made
 
 
@@ -371,16 +411,54 @@ def _itself(value: object) -> object:
     return value
 
 
-def _function(code: types.CodeType, scope: Any, defaults: Any, cells: Any, named: Any) -> object:
-    made = types.FunctionType(code, scope, None, defaults, cells)
-    made.__kwdefaults__ = named
+def _cell(frozen: Frozen, thawing: Thawing) -> Any:
+    thawing.made.append(types.CellType())
+    return thawing.made[-1]
+
+
+def _content(cell: types.CellType) -> tuple[object, ...]:
+    try:
+        return (cell.cell_contents,)
+    except ValueError:
+        return ()
+
+
+def _function(frozen: Frozen, thawing: Thawing) -> Any:
+    count, objects, at = len(frozen.cls.co_freevars), thawing.made, len(thawing.made)
+    objects.append(None)
+    cells = tuple(map(thawing.one, frozen.parts[:count]))
+    made = objects[at] = types.FunctionType(frozen.cls, frozen.head.value, None, None, cells)
+    made.__defaults__, made.__kwdefaults__, own, *contents = map(thawing.one, frozen.parts[count:])
+    vars(made).update(own or {})
+    new = (cell for cell, mark in zip(cells, frozen.parts, strict=False) if not mark.linked)
+    for cell, content in zip(new, contents, strict=True):
+        for one in content:
+            cell.cell_contents = one
     return made
 
 
-def _lock(reentrant: bool, locked: bool) -> object:
+def _depth(text: str) -> int:
+    """The number of times that a lock is held, by its `repr`."""
+    counted = re.search(r"count=(\d+)", text)
+    return int(counted[1]) if counted else text.startswith("<locked")
+
+
+def _lock(reentrant: bool, depth: int) -> object:
     made = threading.RLock() if reentrant else threading.Lock()
-    if locked:
+    for _ in range(depth):
         made.acquire()
+    return made
+
+
+def _weak(value: object) -> object:
+    return weakref.ref(set() if value is None else value)
+
+
+def _exception(base: Any, cls: type, arguments: Any, own: Any, cause: Any, context: Any) -> object:
+    made = base.__new__(cls, *arguments)
+    base.__init__(made, *arguments)
+    vars(made).update(own)
+    made.__cause__, made.__context__ = cause, context
     return made
 
 

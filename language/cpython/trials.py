@@ -9,23 +9,28 @@ from __future__ import annotations
 import ast
 import contextlib
 import dis
+import math
 import sys
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
-from functools import cached_property
-from itertools import pairwise
+from functools import cached_property, partial
+from itertools import pairwise, permutations
 from types import CodeType, FunctionType
 from typing import Any
 
 from ..diagnostics import read_source
 from ..patches import original_code
-from .probes import contains, getter, is_same
+from .probes import contains, getter, is_same, seen
 from .reach import Reach, nested
 
 _SELF = "the trials of this spec"  # a constant in the copy, until it is replaced by the object
 _MAKERS = {"set", "frozenset"}
 _NAMES = {*_MAKERS, "keys", "items"}
+_PERMUTED = 4  # elements of a set, at most, that are tried in every order
+_OWN_LOOPS = set.__iter__, frozenset.__iter__
+_READERS = {"iter", "list", "tuple", "deque", "min", "max", "sorted", "enumerate", "zip", "map"}
+_READERS |= {"filter", "join", "extend", "fromkeys", "reduce", "islice", "chain", "combinations"}
 _METHODS = {"union", "intersection", "difference", "symmetric_difference", "copy"}
 
 
@@ -34,10 +39,13 @@ class Trials:
 
     contains, is_same, getter = staticmethod(contains), staticmethod(is_same), staticmethod(getter)
 
+    seen = staticmethod(seen)
+
     def __init__(self, reach: Reach, rank: Callable[[Any], Any]) -> None:
         self._reach = reach
         self._rank = rank
         self._turn = 0
+        self._copied: set[CodeType] = set()
         self.longest = 0
         """The size of the largest set whose order the last trial has seen."""
         self.line = 0
@@ -55,7 +63,7 @@ class Trials:
 
     @contextlib.contextmanager
     def trying(self, turn: int = 0) -> Iterator[None]:
-        """Within it, the copy runs. Sets begin at element `turn`; at -1 they run backwards."""
+        """Within it, the copy runs. Each `turn` gives the sets another order."""
         self._turn, self.longest = turn, 0
         for function, _, copy in self._copies:
             function.__code__ = copy
@@ -64,6 +72,29 @@ class Trials:
         finally:
             for function, original, _ in self._copies:
                 function.__code__ = original
+
+    def other_turns(self) -> list[int]:
+        """The turns after 0: every order of a small set; a large one backwards, and rotated."""
+        count = max(math.factorial(min(self.longest, _PERMUTED)), self.longest)
+        return [*range(1, count), *([-1] if self.longest > _PERMUTED else [])]
+
+    def read(self, value: Any) -> Any:
+        """Any set, where code only runs over it, as one with the order of the trial."""
+        found = any(getattr(type(value), "__iter__", None) is one for one in _OWN_LOOPS)
+        return self.sets[set](value) if found else value
+
+    def popping(self, value: Any) -> Any:
+        """`value.pop`, which for a set takes the first element in the order of the trial."""
+        return (
+            partial(vars(self.sets[set])["pop"], value)
+            if issubclass(type(value), set)
+            else value.pop
+        )
+
+    def has_copy(self, function: Any) -> bool:
+        """True if the source of a function is known."""
+        _ = self._copies
+        return original_code(function) in self._copied
 
     def ordered(self, value: Any) -> Any:
         """A new set as one with the order of the trial. Anything else stays as it is."""
@@ -75,7 +106,10 @@ class Trials:
             if len(found) > self.longest:
                 self.longest, self.line = len(found), sys._getframe(2).f_lineno
             found.sort(key=self._rank)
-        at = self._turn % max(1, len(found))
+        if len(found) <= _PERMUTED:
+            orders = list(permutations(found))
+            return list(orders[self._turn % len(orders)])
+        at = self._turn % len(found)
         return found[::-1] if self._turn < 0 else found[at:] + found[:at]
 
     def _stand_in(self, base: Any) -> type:
@@ -104,6 +138,7 @@ class Trials:
                 original = original_code(function)
                 if (copy := codes.get(_key(original))) is not None:
                     copy = self._linked(copy)
+                    self._copied.add(original)
                     self.same.update(zip(nested(copy), nested(original), strict=False))
                     if any(self in code.co_consts for code in nested(copy)):
                         found.append((function, original, copy))
@@ -166,12 +201,30 @@ class _Copier(ast.NodeTransformer):
         if isinstance(node, ast.pattern):
             return node
         match self.generic_visit(node):
+            case ast.For() | ast.comprehension() as loop:
+                loop.iter = _hook("read", loop.iter)
+            case ast.Starred(_, ast.Load()) | ast.Assign([ast.Tuple()]) as spread:
+                spread.value = _hook("read", spread.value)
+            case ast.Call(ast.Attribute(whole, "pop"), [], []) as made:
+                made.func = _hook("popping", whole)
+            case ast.Call(ast.Name(name) | ast.Attribute(_, name), given) as made if (
+                name in _READERS
+            ):
+                made.args = [
+                    one if isinstance(one, ast.Starred) else _hook("read", one) for one in given
+                ]
             case (
                 ast.Set()
                 | ast.SetComp()
                 | ast.BinOp(op=ast.BitOr() | ast.BitAnd() | ast.BitXor() | ast.Sub()) as made
             ):
                 return _hook("ordered", made)
+            case ast.Match() as made:
+                made.subject = _hook("seen", made.subject)
+            case ast.Call(ast.Name("type"), [subject], []) as made if not isinstance(
+                subject, ast.Starred
+            ):
+                made.args = [_hook("seen", subject)]
             case ast.Call(ast.Name(name)) as made if name in _MAKERS:
                 return _hook("ordered", made)
             case ast.Call(ast.Attribute(whole, "get"), [_, *_], []) as made:

@@ -62,7 +62,7 @@ class Viewer:
             return Text(value)
         if isinstance(value, float) and not math.isnan(value):
             return PlusInfinity() if value == math.inf else float(value)
-        if id(value) in self._open or hasattr(value, "_Spec__shape"):
+        if id(value) in self._open or hasattr(type(value), "lose_volatile"):
             return Text(f"<{type(value).__name__}>")
         self._open.add(id(value))
         try:
@@ -112,7 +112,7 @@ class Viewer:
             names = [
                 name for name in (*declared, *own) if name.isidentifier() and name[-2:] != "__"
             ]
-            return object_view(cls.__name__, {n: self(getattr(value, n, None)) for n in names})
+            return object_view(cls.__name__, {n: self(own.get(n)) for n in names})
         name = getattr(value, "__qualname__", None) or repr(value)
         return Text(f"<{cls.__name__}>" if " at 0x" in name else name)
 
