@@ -324,7 +324,7 @@ def test_places_are_tried_before_the_search(quorate: Quorate, lock: str, option:
 def test_a_spec_outside_the_language(quorate: Quorate, tmp_path: Path) -> None:
     text = LOCK.replace("self.holds[client] = True", "with self:\n            pass")
     path = write(tmp_path, "bad.py", text)
-    ran = quorate("check", f"{path}:Lock", "--json", "-")
+    ran = quorate("check", f"{path}:Lock", "--engine", "bmc", "--json", "-")
     assert (ran.status, ran.out) == (2, "")
     line = text.splitlines().index("        with self:") + 1
     assert re.search(rf"error\[Q201\].*\n.*{re.escape(str(path))}:{line}:9", ran.err)

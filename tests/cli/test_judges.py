@@ -84,7 +84,7 @@ DIES = "import os, sys\nprint('no more', file=sys.stderr, flush=True)\nos._exit(
         (DIES, MANIFEST, "the process that judged it ended (exit status 3): no more"),
         ("import os\nos.kill(os.getpid(), 9)\n", MANIFEST, "ended (signal SIGKILL)"),
         ("def x(:\n", MANIFEST, "lock.py:1:"),
-        (LOCK.replace("sum(1 for", "eval(1 for"), MANIFEST, "eval"),
+        (LOCK.replace("sum(1 for", "hash(1 for"), MANIFEST, "hash"),
         (LOCK, MANIFEST.replace("lock:Lock", "lock:Block"), "unknown spec"),
         (LOCK, MANIFEST.replace("title", 'asked_for = ["x"]\ntitle'), "unknown property of"),
     ],

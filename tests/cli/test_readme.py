@@ -15,7 +15,8 @@ def without_measurements(text: str) -> str:
     return re.sub(r"[\d.]+ s \([\d,]+/s\), \d+ MiB", "...", text)
 
 
-def test_the_spec_and_its_counterexample(quorate: Quorate) -> None:
+def test_the_spec_and_its_counterexample(quorate: Quorate, monkeypatch) -> None:
+    monkeypatch.delenv("QUORATE_CONFIRM")
     name, spec = block("spec")
     write(Path(), name, spec)
     words, output = block("output")

@@ -25,7 +25,7 @@ def test_what_cannot_be_loaded_is_on_the_page_too(
     quorate: Quorate, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    write(tmp_path, "lock.py", LOCK.replace("sum(1 for", "eval(1 for"))
+    write(tmp_path, "lock.py", LOCK.replace("sum(1 for", "hash(1 for"))
     write(tmp_path, "manifest.toml", MANIFEST)
     config = write(tmp_path, "ci.toml", 'manifests = ["manifest.toml"]')
     ran = quorate("report", "--config", str(config), "--out", "page.html", "--workers", "1")

@@ -75,7 +75,8 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
     ("page", "before"),
     [("tutorial.md", None), ("how-to/read-a-counterexample.md", "tutorial.md")],
 )
-def test_a_page_is_true(page: str, before: str | None, quorate: Quorate) -> None:
+def test_a_page_is_true(page: str, before: str | None, quorate: Quorate, monkeypatch) -> None:
+    monkeypatch.delenv("QUORATE_CONFIRM")
     for name, text in files(before) if before else ():
         write(name, text)
     executed = 0

@@ -55,6 +55,10 @@ LAYERS: dict[str, set[str] | None] = {
     "docs": EVERYTHING,
 }
 STANDARD_LIBRARY_ONLY = {"implementations", *SHARED}
+COMPILER = re.compile(
+    r"quorate\.(checkers\.(explorer|symbolic)|language\.(frontend|ir|inference|tla|annotations|shape"
+    r"|instance|interpreter|instrumented|limited|outline))\b"
+)
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 
 # In pieces, so that this file does not contain what it looks for.
@@ -171,6 +175,17 @@ def layering(root: Path) -> list[str]:
             if rest and other != layer and other not in allowed and not hook:
                 found.append(f"{where}:{line}: {layer} may not import {other} ({target})")
     return sorted(found)
+
+
+def plain_engine(root: Path) -> list[str]:
+    """Imports of the compiler by the plain engine, which is to share nothing with it."""
+    return [
+        f"{path.relative_to(root)}:{line}: the plain engine may not import {target}"
+        for path in python_files(root)
+        if path.parent.name == "cpython" and path.relative_to(root).parts[0] != "tests"
+        for line, target, *_ in imports_of(root, path)
+        if COMPILER.match(target)
+    ]
 
 
 def sizes(root: Path) -> list[str]:

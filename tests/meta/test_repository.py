@@ -14,6 +14,7 @@ ROOT = Path(__file__).parents[2]
 Rule = Callable[[Path], list[str]]
 RULES: list[Rule] = [
     repository.layering,
+    repository.plain_engine,
     repository.circles,
     repository.docstrings,
     repository.sizes,
@@ -75,6 +76,7 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.layering, "implementations/a/x.py", "from ...traces import t\n", "traces"),
         (repository.layering, "implementations/a/adapter.py", "from ...cli import m\n", "cli"),
         (repository.layering, "implementations/a/x.py", "from .adapter import m\n", "adapters"),
+        (repository.plain_engine, "language/cpython/x.py", "from ..ir import y\n", "language.ir"),
         (repository.circles, "cli/__init__.py", "def f():\n  from . import main\n", "cli.main"),
         (repository.docstrings, "cli/x.py", '"""What it is."""', "x.py:1"),
         (

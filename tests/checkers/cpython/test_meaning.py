@@ -1,0 +1,273 @@
+"""The plain engine on small classes. Each expected figure is worked out from Python's rules."""
+
+import pytest
+
+from quorate.checkers.cpython.search import Limits
+from quorate.language import SpecErrors, choosing
+from quorate.language.cpython import failures
+from quorate.tests.checkers.cpython.specs import checked, outcome, source
+from quorate.tests.generated.sources import loaded
+
+CLASSES = """
+class Cell:
+    __slots__ = ("n", "owner")
+    def __init__(self, owner=None): self.n, self.owner = 0, owner
+    def bump(self): self.n = min(self.n + 1, 2)
+@record
+class Note:
+    to: Node
+    numbers: Seq[int]
+@dataclass(frozen=True)
+class Vote:
+    term: int
+@dataclass(frozen=True)
+class Ask:
+    term: int
+TABLE = {"n": 0}
+COUNT = itertools.count()
+total = 0
+STOP = object()
+"""
+
+RUNS = {
+    "a bound method keeps its object": (
+        """cell: Cell = Cell()
+        call = None
+        step keep(): self.call = self.cell.bump
+        step ring(): require(self.call); self.call()
+        claim: self.cell.n < 2""",
+        ("violated", 4),
+    ),
+    "a closure keeps its cell": (
+        """call = None
+        seen = 0
+        step make():
+            n = 0
+            def count():
+                nonlocal n
+                n += 1
+                return n
+            self.call = count
+        step ring(): require(self.call and self.seen < 2); self.seen = self.call()
+        claim: self.seen < 2""",
+        ("violated", 4),
+    ),
+    "an object may lead back to the spec": (
+        """n = 0
+        def __init__(self): self._cell = Cell(self)
+        step go(): self._cell.owner.n = 1
+        claim: self.n == 0""",
+        ("violated", 2),
+    ),
+    "the order of a dict is state": (
+        """d: dict[Node, int] = {}
+        step put(n: Node): self.d[n] = 0
+        claim: True""",
+        ("holds", 5),
+    ),
+    "True is not 1": (
+        """x: int = 1
+        step go(): self.x = True
+        claim: self.x is not True""",
+        ("violated", 2),
+    ),
+    "the class body shares": (
+        """a = b = []
+        step go(): require(not self.a); self.a.append(1)
+        claim: not self.b""",
+        ("violated", 2),
+    ),
+    "the library's collections are values": (
+        """m: Map[Node, list[int]] = each([])
+        a: Set[int] = empty()
+        b: Set[int] = empty()
+        own: list[int] = []
+        step go(n: Node): self.b = self.a; self.a.add(1); self.m[n] = self.own; self.m[n].append(1)
+        claim: not self.own and (self.b != self.a or sum(map(len, self.m.values())) != 1 or 1 in self.b)""",
+        ("holds", 6),
+    ),
+    "a record freezes its fields": (
+        """own: list[int] = []
+        sent: Set[Note] = empty()
+        step go(n: Node): require(not self.own); self.sent.add(Note(n, self.own)); self.own.append(1)
+        claim: all(not one.numbers for one in self.sent)""",
+        ("holds", 3),
+    ),
+    "a caught guard still disables": (
+        """n = 0
+        step go():
+            try: require(False)
+            except Exception: self.n = 1
+        claim: self.n == 0""",
+        ("holds", 1),
+    ),
+    "a parameter is the object that its guard finds": (
+        """cells: list[Cell] = [Cell(), Cell()]
+        step go(cell: Cell): require(cell in self.cells); cell.bump()
+        claim: self.cells[1].n < 2""",
+        ("violated", 3),
+    ),
+    "guards narrow ints and records, after other tests and in helpers": (
+        """net: set[Vote | Ask] = {Vote(70), Vote(2), Ask(90)}
+        got: int = 0
+        def take(self, m): require(m in self.net)
+        step vote(m: Vote | Ask): require(type(m) is Vote and m.term > 5); self.take(m); self.got = m.term
+        step pick(i: int): require(self.got and 1000 <= i < 1002); self.got = i
+        claim: self.got in (0, 70, 1000, 1001)""",
+        ("holds", 4),
+    ),
+    "equal objects are separate choices": (
+        """cells: set[Cell] = {Cell(), Cell()}
+        step go(): choose(self.cells).bump()
+        claim: True""",
+        ("holds", 6),
+    ),
+    "a cached property keeps its value": (
+        """n = 0
+        @functools.cached_property
+        def first(self): return self.n
+        step go(): require(self.n < 2); self.n = self.first + 1
+        claim: self.n < 2""",
+        ("holds", 2),
+    ),
+    "a copy of the spec has all variables": (
+        """xs: list[int] = []
+        step go(): require(not vars(self)["xs"]); self.xs.append(1)
+        claim: not copy.deepcopy(self).xs""",
+        ("violated", 2),
+    ),
+    "a guard counts after any other use of its parameter": (
+        """net: set[Vote | Ask] = {Vote(70), Ask(90)}
+        got: int = 0
+        step go(m: Vote | Ask): require(type(m).__name__ == "Vote", f"{m}"); require(m in self.net); self.got = m.term
+        claim: self.got != 70""",
+        ("violated", 2),
+    ),
+    "two indexes bound each other": (
+        """got = (0, 0)
+        step go(i: int, j: int | None): require(j is not None and 0 <= i < j < 3); self.got = i, j""",
+        ("holds", 4),
+    ),
+    "a sentinel and a closure keep their identity": (
+        """last = STOP
+        both = ()
+        step go():
+            def one(): return self
+            self.both = [one, one]
+        claim: self.last is STOP and len(set(self.both)) < 2""",
+        ("holds", 2),
+    ),
+    "a raise is a claim": ("step go(): raise ValueError", ("violated", 1)),
+    "another exception is an error": ("step go(): {}[0]", ("error", 1)),
+    "a bound holds inside Python's collections": (
+        """xs: list[Annotated[int, between(0, 1)]] = [0]
+        step go(): self.xs[0] += 1""",
+        ("error", 2),
+    ),
+    "a generator is no state": ("g = None\nstep go(): self.g = (x for x in [1])", ("error", 1)),
+    "a generator is no truth": ("claim: (False for _ in self.nodes)", ("error", 1)),
+    "a sum does not depend on the order of a set": (
+        """s: set[str] = {"a", "bc", "d"}
+        n = 0
+        step go(): self.n = sum(len(x) for x in self.s)
+        claim: all(x for x in self.s)""",
+        ("holds", 2),
+    ),
+}
+
+
+def spec(body):
+    return source("\n".join(line.removeprefix(" " * 8) for line in body.splitlines()), CLASSES)
+
+
+@pytest.mark.parametrize(("body", "expected"), RUNS.values(), ids=RUNS)
+def test_a_class_means_what_cpython_does_with_it(body, expected):
+    assert outcome(checked(spec(body))) == expected
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "s: set[int] = {1, 2}\nn = 0\nstep go(): self.n = next(iter(self.s))",
+        "n = None\nstep go(): self.n = {x for x in self.nodes}.pop()",
+        "n = 0\nstep go(): self.n = max(set(range(3)), key=lambda x: x > 0)",
+        "claim: next(iter({1, 2, 3} | {1})) != 2",
+        "claim: list({1, 2, 3, 4})[:2] != [1, 3]",
+        "n = 0\nstep go(): d = defaultdict(set); d[0].update([1, 2]); self.n = next(iter(d[0]))",
+    ],
+)
+def test_a_result_that_depends_on_the_order_of_a_set_is_an_error(body):
+    assert "depends on the order of a set" in checked(spec(body)).reason
+
+
+def test_the_order_of_a_set_lives_on_in_a_dict():
+    body = "d = {}\nstep go(): self.d = dict.fromkeys({1, 2, 3})\nclaim: next(iter(self.d), 0) != 2"
+    assert outcome(checked(spec(body))) == ("violated", 2)
+
+
+@pytest.mark.parametrize(
+    ("body", "words"),
+    [
+        ("step go(): TABLE['n'] += 1", "go changes TABLE"),
+        ("t = None\nstep a(): self.t = TABLE\nstep b(): require(self.t); self.t.clear()", "TABLE"),
+        ("step go(): next(COUNT)", "go changes COUNT"),
+        ("step go():\n    global total\n    total += 1", "go changes total"),
+        ("step go(): Cell.made = 1", "go changes Cell.made"),
+        ("def seen(self, xs=[]): xs.append(1)\nstep go(): self.seen()", "a default of seen"),
+        ("@functools.cache\ndef f(self): return 1\nstep go(): self.f()", "the cache of f"),
+        ("step go():\n    import random\n    random.random()", "chance"),
+        ("step go(): open('file')", "input or output"),
+        ("step go(): threading.Thread()", "threads"),
+        ("step go(): hash('a')", "differs from run to run"),
+        ("step go(i: int): require(i > 0)", "too many values"),
+        ("step go(): yield", "would not run its body"),
+        ("x: int", "no initial value"),
+        ("step go(): pass\nstep go(): pass", "defined twice"),
+        ("step go(): pass\nfair = weak_fairness('og')", "no action 'og'"),
+    ],
+)
+def test_a_class_without_a_meaning_is_refused(body, words):
+    with pytest.raises(SpecErrors, match=words):
+        checked(spec(body))
+
+
+def test_a_step_that_does_not_end_is_an_error(monkeypatch):
+    monkeypatch.setattr(failures, "PATIENCE", 0.25)
+    assert "is still running" in checked(spec("step go():\n    while True: pass")).reason
+
+
+def test_a_spec_without_an_end_names_the_variable_that_grows():
+    result = checked(spec("n = 0\nok = False\nstep go(): self.n += 1"), limits=Limits(depth=30))
+    assert (result.verdict.value, result.growing) == ("inconclusive", ("n",))
+
+
+def test_only_a_guard_of_the_protocol_makes_a_deadlock():
+    def verdict(guard):
+        body = f"n = 0\nstep go(): {guard}(self.n < 2); self.n += 1"
+        return outcome(checked(spec(body), deadlock=True))
+
+    assert (verdict("within"), verdict("require")) == (("holds", 3), ("violated", 3))
+
+
+def test_a_spec_that_is_stepped_by_hand_shares_too():
+    body = "log: dict[Node, list[int]] = each([])\nstep go(a: Node): self.log[a] = self.log[choose(self.nodes)]"
+    with loaded(spec(body)) as generated:
+        made = generated(nodes=2)
+        first, second = made.nodes
+        assert made.log[first] is not made.log[second]
+        with choosing(second):
+            made.go(first)
+    assert type(made.log) is dict
+    assert made.log[first] is made.log[second]
+
+
+def test_a_refinement_gives_values_whatever_its_mapping_shares():
+    abstract = """
+class Two(Spec):
+    xs: list[int] = []
+    ys: list[int] = []
+    @action
+    def go(self): self.xs.append(1)
+"""
+    body = "log: list[int] = []\nstep go(): self.log = [1]\n@refines(Two)\ndef two(self): return Two(xs=self.log, ys=self.log)"
+    assert outcome(checked(source(body, abstract))) == ("violated", 2)

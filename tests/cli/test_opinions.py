@@ -1,0 +1,210 @@
+"""CPython has the last word in a check: it runs what is not compiled, and confirms the rest."""
+
+import json
+import sys
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.checkers.cpython.specs import source
+from quorate.tests.cli.specs import write
+
+JOB = "@dataclass\nclass Job:\n    tries: int = 0\n"
+SHARED = """
+    log: dict[Node, list[int]] = each([])
+    step write(n: Node): require(not any(self.log.values())); self.log[n].append(1)
+    step copy(a: Node, b: Node): require(not self.log[b]); self.log[a] = {}
+    claim: sum(len(self.log[n]) for n in self.nodes) <= 1
+"""
+REFUSED = """
+    job: Job = Job()
+    seen: list = []
+    impatient: bool = flaw("a job is tried twice")
+    step work():
+        require(self.job.tries < 1 + self.impatient)
+        try: self.job.tries += 1
+        except Exception: pass
+        self.seen = [self.job, 0.5, OrderedDict(a=(1, "x"))]
+        print("tried")
+    claim: self.job.tries < 2
+"""
+ADAPTER = """
+from quorate.traces import Control, StepRefused
+class Job:
+    tries = 0
+class Session:
+    def __init__(self): self.job = Job()
+    def apply(self, label, before, after): self.job.tries += STEP
+    def project(self): return {"job": self.job}
+    def close(self): pass
+class Adapter:
+    control = Control.IN_PROCESS
+    def start(self, parameters, flaws): return Session()
+"""
+MANIFEST = """
+[model]
+name = "jobs"
+spec = "jobs:Generated"
+title = "Jobs"
+[flaws]
+impatient = "made up"
+[[instances]]
+name = "right"
+parameters = { nodes = 2 }
+distinct = 2
+provenance = "counted"
+[[instances]]
+name = "wrong"
+parameters = { nodes = 2 }
+flaws = ["impatient"]
+expected = "violated"
+violates = "claim"
+length = 3
+"""
+
+
+@pytest.fixture
+def check(quorate, monkeypatch):
+    monkeypatch.delenv("QUORATE_CONFIRM")
+    monkeypatch.setattr(sys, "dont_write_bytecode", True)
+
+    def run(body, *words):
+        sys.modules.pop("jobs", None)
+        write(Path(), "jobs.py", source(body, JOB))
+        return quorate("check", "jobs.py", "--set", "nodes=2", *words)
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("body", "status", "length", "cause"),
+    [
+        (
+            SHARED.format("self.log[b]"),
+            1,
+            3,
+            "jobs.py:16 in copy leaves one object in two places of log",
+        ),
+        (
+            "rows: list[list[int]] = [[]] * 2\nstep go(): require(not self.rows[0]); self.rows[0].append(1)\nclaim: not self.rows[1]",
+            1,
+            2,
+            "the start leaves one object in two places of rows",
+        ),
+        (
+            "xs: list[int] = [1]\nstep go(): self.xs = (1,)\nclaim: self.xs == [1]",
+            1,
+            2,
+            "stores a tuple as a list",
+        ),
+        (
+            "mine: Job = Job()\nall: list[Job] = []\nstep put(): require(not self.all); self.all.append(self.mine)\nstep go(): require(self.all and not self.all[0].tries); self.all[0].tries = 1\nclaim: all(job == self.mine for job in self.all)",
+            0,
+            None,
+            "leaves one object in mine and all",
+        ),
+        (
+            "n: int = 2**62\nstep go(): self.n = self.n * 4 % 5\nclaim: self.n >= 0",
+            0,
+            None,
+            "64 bits",
+        ),
+    ],
+    ids=["store", "start", "class", "holds", "limit"],
+)
+def test_python_decides_where_compiled_code_differs(check, quorate, body, status, length, cause):
+    ran = check(body, "--json", "-")
+    found = ran.json
+    assert (ran.status, found["engine"]) == (status, "python")
+    assert [one["length"] for one in found["violations"]] == [length] * status
+    assert cause in found["second_opinion"]["difference"]
+    assert not status or quorate("replay", found["violations"][0]["trace"]).status == 0
+
+
+def test_the_verdict_says_how_far_it_is_confirmed(check):
+    copied = SHARED.format("list(self.log[b])")
+    assert check(copied).out.splitlines()[2] == "confirmed by CPython on all 3 states"
+    doubt = "a store into log may share a mutable object or change its class"
+    lines = check(SHARED.format("self.log[b]"), "--confirm", "none").out.splitlines()
+    assert lines[2] == "not confirmed by CPython"
+    assert lines[3].startswith(doubt)
+    values = copied.replace("log: dict[", "log: Map[").replace("list[", "Seq[")
+    assert "may share" not in check(values, "--confirm", "none").out
+    assert check(copied, "--confirm", "much").status == 2
+
+
+def test_a_solver_is_overruled_too(check):
+    ran = check(SHARED.format("self.log[b]"), "--engine", "bmc", "--max-depth", 4)
+    assert (ran.status, ran.out.splitlines()[2][:15]) == (1, "CPython decides")
+
+
+def test_a_counterexample_beyond_the_budget_is_followed(check):
+    body = """
+    left: int = 40
+    mine: Job = Job()
+    all: list[Job] = []
+    step wait(): require(self.left); self.left -= 1
+    step put(): require(not self.left and not self.all); self.all.append(self.mine)
+    step go(): require(self.all and not self.all[0].tries); self.all[0].tries = 1
+    claim: all(job == self.mine for job in self.all)
+    """
+    assert check(body, "--confirm", "none").status == 1
+    assert check(body, "--confirm", "1e-9").status == 0
+
+
+def test_a_spec_that_is_not_compiled_serves_every_command_that_needs_no_ir(check, quorate):
+    ran = check(REFUSED, "--flaw", "impatient")
+    line = ran.out.splitlines()[2]
+    assert ran.status == 1
+    assert line.startswith("not compiled: jobs.py:")
+    assert line.endswith("times slower")
+    assert "> tried" in ran.out
+    for words in (("check", "--engine", "bmc"), ("export", "--to", "tla")):
+        refused = quorate(*words, "jobs.py", "--set", "nodes=2")
+        assert (refused.status, line in refused.err) == (2, True)
+
+    (trace,) = Path("quorate-traces").iterdir()
+    for step, status in ((1, 0), (2, 1)):
+        name = write(Path(), f"by{step}.py", ADAPTER.replace("STEP", str(step)))
+        assert quorate("replay", trace, "--against", f"{name}:Adapter").status == status
+        words = "jobs.py", "--set", "nodes=2", "--against", f"{name}:Adapter", "--trace-dir", "own"
+        assert quorate("conform", *words).status == status
+    assert quorate("replay", "own").status == 0
+
+    write(Path(), "manifest.toml", MANIFEST)
+    write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\n')
+    assert quorate("ci").status == 0
+    assert quorate("report", "--out", "report.html").status == 0
+    assert "not compiled" in Path("report.html").read_text()
+
+    edited = json.loads(trace.read_text())
+    edited["states"][1]["job"]["fields"]["tries"] = {"#bigint": "7"}
+    trace.write_text(json.dumps(edited))
+    assert "diverged on spec" in quorate("replay", trace).out
+
+
+def test_ci_does_not_take_a_store_for_the_copy_that_it_has_judged(check, quorate):
+    write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\n')
+    manifest = MANIFEST.replace('[flaws]\nimpatient = "made up"\n', "").partition("distinct")[0]
+    write(Path(), "manifest.toml", manifest)
+    statuses = []
+    for stored in ("list(self.log[b])", "self.log[b]"):
+        write(Path(), "jobs.py", source(SHARED.format(stored), JOB))
+        statuses.append(quorate("ci").status)
+    assert statuses == [0, 1]
+
+
+def test_a_sequence_from_a_set_keeps_its_hash_when_it_grows(check):
+    body = """
+    @invariant
+    def orders(self):
+        nobody: Annotated[Seq[Node], at_most(2)] = Seq()
+        return len({order + [n] for order in Set({nobody}) for n in self.nodes}) == 2
+    """
+    found = check(body, "--json", "-").json
+    assert (found["verdict"], found["engine"]) == ("holds", "explore")
+
+
+def test_initial_values_that_share_an_object_are_a_doubt(check):
+    body = "a: list[int] = []\nb: list[int] = a\nclaim: self.a == self.b"
+    assert "a store into a, b may share" in check(body, "--confirm", "none").out
