@@ -1,0 +1,35 @@
+"""The plain engine on two-phase commit, beside the explorer; the reach of a second opinion."""
+
+from __future__ import annotations
+
+from quorate.benchmarks.measure import prepare
+from quorate.checkers.explorer import explore
+from quorate.checkers.opinion import verdict
+from quorate.checkers.opinion.second import Asking
+from quorate.checkers.result import CheckResult
+from quorate.cli.instances import build, under_python
+from quorate.cli.registry import find
+
+ROUNDS = 3
+
+
+def _rate(results: list[CheckResult]) -> float:
+    return max((one.distinct_states or 0) / one.seconds for one in results)
+
+
+def main() -> None:
+    """Print the best of some rounds. The explorer gets a larger instance, for a fair rate."""
+    model = find("two-phase-commit")
+    large = build(model, {"rms": 8}, ())
+    for name, properties in (("one invariant", ["AC1"]), ("all 13 properties", None)):
+        prepare(large, properties)
+        native = _rate([explore(large, properties=properties) for _ in range(ROUNDS)])
+        small = (under_python(model, {"rms": 5}, ()) for _ in range(ROUNDS))
+        plain = _rate([verdict.under_python(one, properties=properties) for one in small])
+        print(f"{name}: {plain:,.0f} states/s, 1/{native / plain:,.0f} of {native:,.0f}")
+    with Asking(large, lambda: under_python(model, {"rms": 8}, ()), None, 1.0) as asking:
+        print(*asking.opinion().lines())
+
+
+if __name__ == "__main__":
+    main()
