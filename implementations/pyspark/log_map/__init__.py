@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from ....traces import LogMap
+from .single_job import read
 from .steps import survey
 
-__all__ = ["log_map"]
+__all__ = ["log_map", "read"]
 
 log_map = LogMap(survey=survey, unlogged=())

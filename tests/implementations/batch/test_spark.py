@@ -33,6 +33,19 @@ def test_the_recorded_log_is_valid():
     assert "40 of 40 events" in result.output
 
 
+def test_a_map_of_ones_own_can_read_a_single_job_line_by_line(tmp_path):
+    own = tmp_path / "own_spark_map.py"
+    own.write_text(
+        "from quorate.implementations.pyspark.log_map import read\n"
+        "from quorate.traces import LogMap\n"
+        "log_map = LogMap(read=read, unlogged=())\n"
+    )
+    sizes = "--set stages=3 --set sources=2 --set workers=4 --set partitions=4 --set max_backups=9"
+    options = ["--model", "batch-spark", "--map", f"{own}:log_map", *sizes.split()]
+    result = CliRunner().invoke(app, ["validate", str(RECORDED), *options])
+    assert result.exit_code == 0, result.output
+
+
 @pytest.mark.parametrize(
     ("edits", "refused"),
     [
