@@ -59,6 +59,30 @@ RUNS = {
         claim: self.n == 0""",
         ("violated", 2),
     ),
+    "a Seq stores a copy": (
+        """rows: Seq[list[int]] = empty()
+        step go(): require(not self.rows); row = [0]; self.rows.append(row); row.append(1)
+        claim: all(len(row) == 1 for row in self.rows)""",
+        ("holds", 2),
+    ),
+    "a loop over a Seq runs over a snapshot": (
+        """rows: Seq[Seq[int]] = empty()
+        seen = 0
+        step fill(): require(not self.rows); self.rows = [[0], [0]]
+        step go():
+            require(self.rows and not self.seen)
+            for row in self.rows:
+                self.rows[1].append(1)
+                self.seen += len(row)
+        claim: self.seen in (0, 2)""",
+        ("holds", 3),
+    ),
+    "a Map stores a copy": (
+        """rows: Map[Node, Seq[int]] = each(empty())
+        step go(n: Node): row = [0]; self.rows[n] = row; row.append(1)
+        claim: all(len(self.rows[n]) < 2 for n in self.nodes)""",
+        ("holds", 4),
+    ),
     "the order of a dict is state": (
         """d: dict[Node, int] = {}
         step put(n: Node): self.d[n] = 0
