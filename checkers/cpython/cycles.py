@@ -6,7 +6,7 @@ import heapq
 from bisect import bisect_right
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
-from itertools import accumulate, pairwise
+from itertools import accumulate, pairwise, product
 from typing import Any, NamedTuple
 
 from ...language.cpython.rules import Claim, Fair, Function
@@ -143,6 +143,10 @@ class _Progress:
     def answer(self) -> Answer:
         """The verdict for all values of the parameters."""
         search, claim = self._search, self._claim
+        for (action, name), one in product(sorted(search.machine.by_identity), self._fairness):
+            if action in one.actions and (one.per is None or name in one.per):
+                why = f"{one.name} cannot follow the object {name} of {action} from state to state"
+                return Answer(open=f"{why}; let the action take its index or key")
         everything = set(range(len(search.states)))
         waits = claim.kind in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO)
         bounds = {

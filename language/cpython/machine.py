@@ -24,7 +24,7 @@ from .objects import Objects
 from .outside import Outside
 from .probes import probing
 from .program import Program
-from .reach import Reach
+from .reach import Reach, has_identity
 from .rules import Function, Rule, Rules, only_asserts
 from .snapshots import Frozen, Snapshot, Thawing, UnstorableError
 
@@ -75,6 +75,8 @@ class Machine:
         self.is_abstract = False
         self.remembering = True
         """False if every call has to run the author's code."""
+        self.by_identity: set[tuple[str, str]] = set()
+        """Actions with a parameter that has been an object which its fields do not identify."""
         self._memo = Memo()
         self.files = {code.co_filename for code in self.reach.codes()}
         self._run = Script(self.objects)
@@ -250,6 +252,9 @@ class Machine:
                 one.value if one.fixed and not sets else self._thawed(one, thawing)
                 for one in binding
             ]
+            for name, frozen, argument in zip(rule.parameters, binding, arguments, strict=True):
+                if frozen.linked and _holds_identity(argument):
+                    self.by_identity.add((rule.name, name))
             target = self._ended(rule.function, live, arguments)
             if target is not None:
                 self._require_no_change(rule)
@@ -517,3 +522,9 @@ def _seen(result: object) -> object:
 class _Silence(io.TextIOBase):
     def write(self, text: str) -> int:
         return len(text)
+
+
+def _holds_identity(value: object) -> bool:
+    if isinstance(value, tuple | frozenset):
+        return any(map(_holds_identity, value))
+    return has_identity(value)

@@ -224,6 +224,23 @@ def test_a_result_that_depends_on_the_order_of_a_set_is_an_error(body):
     assert "depends on the order of a set" in checked(spec(body)).reason
 
 
+@pytest.mark.parametrize(
+    ("parameter", "finds", "each", "verdict"),
+    [
+        ("cell: Cell", "require(cell in self.cells)", True, "inconclusive"),
+        ("cell: Cell", "require(cell in self.cells)", False, "violated"),
+        ("at: Literal[0, 1]", "cell = self.cells[at]", True, "holds"),
+    ],
+)
+def test_fairness_does_not_take_objects_with_equal_fields_for_one(parameter, finds, each, verdict):
+    body = f"""def __init__(self): self.cells = [Cell(), Cell()]
+        step flip({parameter}): {finds}; cell.n = 1 - cell.n
+        fair = weak_fairness(flip, each={each})
+        @always_eventually
+        def second_flips(self): return self.cells[1].n == 1"""
+    assert checked(spec(body)).verdict.value == verdict
+
+
 def test_the_order_of_a_set_lives_on_in_a_dict():
     body = "d = {}\nstep go(): self.d = dict.fromkeys({1, 2, 3})\nclaim: next(iter(self.d), 0) != 2"
     assert outcome(checked(spec(body))) == ("violated", 2)
