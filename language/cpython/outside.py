@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import gc
 import pickle
 import threading
 from collections import deque
@@ -11,7 +12,8 @@ from enum import Enum
 from types import CellType
 from typing import Any
 
-from .reach import Reach
+from ..adopt import Live
+from .reach import Reach, has_identity
 from .snapshots import LOCKS, attributes_of
 
 _ABSENT = object()
@@ -28,6 +30,7 @@ class Outside:
         for scope, name in reach.rebound:
             read = _global(name)
             self._watched.append((read, scope, read(scope), name))
+        self._caches = [_Cache(one) for one in reach.caches]
         self._classes = [
             (vars(cls), dict(vars(cls)), cls) for cls in reach.classes if not issubclass(cls, Enum)
         ]
@@ -48,7 +51,40 @@ class Outside:
                         return f"{cls.__name__}.{name}"
                 before.clear()
                 before.update(now)
-        return None
+        return next((one.name for one in self._caches if one.kept_mutable()), None)
+
+
+class _Cache:
+    """A cached function. An object that it keeps is outside the spec, unless it cannot change."""
+
+    def __init__(self, function: Any) -> None:
+        function.cache_clear()
+        self.name = f"the cache of {function.__name__}()"
+        self._function = function
+        self._own = {id(one): one for one in gc.get_referents(function)}
+
+    def kept_mutable(self) -> bool:
+        """True if a mutable object has come in. Empties the cache, so each is looked at once."""
+        function = self._function
+        if not function.cache_info().currsize:
+            return False
+        tables = (v for v in self._own.values() if type(v) is dict and v is not vars(function))
+        kept = [one for one in gc.get_referents(function) if id(one) not in self._own]
+        kept += [one for table in tables for one in table.values()]
+        function.cache_clear()
+        return any(map(_is_mutable, kept))
+
+
+def _is_mutable(value: object) -> bool:
+    if isinstance(value, tuple | frozenset):
+        return any(map(_is_mutable, value))
+    try:
+        hash(value)
+    except TypeError:
+        return True
+    return isinstance(value, Live | Iterator) or (
+        has_identity(value) and not isinstance(value, Enum)
+    )
 
 
 def _reader(value: object) -> Callable[[Any], Any]:

@@ -42,6 +42,7 @@ _FORBIDDEN: dict[str, tuple[str, str]] = {
     **dict.fromkeys(("builtins.id", "builtins.hash"), _ADDRESS),
 }
 """Modules and their members, each with what it would bring into a spec, and advice."""
+_CACHED = type(functools.cache(len))
 _OF_IDENTITY = "__hash__", "__eq__", "__repr__", "__deepcopy__"
 
 
@@ -67,6 +68,8 @@ class Reach:
         self.rebound: list[tuple[dict[str, Any], str]] = []
         self.named: dict[int, object] = {}
         """The objects that code names as globals, and that only `is` can compare."""
+        self.caches: list[Any] = []
+        """The functions with `functools.cache` or `lru_cache`."""
         self.has_sets = False
         self.names: set[str] = set()
         self.refusals: list[Refusal] = []
@@ -122,6 +125,8 @@ class Reach:
         elif isinstance(value, (Iterator, bytearray, threading.local, *LOCKS)):
             self.objects[id(value)] = value, name
         else:  # a wrapper or a declaration
+            if isinstance(value, _CACHED):
+                self.caches.append(value)
             known = "__wrapped__", "__func__", "func", "value", "default_factory"
             inner = [getattr(value, one, None) for one in known]
             inner += value.outer.values() if isinstance(value, Computed) else []

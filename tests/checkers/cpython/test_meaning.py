@@ -27,6 +27,12 @@ TABLE = {"n": 0}
 COUNT = itertools.count()
 total = 0
 STOP = object()
+@functools.cache
+def row(n): return [n]
+@functools.lru_cache
+def entry(n): return {"n": n}
+@functools.lru_cache
+def pair(n): return n, Vote(n)
 """
 
 RUNS = {
@@ -82,6 +88,12 @@ RUNS = {
         step go(n: Node): row = [0]; self.rows[n] = row; row.append(1)
         claim: all(len(self.rows[n]) < 2 for n in self.nodes)""",
         ("holds", 4),
+    ),
+    "a cache of values is no state": (
+        """n = 0
+        step go(): require(self.n < 2); self.n = pair(self.n)[1].term + 1
+        claim: pair(self.n)[0] < 3""",
+        ("holds", 3),
     ),
     "the order of a dict is state": (
         """d: dict[Node, int] = {}
@@ -250,6 +262,8 @@ def test_the_order_of_a_set_lives_on_in_a_dict():
     ("body", "words"),
     [
         ("step go(): TABLE['n'] += 1", "go changes TABLE"),
+        ("step go(): row(0)[0] = 1\nclaim: row(0) == [0]", "changes the cache of row"),
+        ("step go(): entry(0)['n'] = 1", "changes the cache of entry"),
         ("t = None\nstep a(): self.t = TABLE\nstep b(): require(self.t); self.t.clear()", "TABLE"),
         ("step go(): next(COUNT)", "go changes COUNT"),
         ("step go():\n    global total\n    total += 1", "go changes total"),
