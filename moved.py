@@ -5,14 +5,15 @@ from __future__ import annotations
 import importlib
 import pkgutil
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from importlib.abc import Loader
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
-from types import ModuleType
+from types import CodeType, ModuleType
 from typing import Any
 
-# All below `quorate`. A line has one of three forms:
+# All below `quorate`. A line has one of four forms:
 #   old.module = new.module          the module has moved as a whole
+#   old.* = new.* one other=renamed  so have these modules of a package
 #   old.module > one.module other    names that it no longer has are in these modules;
 #                                    `other:A,B` limits `import *` to A and B
 #   old.module:Name = module:Name    a single name has moved or changed
@@ -31,6 +32,7 @@ checkers.explorer.search:Finding = checkers.explorer.search:SearchHit
 checkers.mutation.places:Place = checkers.mutation.places:MutationSite
 checkers.mutation.sharing > checkers.processes
 checkers.mutation.trials:Code = checkers.mutation.trials:MutationTarget
+checkers.room = checkers.capacity
 checkers.simulation.code:Code = checkers.simulation.code:PredicateWriter
 checkers.simulation.plain:below = language.ir.walk:children
 checkers.simulation.plain:locals_of = language.ir.walk:locals_read
@@ -49,29 +51,18 @@ cli.commands > cli.options cli.check
 cli.conform:Report = cli.conform:ConformanceReport
 cli.saving > cli.outputs
 cli.validate:Report = cli.validate:ValidationReport
+implementations.adapters.* = implementations.multi_paxos.adapters.* multi_paxos_cluster=cluster multi_paxos_disk_loss=disk_loss
+implementations.adapters.* = implementations.multi_paxos.adapters.* multi_paxos_system=system
+implementations.adapters.* = implementations.pysyncobj.* pysyncobj=adapter pysyncobj_wire=wire
+implementations.adapters.* = implementations.raft.* raft=adapter raft_log=log_map
+implementations.adapters.* = implementations.raft.adapters.* raft_cluster=cluster raft_full=full raft_membership=membership raft_prevote=prevote
+implementations.adapters.* = implementations.raft.adapters.* raft_reads=reads raft_sessions=sessions raft_snapshots=snapshots
+implementations.adapters.* = implementations.three_phase_commit.adapters.* three_phase_commit=system three_phase_commit_late=late
+implementations.adapters.* = implementations.three_phase_commit.adapters.* three_phase_commit_quorum=quorum
+implementations.adapters.* = implementations.two_phase_commit.adapters.* two_phase_commit=system two_phase_commit_backup=backup
+implementations.adapters.* = implementations.two_phase_commit.adapters.* two_phase_commit_forgetting=forgetting two_phase_commit_forwarding=forwarding
 implementations.adapters.multi_paxos = implementations.multi_paxos.adapter
-implementations.adapters.multi_paxos_cluster = implementations.multi_paxos.adapters.cluster
-implementations.adapters.multi_paxos_disk_loss = implementations.multi_paxos.adapters.disk_loss
-implementations.adapters.multi_paxos_system = implementations.multi_paxos.adapters.system
 implementations.adapters.paxos_system = implementations.paxos.adapters.system
-implementations.adapters.pysyncobj = implementations.pysyncobj.adapter
-implementations.adapters.pysyncobj_wire = implementations.pysyncobj.wire
-implementations.adapters.raft = implementations.raft.adapter
-implementations.adapters.raft_cluster = implementations.raft.adapters.cluster
-implementations.adapters.raft_full = implementations.raft.adapters.full
-implementations.adapters.raft_log = implementations.raft.log_map
-implementations.adapters.raft_membership = implementations.raft.adapters.membership
-implementations.adapters.raft_prevote = implementations.raft.adapters.prevote
-implementations.adapters.raft_reads = implementations.raft.adapters.reads
-implementations.adapters.raft_sessions = implementations.raft.adapters.sessions
-implementations.adapters.raft_snapshots = implementations.raft.adapters.snapshots
-implementations.adapters.three_phase_commit = implementations.three_phase_commit.adapters.system
-implementations.adapters.three_phase_commit_late = implementations.three_phase_commit.adapters.late
-implementations.adapters.three_phase_commit_quorum = implementations.three_phase_commit.adapters.quorum
-implementations.adapters.two_phase_commit = implementations.two_phase_commit.adapters.system
-implementations.adapters.two_phase_commit_backup = implementations.two_phase_commit.adapters.backup
-implementations.adapters.two_phase_commit_forgetting = implementations.two_phase_commit.adapters.forgetting
-implementations.adapters.two_phase_commit_forwarding = implementations.two_phase_commit.adapters.forwarding
 implementations.libraries.pysyncobj = implementations.pysyncobj.server
 implementations.multi_paxos.persistence > implementations.multi_paxos.records:load,persist implementations.contract:RecordLog
 implementations.paxos.effects > implementations.contract:Persist,Send
@@ -131,25 +122,41 @@ implementations.three_phase_commit.termination:rule = implementations.three_phas
 implementations.two_phase_commit.effects > implementations.contract:Persist,Send
 implementations.two_phase_commit.errors = implementations.contract.errors
 implementations.two_phase_commit.persistence > implementations.two_phase_commit.records:load,persist implementations.contract:RecordLog
-language.adopt:Place = language.adopt:Destination
-language.frontend.build:FAULTS = language.claims:FAULTS
-language.frontend.build:REPAIRS = language.claims:REPAIRS
+language.* = language.* growing=retries survey=string_survey
+language.* = language.base.* counting=plurals diagnostics failures files kinds loggers patches plain=escaping stack toml
+language.* = language.declare.* assumptions binding claims computed declarations flaws members part_bounds parts plain_classes records
+language.* = language.declare.* stand_ins=parameter_arithmetic temporal vocabulary=strings
+language.* = language.reference.* adapters instrumented interpreter limited rereading
+language.* = language.runtime.* adopt=conversion author_types collections frozen live_dicts methods mutable
+language.* = language.schema.* annotations chains=recursive_records dict_annotations hashing=hashability payloads placeholders
+language.* = language.schema.* proposals=bound_proposals shape union_annotations
+language.* = language.values.* boxes domains enums frozen_dicts labels rows=tuples
+language.evaluation.evaluator > language.ir.analysis.guarded_parameters
+language.frontend.build:FAULTS = language.declare.claims:FAULTS
 language.frontend.build:MAX_BINDINGS = language.frontend.parameters:MOST_TRIED
+language.frontend.build:REPAIRS = language.declare.claims:REPAIRS
 language.frontend.calls:LONGEST = language.frontend.ranges:LONGEST
 language.frontend.expressions:field_of = language.frontend.attributes:field_of
 language.frontend.operators:ARITHMETIC = language.frontend.arithmetic:ARITHMETIC
 language.frontend.operators:bool_operator = language.frontend.truths:bool_operator
-language.frontend.properties > language.claims
+language.frontend.properties > language.declare.claims
 language.frontend.scopes:written_variables = language.ir.walk:state_written
 language.frontend.statements:returning = language.frontend.returns:returning
 language.frontend.typing_rules:within = language.ir.types:is_subtype
+language.interchangeable = language.symmetry.errors
+language.ir.* = language.evaluation.* changes=updates evaluator expressions python traps
+language.ir.* = language.ir.analysis.* claims=order_conditions definedness drawing=guarded_parameters rounds=commutativity supply=guard_values
+language.ir.* = language.ir.text.* parser printer
+language.ir.* = language.symmetry.* fullness=total_dicts orders=order_dependence
+language.ir.analysis.definedness > language.ir.walk
+language.ir.analysis.definedness:bound_here = language.ir.walk:locals_bound
+language.ir.analysis.definedness:changed_in = language.ir.walk:state_written
 language.ir.body_rules:Report = language.ir.body_rules:ProblemSink
-language.ir.definedness > language.ir.walk
-language.ir.definedness:bound_here = language.ir.walk:locals_bound
-language.ir.definedness:changed_in = language.ir.walk:state_written
-language.ir.evaluator > language.ir.drawing
-language.shape > language.members language.binding
+language.ir.room = language.ir.capacity
+language.runtime.conversion:Place = language.runtime.conversion:Destination
+language.schema.shape > language.declare.members language.declare.binding
 language.tla.bodies:touched = language.ir.walk:state_written
+language.values > language.values.core
 models.consensus.spec = models.paxos.consensus
 models.distributed_lock.spec = models.locks.distributed
 models.gfs.spec > models.gfs.messages
@@ -184,7 +191,18 @@ reports.findings:Finding = reports.findings:ReportedFinding
 reports.judged:Place = reports.judged:SourceLine
 """
 
-_ROWS = [line.split() for line in TABLE.strip().splitlines()]
+
+def _rows() -> Iterator[list[str]]:
+    for line in TABLE.strip().splitlines():
+        old, sign, *new = line.split()
+        if not old.endswith(".*"):
+            yield [old, sign, *new]
+            continue
+        for names in (one.split("=") for one in new[1:]):
+            yield [old.replace("*", names[0]), sign, new[0].replace("*", names[-1])]
+
+
+_ROWS = list(_rows())
 _MOVED = {f"quorate.{old}": f"quorate.{new[0]}" for old, sign, *new in _ROWS if sign == "="}
 _SPLIT = [
     (f"quorate.{old}", *f"quorate.{one}".partition(":")[::2])
@@ -193,7 +211,7 @@ _SPLIT = [
     for one in new
 ]
 _CHANGED = {f"quorate.{old.partition(':')[0]}" for old, *_ in _ROWS}
-_PARENTS = {name.rpartition(".")[0] for name in _CHANGED}
+_PARENTS = {name.rsplit(".", up)[0] for name in _CHANGED for up in range(1, name.count("."))}
 
 
 def _exported(module: ModuleType) -> list[str]:
@@ -202,22 +220,23 @@ def _exported(module: ModuleType) -> list[str]:
     names = {*vars(module), *(old.removeprefix(prefix) for old in _MOVED if old.startswith(prefix))}
     for old, new, listed in _SPLIT:
         if old == module.__name__:
-            names.update(listed.split(",") if listed else vars(importlib.import_module(new)))
+            names.update(listed.split(",") if listed else _exported(importlib.import_module(new)))
     return sorted(name for name in names if not name.startswith("_"))
 
 
 def _add_old_names(module: ModuleType) -> None:
-    own = vars(module).get("__getattr__")
+    own, folders = vars(module).get("__getattr__"), vars(module).get("__path__", [])
 
     def find(name: str) -> Any:
         if name == "__all__":
             return _exported(module)
         if (key := f"{module.__name__}:{name}") in _MOVED:
             return pkgutil.resolve_name(_MOVED[key])
-        for old, new, _ in _SPLIT:
-            wanted = old == module.__name__ and not name.startswith("__")
-            if wanted and name in (names := vars(importlib.import_module(new))):
-                return names[name]
+        # `from package import module` asks for an attribute first.
+        if not name.startswith("__") and not PathFinder.find_spec(name, folders):
+            for old, new, _ in _SPLIT:
+                if old == module.__name__ and hasattr(home := importlib.import_module(new), name):
+                    return getattr(home, name)
         if own is None:
             raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
         return own(name)
@@ -242,6 +261,11 @@ class _Gone(Loader):
         else:
             module.__file__ = None
             _add_old_names(module)
+
+    def get_code(self, name: str) -> CodeType:
+        """Serve `python -m` with an old name."""
+        run = f"run_module({_MOVED.get(name)!r}, run_name='__main__', alter_sys=True)"
+        return compile(f"from runpy import run_module; {run}" * (name in _MOVED), name, "exec")
 
 
 class _Finder:

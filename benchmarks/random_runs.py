@@ -18,7 +18,7 @@ from ..checkers.stateful import atlas
 from ..checkers.stateful.search import Budget, search
 from ..cli.manifest import InstanceEntry
 from ..cli.registry import Model, find
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from .agreement import instance_of
 
 MODELS = ("raft", "lock-service", "two-phase-commit-system", "paxos-system")

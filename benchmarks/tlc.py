@@ -26,7 +26,7 @@ from ..cli.export import module_of
 from ..cli.instances import build
 from ..cli.registry import Model, find, manifests
 from ..cli.settings import Settings, settle
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..language.ir.nodes import PropertyKind
 from ..language.tla.module import Module
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..language.failures import UsageError
-from ..language.growing import with_room
+from ..language.base.failures import UsageError
+from ..language.evaluation.traps import ASSERTIONS, has_assertions
 from ..language.instance import Instance
 from ..language.ir.nodes import SpecIR, TrapKind
-from ..language.ir.traps import ASSERTIONS, has_assertions
-from ..language.labels import Trap
+from ..language.retries import with_room
+from ..language.values.labels import Trap
 from ..traces.trace import Trace
 from .result import PropertyVerdict, Violation
 

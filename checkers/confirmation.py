@@ -11,13 +11,13 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from operator import eq
 
+from ..language.evaluation.traps import ASSERTIONS
 from ..language.instance import Instance
+from ..language.ir.capacity import LimitError
 from ..language.ir.nodes import Property, PropertyKind, Refinement, TrapKind
-from ..language.ir.room import LimitError
-from ..language.ir.traps import ASSERTIONS
-from ..language.labels import Label, Transition, Trap, Trapped
 from ..language.semantics import Semantics
-from ..language.values import State
+from ..language.values.core import State
+from ..language.values.labels import Label, Transition, Trap, Trapped
 from ..traces import lassos
 from ..traces.shows import shows, valueless
 from ..traces.trace import Trace, TraceMeta, TrapStep, stored

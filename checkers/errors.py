@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.failures import UsageError
 
 __all__ = ["AsymmetricSpec", "InternalDisagreement", "SpecProblem", "UsageError"]
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Self
 
-from ..language.counting import counted
+from ..language.base.plurals import counted
 from ..traces.trace import Trace
 
 

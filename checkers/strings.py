@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from ..language.declare.strings import named_strings
 from ..language.instance import Instance
-from ..language.ir.room import parts
-from ..language.ir.supply import supply
+from ..language.ir.analysis.guard_values import supply
+from ..language.ir.capacity import parts
 from ..language.ir.types import is_string
-from ..language.vocabulary import named_strings
 
 _LISTED = 6
 """Strings that a note lists, at most."""

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Annotated, Any
 
 from ..checkers.result import INTERRUPTED
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..traces.replay import SPEC
 from ..traces.show import step_text
 from ..traces.trace import Outcome

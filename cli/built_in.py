@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ..language.flaws import MANIFEST
+from ..language.declare.flaws import MANIFEST
 
 SUITE = Path(__file__).resolve().parent.parent
 

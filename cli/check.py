@@ -10,7 +10,7 @@ from typing import Annotated, Any
 import typer
 
 from ..checkers.result import INTERRUPTED, NO_START, PYTHON, CheckResult, Verdict
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..language.instance import Instance
 from .engines import EXPLORE, Limits, require_options
 from .instances import build, runnable, under_python

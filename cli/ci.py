@@ -13,7 +13,7 @@ from typing import IO, Annotated, Any
 
 from rich.text import Text
 
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..reports.annotations import in_github, without_commands, workflow_commands
 from ..reports.findings import ReportedFinding, findings
 from ..reports.implementations import implementations, instances

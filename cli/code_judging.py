@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.errors import SpecProblem
-from ..language.counting import counted
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.failures import UsageError
+from ..language.base.plurals import counted
 from ..language.instance import Instance
-from ..language.ir.room import RoomLimitError
+from ..language.ir.capacity import RoomLimitError
 from ..reports.judged import Judged, SourceLine, Standing
 from ..traces.adapter import Control
 from ..traces.compared import pending_lines, unshown_lines

@@ -9,9 +9,9 @@ from types import FrameType
 from typing import Any
 
 from ..checkers.mutation.trials import implementation_modules
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..language.instance import Instance
-from ..language.labels import Label
+from ..language.values.labels import Label
 from ..reports.judged import SourceLine
 from ..traces.adapter import Adapter, Control, Named, Session
 from ..traces.replay import follow

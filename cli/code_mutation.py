@@ -12,7 +12,7 @@ from types import ModuleType
 
 from ..checkers.mutation.course import Part, Recorded, Stretch
 from ..checkers.mutation.trials import MutationTarget, implementation_modules, spec_modules
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from .corpus import CORPUS
 from .flaw_table import corpus_file
 from .instances import build

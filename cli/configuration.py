@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from .built_in import manifests_in
 from .loading import PROJECT
 from .manifest import (

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from ..language.counting import counted
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
+from ..language.base.plurals import counted
 from ..language.ir.bounds import bounds
 from ..traces.compared import pending_lines, unshown_lines
 from ..traces.show import step_text

@@ -11,8 +11,8 @@ import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from ..language.counting import counted
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
+from ..language.base.plurals import counted
 from ..traces import itf
 from ..traces.trace import Outcome, Trace
 from .check import run

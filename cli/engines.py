@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from ..checkers.result import PYTHON, CheckResult
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..language.instance import Instance
 from ..language.ir.nodes import PropertyKind
 from .doing import doing

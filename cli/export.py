@@ -11,14 +11,14 @@ from typing import Annotated
 
 import typer
 
-from ..language.assumptions import sentence
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
-from ..language.files import write_whole
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.escaping import plain
+from ..language.base.failures import UsageError
+from ..language.base.files import write_whole
+from ..language.declare.assumptions import sentence
 from ..language.instance import Instance
-from ..language.ir.room import parts
+from ..language.ir.capacity import parts
 from ..language.ir.types import INT
-from ..language.plain import plain
 from ..language.tla.domains import LARGEST
 from ..language.tla.module import Checked, Module, write_module
 from ..traces.document import Document, read_document

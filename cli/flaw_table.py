@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..language.counting import counted
+from ..language.base.plurals import counted
 from ..language.spec import Spec
 from ..traces.document import read_document
 from ..traces.trace import OF_RUNS, Outcome

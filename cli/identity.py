@@ -29,8 +29,8 @@ from types import (
 )
 from typing import Any
 
-from ..language.parts import written_in
-from ..language.patches import HOOKS, original_vars
+from ..language.base.patches import HOOKS, original_vars
+from ..language.declare.parts import written_in
 from .outside import (
     annotation_reads_outside,
     code_of,

@@ -8,10 +8,10 @@ import sys
 from pathlib import Path
 from typing import Annotated
 
-from ..language.counting import counted
-from ..language.failures import UsageError
-from ..language.growing import with_room
-from ..language.plain import plain
+from ..language.base.escaping import plain
+from ..language.base.failures import UsageError
+from ..language.base.plurals import counted
+from ..language.retries import with_room
 from ..traces import itf
 from ..traces.interchange.reading import read_foreign
 from ..traces.interchange.recognising import broken_earlier, recognised

@@ -9,10 +9,10 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
-from ..language.failures import UsageError
-from ..language.files import read_text, write_whole
+from ..language.base.escaping import plain
+from ..language.base.failures import UsageError
+from ..language.base.files import read_text, write_whole
 from ..language.ir.nodes import PropertyKind
-from ..language.plain import plain
 from ..traces.trace import Setting
 from .engines import Limits
 from .instances import build

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.failures import UsageError
 from ..language.handover import NotCompiled, under_cpython
 from ..language.instance import Instance, instantiate
 from ..traces.adapter import Adapter

@@ -18,8 +18,8 @@ from pathlib import Path
 
 from ..checkers.memory import machine_memory
 from ..checkers.processes import Finished, Overdue, Pool, ProcessDied
-from ..language.counting import counted
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
+from ..language.base.plurals import counted
 from ..reports.judged import Judged
 from .code_judging import CodeCase, judge_code, recalled_code
 from .engines import Limits

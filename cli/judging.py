@@ -11,9 +11,9 @@ from ..checkers.errors import SpecProblem
 from ..checkers.explorer.compiled import chosen
 from ..checkers.explorer.meaning import Meaning, meaning
 from ..checkers.opinion.sharing import may_differ
-from ..language.declarations import mark_of
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.failures import UsageError
+from ..language.declare.declarations import mark_of
 from ..language.instance import Instance
 from ..reports.judged import Claim, Judged, SourceLine
 from ..traces.document import Document

@@ -12,11 +12,11 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
-from ..language.members import DeclarationErrors
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.failures import UsageError
+from ..language.declare.members import DeclarationErrors
+from ..language.schema.shape import shape_of
 from ..language.settable import with_parameters
-from ..language.shape import shape_of
 from ..traces.trace import Setting
 from .bounds import Bounds, bounds_of
 from .built_in import is_built_in, manifests_in

@@ -8,9 +8,9 @@ from dataclasses import dataclass, replace
 
 from ..checkers.lifting.chain import Chain, refinements_to
 from ..checkers.lifting.engine import Lifting
-from ..language.failures import UsageError
-from ..language.growing import with_room
+from ..language.base.failures import UsageError
 from ..language.instance import Instance
+from ..language.retries import with_room
 from ..traces.lifted import Lifted
 from ..traces.replay import replay
 from ..traces.trace import Outcome, Setting, Trace, TraceMeta, stored

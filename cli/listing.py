@@ -7,9 +7,9 @@ from typing import Annotated, Any
 
 import typer
 
-from ..language.counting import counted
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.failures import UsageError
+from ..language.base.plurals import counted
 from .manifest import InstanceEntry
 from .options import MODEL_HELP, JsonOption
 from .outputs import JsonOutput
@@ -91,9 +91,9 @@ def describe(model: Model) -> dict[str, Any]:
 
 
 def _fairness(model: Model) -> list[dict[str, str]]:
+    from ..language.declare.temporal import fairness_of
     from ..language.frontend.fairness import as_written
     from ..language.progress import described
-    from ..language.temporal import fairness_of
 
     found = fairness_of(model.spec).items()
     return [{"name": name, "text": described(as_written(name, one))} for name, (one, _) in found]

@@ -17,10 +17,10 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from ..language.computed import advice_at
-from ..language.diagnostics import Code, Diagnostic, SpecErrors
-from ..language.failures import UsageError
-from ..language.files import read_python
+from ..language.base.diagnostics import Code, Diagnostic, SpecErrors
+from ..language.base.failures import UsageError
+from ..language.base.files import read_python
+from ..language.declare.computed import advice_at
 from ..language.ir.nodes import Span
 from .built_in import SUITE as SUITE
 from .outputs import stdout_is_ours

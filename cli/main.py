@@ -23,7 +23,7 @@ def main() -> None:
     limited = True
     try:
         from ..checkers.memory import free_addresses
-        from ..language.stack import on_large_stack
+        from ..language.base.stack import on_large_stack
 
         limited = free_addresses() is not None
         with _native_code(limited=limited):

@@ -15,10 +15,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ..language.failures import FileError, UsageError
-from ..language.files import LARGEST_WRITTEN, read_text
-from ..language.flaws import MANIFEST as MANIFEST
-from ..language.toml import toml_table
+from ..language.base.failures import FileError, UsageError
+from ..language.base.files import LARGEST_WRITTEN, read_text
+from ..language.base.toml import toml_table
+from ..language.declare.flaws import MANIFEST as MANIFEST
 from ..traces.trace import Outcome, Setting
 from .built_in import adapter_of, is_built_in
 from .suggest import unknown

@@ -11,11 +11,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
-from ..language.counting import counted
-from ..language.failures import UsageError
-from ..language.files import from_here
-from ..language.flaws import manifest_beside
-from ..language.plain import plain
+from ..language.base.escaping import plain
+from ..language.base.failures import UsageError
+from ..language.base.files import from_here
+from ..language.base.plurals import counted
+from ..language.declare.flaws import manifest_beside
 from .instances import build
 from .manifest import InstanceEntry
 from .options import JobsOption, JsonOption, ModelArgument, int_option, text_option

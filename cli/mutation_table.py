@@ -16,7 +16,7 @@ from typing import Any
 from ..checkers.mutation.judging import Judged
 from ..checkers.mutation.places import MutationSite
 from ..checkers.mutation.testing import TESTS
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from .code_mutation import together
 from .registry import find, manifests
 from .status import Status, outcome, quit_with

@@ -11,8 +11,8 @@ import typer
 from ..checkers.errors import InternalDisagreement
 from ..checkers.opinion.second import Asking
 from ..checkers.result import INTERRUPTED, PYTHON, CheckResult, SecondOpinion, Verdict
-from ..language.diagnostics import Code, SpecErrors
-from ..language.failures import UsageError
+from ..language.base.diagnostics import Code, SpecErrors
+from ..language.base.failures import UsageError
 from ..language.instance import Instance
 from .doing import doing
 from .engines import EXPLORE, Limits, answer

@@ -14,9 +14,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ..language.failures import UsageError
-from ..language.files import write_whole
-from ..language.plain import plain
+from ..language.base.escaping import plain
+from ..language.base.failures import UsageError
+from ..language.base.files import write_whole
 from .interrupts import answered
 from .status import result_is_in, say, unread
 

@@ -22,7 +22,7 @@ from types import (
 )
 from typing import Any
 
-from ..language.patches import original_code
+from ..language.base.patches import original_code
 from .loading import SUITE
 
 _PURE = (

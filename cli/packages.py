@@ -11,7 +11,7 @@ import tempfile
 from pathlib import Path
 
 from ..checkers import lifeline
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 
 _PIP = ("pip", "--disable-pip-version-check", "--no-input")
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+!-]*")

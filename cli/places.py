@@ -7,8 +7,8 @@ import re
 from pathlib import Path
 from types import CodeType
 
-from ..language.files import from_here
-from ..language.parts import written_in
+from ..language.base.files import from_here
+from ..language.declare.parts import written_in
 from ..reports.judged import SourceLine
 
 _NAME = re.compile(r"""\s*name\s*=\s*["']([^"']*)["']""")

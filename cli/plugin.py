@@ -41,7 +41,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Generate a test for each instance selected by a marker."""
     if _CASE not in metafunc.fixturenames:
         return
-    from ..language.failures import UsageError
+    from ..language.base.failures import UsageError
 
     cases: list[Case] = []
     marks = list(metafunc.definition.iter_markers(_MARKER))
@@ -171,10 +171,10 @@ def _from_root(config: pytest.Config, place: str | Path) -> Path:
 def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
     """Wrap a check so that it fails with its message and no traceback."""
     from ..checkers.errors import SpecProblem
-    from ..language.diagnostics import SpecErrors
-    from ..language.failures import UsageError
-    from ..language.ir.room import RoomLimitError
-    from ..language.plain import plain
+    from ..language.base.diagnostics import SpecErrors
+    from ..language.base.escaping import plain
+    from ..language.base.failures import UsageError
+    from ..language.ir.capacity import RoomLimitError
     from .testing import NotAsExpected
 
     def run(*args: P.args, **kwargs: P.kwargs) -> T:

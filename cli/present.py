@@ -11,8 +11,8 @@ from rich.text import Text
 
 from ..checkers.growth import keeps_growing
 from ..checkers.result import CheckResult, Reach, Verdict, Violation, premises
-from ..language.counting import counted
-from ..language.plain import plain
+from ..language.base.escaping import plain
+from ..language.base.plurals import counted
 from ..traces.printing import printed
 from ..traces.render import console_for, render
 from ..traces.trace import Setting

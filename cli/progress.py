@@ -10,8 +10,8 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
 from ..checkers.growth import keeps_growing
-from ..language.files import from_here
-from ..language.plain import plain
+from ..language.base.escaping import plain
+from ..language.base.files import from_here
 from .doing import shown, speaks
 
 if TYPE_CHECKING:

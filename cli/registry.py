@@ -21,17 +21,17 @@ from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import Any
 
-from ..language.annotations import node_class_of
-from ..language.declarations import ParameterDeclaration, given_name, mark_of
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
-from ..language.flaws import manifest_beside, with_flaws
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.failures import UsageError
+from ..language.declare.declarations import ParameterDeclaration, given_name, mark_of
+from ..language.declare.flaws import manifest_beside, with_flaws
+from ..language.declare.temporal import refined_claims
 from ..language.instance import require_annotations
 from ..language.ir.nodes import PropertyKind
+from ..language.schema.annotations import node_class_of
+from ..language.schema.shape import flaws_of, parameter_attributes
 from ..language.settable import with_parameters
-from ..language.shape import flaws_of, parameter_attributes
 from ..language.spec import Spec
-from ..language.temporal import refined_claims
 from ..traces.adapter import Adapter, Control
 from ..traces.log_map import LogMap
 from ..traces.raised import told

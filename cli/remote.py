@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers import lifeline
-from ..language.labels import Label
+from ..language.values.labels import Label
 from ..traces.adapter import Control, Named
 from ..traces.trace import Setting
 from .interrupts import unheard

@@ -12,11 +12,11 @@ from typing import Annotated, Any, TypeVar
 import typer
 
 from ..checkers.lifting.engine import Lifting
-from ..language.counting import counted
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
-from ..language.growing import with_room
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.failures import UsageError
+from ..language.base.plurals import counted
 from ..language.instance import Instance
+from ..language.retries import with_room
 from ..traces import itf
 from ..traces.adapter import Adapter
 from ..traces.compare import state_differences

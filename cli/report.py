@@ -15,9 +15,9 @@ from typing import Annotated
 import typer
 
 from ..checkers.processes import ProcessDied, apart
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
-from ..language.plain import plain
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.escaping import plain
+from ..language.base.failures import UsageError
 from ..language.version import VERSION
 from ..reports.contents import Contents, Protocol
 from ..reports.findings import findings

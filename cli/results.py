@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..checkers.result import PYTHON, CheckResult, Verdict, Violation
+from ..language.declare.temporal import left_out_of
 from ..language.instance import Instance
 from ..language.progress import assumptions
-from ..language.temporal import left_out_of
 from ..language.version import VERSION
 from ..traces.trace import Setting, Trace
 from .engines import EXPLORE, Limits

@@ -15,13 +15,13 @@ from pathlib import Path
 from ..checkers.confirmation import Confirmation
 from ..checkers.errors import InternalDisagreement, UsageError
 from ..checkers.processes import apart
-from ..language.counting import counted
-from ..language.diagnostics import SpecErrors
-from ..language.files import write_whole
-from ..language.growing import growing
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.files import write_whole
+from ..language.base.plurals import counted
 from ..language.instance import Instance
-from ..language.ir.room import LimitError
-from ..language.labels import Trap
+from ..language.ir.capacity import LimitError
+from ..language.retries import growing
+from ..language.values.labels import Trap
 from ..traces import itf
 from ..traces.document import read_document
 from ..traces.show import step_text

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..traces.document import Document, document_of
 from ..traces.trace import Setting, Trace
 from .engines import EXPLORE

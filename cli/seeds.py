@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from ..checkers.processes import Pool, ProcessDied
 from ..checkers.simulation import Judge
 from ..implementations.simulation import Run, simulate
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..language.instance import Instance
 from ..traces.adapter import Adapter
 from .instances import build

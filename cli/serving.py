@@ -9,7 +9,7 @@ import signal
 import sys
 from typing import Any, BinaryIO
 
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..traces.adapter import Adapter, NondeterministicStep, StepRefused
 from ..traces.raised import told
 from .registry import find

@@ -11,10 +11,10 @@ from pathlib import Path
 
 from ..checkers.errors import SpecProblem
 from ..language import Spec
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..language.instance import Instance
+from ..language.ir.capacity import RoomLimitError
 from ..language.ir.nodes import Kind
-from ..language.ir.room import RoomLimitError
 from ..reports.contents import Case, Conformed, Fault, Flaw, OutOfReach, Protocol
 from ..reports.counterexample import Counterexample, counterexample
 from ..reports.implementations import implementations, instances

@@ -32,8 +32,8 @@ from ..implementations.simulation import (
     session_of,
     settles,
 )
-from ..language.counting import counted
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
+from ..language.base.plurals import counted
 from ..language.instance import Instance
 from ..traces.trace import Trace, stored
 from .instances import build

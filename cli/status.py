@@ -14,10 +14,10 @@ from typing import NoReturn, ParamSpec
 
 from ..checkers.errors import SpecProblem
 from ..checkers.memory import is_out_of_memory
-from ..language.diagnostics import SpecErrors
-from ..language.failures import UsageError
-from ..language.ir.room import LimitError, OutOfRoom
-from ..language.plain import plain
+from ..language.base.diagnostics import SpecErrors
+from ..language.base.escaping import plain
+from ..language.base.failures import UsageError
+from ..language.ir.capacity import LimitError, OutOfRoom
 from .doing import begin, end, seen
 from .interrupts import answered, began, ours, release
 

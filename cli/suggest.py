@@ -5,7 +5,7 @@ from __future__ import annotations
 import difflib
 from collections.abc import Iterable, Sequence
 
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 
 _NAMED = 4  # models named in a hint
 

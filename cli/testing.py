@@ -9,7 +9,7 @@ from pathlib import Path
 from ..checkers.conformance import Conformance
 from ..checkers.growth import keeps_growing
 from ..checkers.result import CheckResult, Verdict, Violation
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
 from ..language.spec import Spec
 from ..reports.findings import findings
 from ..reports.judged import Judged

@@ -21,8 +21,8 @@ from ..checkers.validation import (
     survey,
     validate,
 )
-from ..language.counting import counted
-from ..language.failures import UsageError
+from ..language.base.failures import UsageError
+from ..language.base.plurals import counted
 from ..language.instance import Instance
 from ..traces.lassos import unjudged
 from ..traces.log_map import LogMap

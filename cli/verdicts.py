@@ -24,7 +24,7 @@ from typing import Any
 from ..checkers.explorer.cache import cache_directory, read, write
 from ..checkers.explorer.meaning import Meaning
 from ..checkers.result import NOT_ASKED_FOR, CheckResult, PropertyVerdict, SecondOpinion, Verdict
-from ..language.files import write_whole
+from ..language.base.files import write_whole
 from .engines import Limits
 from .identity import identity
 from .loading import SUITE

@@ -3,8 +3,9 @@
 from typing import TYPE_CHECKING
 
 from .. import moved  # noqa: F401 - keeps old import paths working
-from .collections import Bag
-from .declarations import (
+from .base.diagnostics import SpecErrors
+from .base.failures import UsageError
+from .declare.declarations import (
     action,
     always_possible,
     assume,
@@ -40,12 +41,8 @@ from .declarations import (
     within,
     witness,
 )
-from .diagnostics import SpecErrors
-from .failures import UsageError
-from .instance import Instance, instantiate
-from .parts import part
-from .spec import Spec
-from .temporal import (
+from .declare.parts import part
+from .declare.temporal import (
     always_eventually,
     eventually,
     eventually_always,
@@ -53,12 +50,15 @@ from .temporal import (
     strong_fairness,
     weak_fairness,
 )
-from .values import Node
+from .instance import Instance, instantiate
+from .runtime.collections import Bag
+from .spec import Spec
+from .values.core import Node
 
 if TYPE_CHECKING:
-    from .author_types import Map, Nodes, OrderedNodes, Seq, Set
+    from .runtime.author_types import Map, Nodes, OrderedNodes, Seq, Set
 else:
-    from .collections import Map, Nodes, OrderedNodes, Seq, Set
+    from .runtime.collections import Map, Nodes, OrderedNodes, Seq, Set
 
 __all__ = [
     "Bag",

@@ -7,24 +7,24 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
+from .base.diagnostics import Code, Diagnostic, Diagnostics, SpecErrors
+from .base.escaping import plain
+from .base.files import from_here
+from .base.kinds import Span
 from .cpython.machine import Machine
 from .cpython.program import program_of
 from .cpython.semantics import CPython
-from .diagnostics import Code, Diagnostic, Diagnostics, SpecErrors
-from .files import from_here
+from .declare.members import assumptions_among, spec_classes
+from .declare.temporal import refined_claims
 from .frontend.methods import check_methods
 from .frontend.source import Sources
 from .instance import Instance, check_flaws, declarations
-from .interpreter import property_mark
-from .kinds import Span
-from .members import assumptions_among, spec_classes
 from .mistakes import Mistakes, explained, require_no_mistakes
 from .outline import outline_of, universe_of
-from .plain import plain
+from .reference.interpreter import property_mark
+from .schema.shape import flaws_of
 from .settable import with_parameters
-from .shape import flaws_of
 from .spec import Spec, inferred_hint, sizes
-from .temporal import refined_claims
 
 SLOWER = "CPython runs the spec, about 1,000 times slower"
 

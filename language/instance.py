@@ -7,15 +7,16 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from .assumptions import Assumption
-from .diagnostics import Code, Diagnostics, SpecErrors
-from .failures import UsageError
+from .base.diagnostics import Code, Diagnostics, SpecErrors
+from .base.failures import UsageError
+from .base.stack import on_large_stack
+from .declare.assumptions import Assumption
+from .declare.members import DeclarationError, DeclarationErrors
+from .declare.temporal import refined_claims
+from .evaluation.evaluator import Evaluator
 from .frontend.build import build_ir
 from .frontend.source import Sources
-from .interpreter import Reference, property_mark
-from .ir.evaluator import Evaluator
-from .ir.nodes import Apply, Op, SpecIR
-from .ir.room import (
+from .ir.capacity import (
     JOINS,
     MOST_CELLS,
     MOST_STRINGS,
@@ -27,19 +28,18 @@ from .ir.room import (
     has_built_strings,
     has_room,
 )
+from .ir.nodes import Apply, Op, SpecIR
 from .ir.walk import find
-from .limited import Limited
-from .members import DeclarationError, DeclarationErrors
 from .mistakes import explained, require_no_mistakes
 from .outline import Outline, semantics_of
+from .reference.interpreter import Reference, property_mark
+from .reference.limited import Limited
+from .schema.shape import Shape, flaws_of, shape_of
 from .semantics import Semantics
 from .settable import with_parameters
-from .shape import Shape, flaws_of, shape_of
 from .spec import Spec, sizes
-from .stack import on_large_stack
-from .survey import ENDED, LONGEST, new_strings, rearranged
-from .temporal import refined_claims
-from .values import Universe
+from .string_survey import ENDED, LONGEST, new_strings, rearranged
+from .values.core import Universe
 
 
 @dataclass(frozen=True)

@@ -19,14 +19,14 @@ from itertools import combinations
 from pathlib import Path
 from typing import Any
 
-from .collections import Nodes
-from .declarations import mark_of
-from .diagnostics import Code, Diagnostic, SpecErrors, read_source
-from .files import lines_of
-from .kinds import Span
-from .parts import Part
+from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source
+from .base.files import lines_of
+from .base.kinds import Span
+from .declare.declarations import mark_of
+from .declare.parts import Part
+from .declare.temporal import FairnessDeclaration, strong_fairness, weak_fairness
+from .runtime.collections import Nodes
 from .spec import Spec
-from .temporal import FairnessDeclaration, strong_fairness, weak_fairness
 
 _MODELS = Path(__file__).parent.parent / "models"
 _MODULE = f"{__name__.rsplit('.', 2)[0]}.models."

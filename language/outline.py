@@ -10,11 +10,11 @@ from dataclasses import dataclass, field
 from .cpython.machine import Machine
 from .cpython.rules import Claim
 from .cpython.semantics import CPython
+from .evaluation.evaluator import Evaluator
 from .ir.bounds import lifted
-from .ir.evaluator import Evaluator
 from .ir.nodes import Action, Const, Fairness, Parameter, Property, Refinement, SpecIR, Variable
 from .ir.types import BOOL, RecordType, strings
-from .values import Universe, Value
+from .values.core import Universe, Value
 
 OBJECT = RecordType("object", (("text", strings([])),))
 """The type of every value in an outline. It may hold anything, strings included."""

@@ -6,13 +6,13 @@ from collections.abc import Iterable
 from itertools import product
 from typing import NamedTuple
 
-from .domains import values_of
 from .ir.nodes import Action, Const, Expr, Fairness, Kind, Property, Require, SpecIR
 from .ir.types import EnumType, NodeType, Type
 from .ir.walk import find, substituted
-from .labels import Label
 from .outline import OutlinedClaim
-from .values import Universe, Value
+from .values.core import Universe, Value
+from .values.domains import values_of
+from .values.labels import Label
 
 
 class Case(NamedTuple):

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Protocol
 
-from .labels import Label, Transition, Trap
-from .values import State, Value
+from .values.core import State, Value
+from .values.labels import Label, Transition, Trap
 
 
 class Semantics(Protocol):

@@ -14,14 +14,14 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any
 
-from .computed import deferred, names_read
-from .declarations import parameter
-from .diagnostics import read_source
-from .failures import UsageError
-from .flaws import GENERATED, with_flaws
+from .base.diagnostics import read_source
+from .base.failures import UsageError
+from .declare.computed import deferred, names_read
+from .declare.declarations import parameter
+from .declare.flaws import GENERATED, with_flaws
+from .declare.members import MISSING, spec_classes
 from .inference.variables import is_changed, written_attributes
-from .members import MISSING, spec_classes
-from .shape import parameter_attributes
+from .schema.shape import parameter_attributes
 from .spec import Spec
 
 

@@ -6,17 +6,17 @@ import inspect
 from collections.abc import Mapping
 from typing import Any, cast
 
-from .adopt import adopt, freeze
-from .collections import Nodes, copied
-from .computed import defer
 from .cpython.program import Program, parameter_names, program_of
-from .declarations import current_run, start
+from .declare.computed import defer
+from .declare.declarations import current_run, start
+from .declare.members import CONSTRUCTOR
+from .declare.parts import mix_in
 from .ir.nodes import Durability
 from .ir.types import DictType, MapType, NodeType
-from .members import CONSTRUCTOR
-from .parts import mix_in
-from .shape import Shape, shape_of, variable_attributes
-from .values import Node, State
+from .runtime.collections import Nodes, copied
+from .runtime.conversion import adopt, freeze
+from .schema.shape import Shape, shape_of, variable_attributes
+from .values.core import Node, State
 
 
 class Spec:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from ..language.frozen_dicts import OrderedItems
 from ..language.ir.nodes import SpecIR
-from ..language.labels import Label
 from ..language.semantics import Semantics
-from ..language.values import FrozenBag, Node, Universe, Value
+from ..language.values.core import FrozenBag, Node, Universe, Value
+from ..language.values.frozen_dicts import OrderedItems
+from ..language.values.labels import Label
 from ..traces.adapter import Named
 from ..traces.compare import Difference
 from ..traces.events import SYSTEM, Event, events_of, lanes, sent_in

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ..checkers.growth import keeps_growing
-from ..language.counting import counted
+from ..language.base.plurals import counted
 from ..traces.document import Document, read_document
 from ..traces.generic import as_trace
 from ..traces.trace import Trace, TraceError

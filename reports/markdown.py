@@ -6,8 +6,8 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from ..language.counting import counted
-from ..language.plain import plain
+from ..language.base.escaping import plain
+from ..language.base.plurals import counted
 from ..traces.mermaid import mermaid
 from .findings import ReportedFinding, findings
 from .implementations import implementations, instances

@@ -12,9 +12,9 @@ from _pytest import runner
 from hypothesis import settings
 
 from quorate.language import instantiate
-from quorate.language.shape import shape_of
+from quorate.language.base.stack import on_large_stack
+from quorate.language.schema.shape import shape_of
 from quorate.language.spec import sizes
-from quorate.language.stack import on_large_stack
 from quorate.tests import long
 from quorate.tests.imports import forgetting
 

@@ -13,14 +13,14 @@ from itertools import product
 
 import networkx
 
-from quorate.language.domains import values_of
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.instance import Instance
 from quorate.language.ir.bounds import lifted
-from quorate.language.ir.evaluator import Evaluator
 from quorate.language.ir.nodes import Action, Fairness, Kind, Property, PropertyKind
-from quorate.language.labels import Label, Trap, Trapped
 from quorate.language.semantics import Semantics
-from quorate.language.values import State, Value
+from quorate.language.values.core import State, Value
+from quorate.language.values.domains import values_of
+from quorate.language.values.labels import Label, Trap, Trapped
 
 FAULTS = {Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION}
 

@@ -12,9 +12,9 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
 
 from quorate.language.ir.nodes import Property, PropertyKind
-from quorate.language.labels import Trap, Trapped
 from quorate.language.semantics import Semantics
-from quorate.language.values import State
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap, Trapped
 
 
 @dataclass

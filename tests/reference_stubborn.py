@@ -11,12 +11,12 @@ from quorate.checkers.explorer.lowering.marks import keys_of
 from quorate.checkers.explorer.stubborn.places import MISSING, follow
 from quorate.checkers.explorer.stubborn.rules import LOST, POSTPONED, rules_of
 from quorate.checkers.explorer.stubborn.search import PRESERVED
-from quorate.language.domains import values_of
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.bounds import lifted
-from quorate.language.ir.evaluator import Evaluator
+from quorate.language.ir.capacity import OutOfRoom
 from quorate.language.ir.nodes import PropertyKind
-from quorate.language.ir.room import OutOfRoom
-from quorate.language.labels import Trap, Trapped
+from quorate.language.values.domains import values_of
+from quorate.language.values.labels import Trap, Trapped
 
 CUT, TRAP, VALUELESS, DEADLOCK = "(cut)", "(trap)", "(valueless)", "(deadlock)"
 

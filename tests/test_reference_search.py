@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.language.ir.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import TrapKind
-from quorate.language.ir.parser import parse_ir
+from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.verifier import verify
 from quorate.tests.reference_search import always_possible, reference_search
 from quorate.tests.two_phase_commit_ir import two_phase_commit

@@ -21,8 +21,8 @@ from enum import Enum
 from typing import Protocol, runtime_checkable
 
 from ..language.ir.nodes import Kind
-from ..language.labels import Label
-from ..language.values import Value
+from ..language.values.core import Value
+from ..language.values.labels import Label
 from .trace import Setting
 
 Named = Mapping[str, Value]

@@ -9,9 +9,9 @@ from typing import Any
 
 from ..language.instance import Instance
 from ..language.ir.types import Sort
-from ..language.labels import Label
-from ..language.rows import Row
-from ..language.values import FrozenBag, Node, Value
+from ..language.values.core import FrozenBag, Node, Value
+from ..language.values.labels import Label
+from ..language.values.tuples import Row
 from .show import is_record, record_fields, sorted_values
 from .trace import Trace
 

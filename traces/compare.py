@@ -7,10 +7,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from ..language.cpython.views import ObjectView
-from ..language.frozen_dicts import OrderedItems
-from ..language.mutable import original
-from ..language.rows import is_row
-from ..language.values import FrozenBag, Value
+from ..language.runtime.mutable import original
+from ..language.values.core import FrozenBag, Value
+from ..language.values.frozen_dicts import OrderedItems
+from ..language.values.tuples import is_row
 from .adapter import IGNORE, AnyOf, Named
 from .show import FEW, record_fields, record_name, show, sorted_values
 

@@ -6,7 +6,7 @@ from collections import Counter, deque
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ..language.values import Value
+from ..language.values.core import Value
 from .adapter import IGNORE, AnyOf, Named
 from .awaiting.background import listed
 from .compare import Difference, differences, state_differences

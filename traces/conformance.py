@@ -8,9 +8,9 @@ from dataclasses import replace
 from functools import lru_cache
 
 from ..language.ir.nodes import SpecIR
-from ..language.labels import Label, Trap
 from ..language.semantics import Semantics
-from ..language.values import State
+from ..language.values.core import State
+from ..language.values.labels import Label, Trap
 from .adapter import AnyAdapter
 from .replay import NOTHING_SHOWN, ReplayResult, follow
 from .trace import Outcome, Setting, Trace, TraceMeta

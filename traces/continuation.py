@@ -6,9 +6,9 @@ from collections import deque
 from dataclasses import replace
 
 from ..language.ir.nodes import SpecIR
-from ..language.labels import Transition, Trap
 from ..language.semantics import Semantics
-from ..language.values import State, Universe
+from ..language.values.core import State, Universe
+from ..language.values.labels import Transition, Trap
 from .lassos import judge
 from .trace import Trace
 

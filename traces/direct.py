@@ -6,7 +6,7 @@ import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..language.labels import Label
+from ..language.values.labels import Label
 from .adapter import Control, Named, StepRefused
 from .trace import Setting
 

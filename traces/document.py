@@ -11,9 +11,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ..language.files import read_text
+from ..language.base.files import read_text
 from ..language.ir.nodes import TrapKind
-from ..language.labels import Label, Trap
+from ..language.values.labels import Label, Trap
 from .itf_values import Json, fail
 from .trace import PROPERTY_KINDS, Outcome, Setting, TraceError, TraceMeta, TrapStep
 

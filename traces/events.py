@@ -7,8 +7,8 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from dataclasses import dataclass, replace
 
 from ..language.ir.nodes import Kind
-from ..language.labels import Label
-from ..language.values import FrozenBag, Node, Text, Value
+from ..language.values.core import FrozenBag, Node, Text, Value
+from ..language.values.labels import Label
 from .show import is_record, record_fields, show, step_text
 from .trace import Trace
 

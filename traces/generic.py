@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ..language.ir.nodes import Kind
-from ..language.labels import Label
-from ..language.values import FrozenBag, FrozenMap, Value
+from ..language.values.core import FrozenBag, FrozenMap, Value
+from ..language.values.labels import Label
 from .document import Document, object_at
 from .itf_values import Json, fail, integer, pairs, payload, without_payload
 from .show import GenericRecord

@@ -14,9 +14,9 @@ from dataclasses import replace
 from pathlib import Path
 
 from ..language.ir.nodes import Action, Kind, SpecIR
-from ..language.labels import Label
 from ..language.outline import Outline
-from ..language.values import State, Universe
+from ..language.values.core import State, Universe
+from ..language.values.labels import Label
 from .document import FORMAT, VERSION, Document, object_at
 from .itf_values import Json, ValueCodec, fail
 from .trace import Trace, TraceError, TraceMeta

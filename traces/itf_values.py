@@ -28,12 +28,9 @@ from enum import Enum
 from keyword import iskeyword
 from typing import Any
 
-from ..language.chains import require_room
-from ..language.counting import counted
+from ..language.base.plurals import counted
 from ..language.cpython.views import ObjectView, object_view
-from ..language.enums import members_of, name_of
-from ..language.frozen_dicts import CLASSES, OrderedItems
-from ..language.ir.room import admits, exceeds
+from ..language.ir.capacity import admits, exceeds
 from ..language.ir.types import (
     BagType,
     BoolType,
@@ -52,8 +49,11 @@ from ..language.ir.types import (
     is_string,
 )
 from ..language.outline import OBJECT
-from ..language.rows import Row, assembled, field_names, is_row
-from ..language.values import FrozenBag, FrozenMap, Node, Text, Universe, Value, order_key
+from ..language.schema.recursive_records import require_room
+from ..language.values.core import FrozenBag, FrozenMap, Node, Text, Universe, Value, order_key
+from ..language.values.enums import members_of, name_of
+from ..language.values.frozen_dicts import CLASSES, OrderedItems
+from ..language.values.tuples import Row, assembled, field_names, is_row
 from .show import show
 from .trace import TraceError
 

@@ -11,12 +11,12 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from ..language.cpython.semantics import CPython
-from ..language.ir.evaluator import Evaluator
+from ..language.evaluation.evaluator import Evaluator
 from ..language.ir.nodes import Fairness, Kind
 from ..language.ir.walk import state_written
-from ..language.labels import Label, Trap
 from ..language.progress import Duty, duties
-from ..language.values import Node
+from ..language.values.core import Node
+from ..language.values.labels import Label, Trap
 from .adapter import Named, Running
 from .compare import state_differences
 from .lassos import Loop, duties_of

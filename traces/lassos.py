@@ -11,10 +11,10 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ..language.ir.nodes import Fairness, Property, PropertyKind, SpecIR
-from ..language.labels import Label, Transition, Trapped
 from ..language.progress import Duty, assumed, cases, duties
 from ..language.semantics import Semantics
-from ..language.values import Universe, Value
+from ..language.values.core import Universe, Value
+from ..language.values.labels import Label, Transition, Trapped
 from .show import show, step_text
 from .trace import Trace
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from ..language.counting import counted
+from ..language.base.plurals import counted
 from ..language.ir.nodes import Kind
 from .events import Event, Participants, events_of, lanes
 from .trace import Trace

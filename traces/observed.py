@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ..language.ir.nodes import Kind
-from ..language.labels import Label
-from ..language.values import Value
+from ..language.values.core import Value
+from ..language.values.labels import Label
 from .adapter import Named
 
 

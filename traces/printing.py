@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from ..language.base.escaping import plain
 from ..language.cpython.semantics import CPython
 from ..language.instance import Instance
-from ..language.interpreter import Reference
-from ..language.plain import plain
+from ..language.reference.interpreter import Reference
 from .trace import Trace
 
 

@@ -12,9 +12,9 @@ from rich.console import Console, ConsoleOptions, RenderableType
 from rich.segment import Segment
 from rich.text import Text
 
-from ..language.counting import counted
+from ..language.base.escaping import plain
+from ..language.base.plurals import counted
 from ..language.ir.nodes import Kind
-from ..language.plain import plain
 from .compare import Difference, state_differences
 from .events import Event, Participants, events_of, lanes
 from .show import show, show_briefly, step_text

@@ -12,10 +12,10 @@ from dataclasses import dataclass, field
 from dataclasses import replace as changed
 
 from ..language.ir.nodes import SpecIR
-from ..language.labels import Label, Transition, Trap
 from ..language.outline import semantics_of
 from ..language.semantics import Semantics
-from ..language.values import State, Universe
+from ..language.values.core import State, Universe
+from ..language.values.labels import Label, Transition, Trap
 from .adapter import IGNORE, AnyAdapter, Control, Named, Trusts
 from .awaiting import strict_awaiting
 from .compare import Difference, state_differences, unified

@@ -12,11 +12,11 @@ from contextlib import suppress
 from copy import deepcopy
 from typing import Any, Protocol, TypeVar, cast
 
-from ..language.counting import counted
+from ..language.base.plurals import counted
 from ..language.ir.nodes import Kind, SpecIR
 from ..language.ir.types import is_string
 from ..language.ir.walk import types_of
-from ..language.labels import Label
+from ..language.values.labels import Label
 from .adapter import (
     Adapter,
     AnyAdapter,

@@ -8,12 +8,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from ..language.counting import counted
-from ..language.enums import name_of
-from ..language.frozen_dicts import OrderedItems
-from ..language.labels import Label
-from ..language.rows import Row, field_names, is_row
-from ..language.values import FrozenBag, Node, Text, Value, order_key
+from ..language.base.plurals import counted
+from ..language.values.core import FrozenBag, Node, Text, Value, order_key
+from ..language.values.enums import name_of
+from ..language.values.frozen_dicts import OrderedItems
+from ..language.values.labels import Label
+from ..language.values.tuples import Row, field_names, is_row
 
 FEW = 8
 """Elements of a collection that are shown one by one where it has to be brief."""

@@ -8,15 +8,15 @@ from dataclasses import dataclass
 from functools import partial
 
 from ..language.cpython.semantics import CPython, ExactState
-from ..language.ir.evaluator import Evaluator
+from ..language.evaluation.evaluator import Evaluator
+from ..language.evaluation.traps import is_limit
 from ..language.ir.nodes import Property, Refinement, SpecIR, TrapKind
-from ..language.ir.traps import is_limit
 from ..language.ir.walk import state_read
-from ..language.labels import Trap, Trapped
 from ..language.outline import semantics_of
 from ..language.progress import cases
 from ..language.semantics import Semantics
-from ..language.values import State, Universe
+from ..language.values.core import State, Universe
+from ..language.values.labels import Trap, Trapped
 from . import lassos
 from .show import step_text
 from .trace import OF_RUNS, Trace, TraceError

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from ..language.ir.nodes import Kind
-from ..language.labels import Label, Trap
 from ..language.semantics import Semantics
-from ..language.values import State, Value
+from ..language.values.core import State, Value
+from ..language.values.labels import Label, Trap
 from .adapter import Named, Tear
 from .compare import Difference, state_differences
 from .show import show

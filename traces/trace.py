@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
-from ..language.failures import FileError
-from ..language.labels import Label, Trap
-from ..language.values import State
+from ..language.base.failures import FileError
+from ..language.values.core import State
+from ..language.values.labels import Label, Trap
 
 Setting = int | bool | str
 """The value of a parameter as it is stored: a node set by its size, an enumeration by member."""

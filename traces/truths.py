@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ..language.ir.nodes import Property, SpecIR, TrapKind
-from ..language.labels import Trapped
 from ..language.progress import cases
 from ..language.semantics import Semantics
-from ..language.values import State, Universe, Value
+from ..language.values.core import State, Universe, Value
+from ..language.values.labels import Trapped
 from .lassos import case_text
 from .shows import fits
 from .trace import Trace

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import fields, is_dataclass, replace
 from typing import Any
 
-from ..language.frozen_dicts import FrozenDict
-from ..language.values import FrozenBag, Node, Value
+from ..language.values.core import FrozenBag, Node, Value
+from ..language.values.frozen_dicts import FrozenDict
 from .adapter import IGNORE, AnyOf
 
 

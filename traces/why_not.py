@@ -6,9 +6,9 @@ import ast
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from ..language.files import from_here, lines_of, read_python
-from ..language.ir.evaluator import Evaluator, _Branch
-from ..language.ir.expressions import Frame
+from ..language.base.files import from_here, lines_of, read_python
+from ..language.evaluation.evaluator import Evaluator, _Branch
+from ..language.evaluation.expressions import Frame
 from ..language.ir.nodes import (
     Action,
     Apply,
@@ -25,10 +25,10 @@ from ..language.ir.nodes import (
     Stmt,
     Var,
 )
-from ..language.labels import Label, Trapped
 from ..language.outline import Outline
 from ..language.semantics import Semantics
-from ..language.values import State, Universe, Value
+from ..language.values.core import State, Universe, Value
+from ..language.values.labels import Label, Trapped
 from .show import show, step_text
 from .trace import Trace
 

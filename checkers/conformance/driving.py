@@ -9,8 +9,8 @@ from dataclasses import dataclass, field, replace
 
 import numpy as np
 
-from ...language.counting import counted
-from ...language.labels import Label
+from ...language.base.plurals import counted
+from ...language.values.labels import Label
 from ...traces.adapter import Adapter, Named
 from ...traces.compare import Difference, state_differences
 from ...traces.compared import Compared

@@ -9,7 +9,7 @@ from itertools import chain, islice
 
 import numpy as np
 
-from ...language.counting import counted
+from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...language.ir.bounds import bounds
 from ...traces.adapter import Adapter, Trusts

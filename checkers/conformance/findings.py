@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ...language.labels import Label
+from ...language.values.labels import Label
 from ...traces.shrinking import fewer
 from ...traces.trace import Outcome, Setting, Trace, TraceMeta
 from .driving import Failure, Walk

@@ -6,12 +6,12 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 
-from ...language.growing import Growing
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind, PropertyKind
-from ...language.labels import Label, Trap, Trapped
+from ...language.retries import Growing
 from ...language.semantics import Semantics
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Label, Trap, Trapped
 from ...traces.adapter import Named
 from ...traces.run import BY_ENVIRONMENT, UNAIMED, with_strings
 from ...traces.tears import crashed

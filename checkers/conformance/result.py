@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 
-from ...language.labels import Label
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Label
 from ...traces.adapter import Control
 from ...traces.compare import Difference, unified
 from ...traces.replay import IMPLEMENTATION, SPEC

@@ -9,7 +9,7 @@ from concurrent.futures import Future, wait
 from contextlib import closing
 from enum import Enum
 
-from ...language.stack import on_large_stack
+from ...language.base.stack import on_large_stack
 from ...traces.run import Here
 
 _EVERY = 0.1  # polling interval in seconds

@@ -8,11 +8,11 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from itertools import accumulate
 
-from ...language.counting import counted
+from ...language.base.failures import UsageError
+from ...language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
+from ...language.base.plurals import counted
 from ...language.cpython.machine import Machine
 from ...language.cpython.semantics import ExactState
-from ...language.failures import UsageError
-from ...language.kinds import ASSERTIONS, PropertyKind, TrapKind
 from ...traces.trace import Trace, TraceMeta, TrapStep
 from .. import growth
 from ..memory import peak_memory

@@ -9,10 +9,10 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from itertools import accumulate, pairwise, product
 from typing import Any, NamedTuple
 
+from ...language.base.kinds import Kind, PropertyKind
 from ...language.cpython.rules import Claim, Fair, Function
 from ...language.cpython.snapshots import Snapshot
-from ...language.kinds import Kind, PropertyKind
-from ...language.labels import Label, Trap, Trapped
+from ...language.values.labels import Label, Trap, Trapped
 from .search import Finding, Path, Search
 
 Duty = tuple[Fair, Hashable]

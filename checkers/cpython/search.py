@@ -8,13 +8,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ...language.counting import counted
+from ...language.base.kinds import PropertyKind
+from ...language.base.plurals import counted
 from ...language.cpython.machine import Cut, Machine, Step
 from ...language.cpython.rules import Claim
 from ...language.cpython.snapshots import Snapshot
-from ...language.kinds import PropertyKind
-from ...language.labels import Label, Trap, Trapped
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Label, Trap, Trapped
 from ..memory import free_memory
 from ..result import INTERRUPTED
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
-from ..room import roomy
+from ..capacity import roomy
 
 if TYPE_CHECKING:
     from ...language.instance import Instance

@@ -11,14 +11,14 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from ...language.counting import counted
-from ...language.diagnostics import Code, Diagnostic, SpecErrors
+from ...language.base.diagnostics import Code, Diagnostic, SpecErrors
+from ...language.base.plurals import counted
+from ...language.evaluation.evaluator import Evaluator
+from ...language.evaluation.traps import ASSERTIONS
 from ...language.instance import Instance
 from ...language.ir.bounds import bounds_of, lifted
-from ...language.ir.evaluator import Evaluator
+from ...language.ir.capacity import OutOfRoom, has_built_strings, is_open
 from ...language.ir.nodes import Fairness, For, Property, PropertyKind
-from ...language.ir.room import OutOfRoom, has_built_strings, is_open
-from ...language.ir.traps import ASSERTIONS
 from ...language.ir.walk import parts_of
 from ...traces.trace import Trace
 from .. import assertions

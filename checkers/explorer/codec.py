@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from ...language.boxes import Box
-from ...language.domains import values_of
-from ...language.enums import name_of
 from ...language.ir.nodes import Variable
 from ...language.ir.types import (
     BagType,
@@ -21,7 +18,10 @@ from ...language.ir.types import (
     Type,
     UnionType,
 )
-from ...language.values import FrozenBag, FrozenMap, State, Universe, Value, order_key
+from ...language.values.boxes import Box
+from ...language.values.core import FrozenBag, FrozenMap, State, Universe, Value, order_key
+from ...language.values.domains import values_of
+from ...language.values.enums import name_of
 from .layout import (
     TAG,
     VALUE,

@@ -6,10 +6,10 @@ import ctypes
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from ...language.diagnostics import Code, Diagnostic, SpecErrors
+from ...language.base.diagnostics import Code, Diagnostic, SpecErrors
 from ...language.instance import Instance
 from ...language.ir.nodes import Fairness, For, Property, PropertyKind, Refinement, SpecIR
-from ...language.values import State
+from ...language.values.core import State
 from ..errors import UsageError
 from .functions import AbstractFunctions, Functions
 from .layout import LayoutError

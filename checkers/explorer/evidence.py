@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from ...language.ir.evaluator import Evaluator
+from ...language.evaluation.evaluator import Evaluator
 from ...language.ir.nodes import Property
-from ...language.labels import Trap
 from ...language.progress import assumed, duties
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Trap
 from ...traces.trace import Trace
 from ..confirmation import Confirmation, Matches, Run
 from ..result import Violation

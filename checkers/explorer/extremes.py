@@ -10,10 +10,10 @@ import ctypes
 import numpy as np
 from numpy.typing import NDArray
 
-from ...language.ir.room import has_built_strings, is_open
+from ...language.ir.capacity import has_built_strings, is_open
 from ...language.ir.types import RecordType, SetType, UnionType
-from ...language.proposals import Seen
-from ...language.values import State
+from ...language.schema.bound_proposals import Seen
+from ...language.values.core import State
 from ..growth import growing, is_far
 from . import control as c
 from .compiled import Compiled

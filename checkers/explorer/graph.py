@@ -15,11 +15,11 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import NDArray
 
-from ...language.growing import growing
 from ...language.instance import Instance
 from ...language.ir.nodes import TrapKind
-from ...language.labels import Label, Trap, Trapped
-from ...language.values import State
+from ...language.retries import growing
+from ...language.values.core import State
+from ...language.values.labels import Label, Trap, Trapped
 from ..errors import SpecProblem
 from .compiled import Compiled
 from .expansion import Expansion, Numbers, Rows, found_by

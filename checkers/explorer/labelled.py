@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
 from ...language.instance import Instance
-from ...language.ir.drawing import leading
+from ...language.ir.analysis.guarded_parameters import leading
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -29,7 +29,7 @@ from ...language.ir.nodes import (
     Variable,
 )
 from ...language.ir.types import BOOL, OptionType, Type
-from ...language.labels import Label
+from ...language.values.labels import Label
 from .layout import StateLayout
 from .native import NativeSpec, compile_quickly
 

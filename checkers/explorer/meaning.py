@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
+from ...language.ir.capacity import room_of
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -30,7 +31,6 @@ from ...language.ir.nodes import (
     Var,
     Variable,
 )
-from ...language.ir.room import room_of
 from ...language.ir.types import EnumType, NodeType, RecordType, UnionType
 from .fingerprint import Writer
 

@@ -37,8 +37,8 @@ import llvmlite.binding as llvm
 
 from ...language.ir.bounds import bounds
 from ...language.ir.nodes import SpecIR, TrapKind
-from ...language.labels import Trap
-from ...language.values import State, Universe
+from ...language.values.core import State, Universe
+from ...language.values.labels import Trap
 from .apart import Errand
 from .cache import cache_directory, read, write
 from .codec import Codec
@@ -342,7 +342,8 @@ def _compiler() -> str:
     folder = Path(__file__).parent
     own = [folder / "layout.py", folder / "codegen.py", Path(__file__)]
     files = [*sorted((folder / "lowering").glob("*.py")), *own]
-    files += sorted((folder.parents[1] / "language" / "ir").glob("*.py"))
+    for part in ("ir", "evaluation", "symmetry"):
+        files += sorted((folder.parents[1] / "language" / part).rglob("*.py"))
     files += [folder / "kernels/graph/fields.py", folder.parents[1] / "language/progress.py"]
     digest = hashlib.sha256()
     for file in files:

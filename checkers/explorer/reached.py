@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ...language.instance import Instance
-from ...language.values import State
+from ...language.values.core import State
 from ..confirmation import Confirmation, Run
 from . import control as c
 from .compiled import Compiled

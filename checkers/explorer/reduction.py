@@ -1,9 +1,9 @@
 """A spec as it is searched up to renaming of interchangeable nodes.
 
-Its code decides which nodes those are (`language/ir/orders.py`). A sort whose nodes may be told
-apart counts as ordered here, and is not renamed. Where a loop tells them apart only if several
-elements meet a condition, that is watched in every state: the spec gets a statement before the
-loop that fails then, and the search starts again without renaming these nodes.
+Its code decides which nodes those are (`language/symmetry/order_dependence.py`). A sort whose nodes
+may be told apart counts as ordered here, and is not renamed. Where a loop tells them apart only if
+several elements meet a condition, that is watched in every state: the spec gets a statement before
+the loop that fails then, and the search starts again without renaming these nodes.
 """
 
 from __future__ import annotations
@@ -12,9 +12,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, TypeVar, cast
 
-from ...language.diagnostics import Code, Diagnostic
-from ...language.interchangeable import explained
-from ...language.ir.claims import Claim
+from ...language.base.diagnostics import Code, Diagnostic
+from ...language.ir.analysis.order_conditions import Claim
 from ...language.ir.nodes import (
     Apply,
     Bind,
@@ -31,10 +30,11 @@ from ...language.ir.nodes import (
     Span,
     SpecIR,
 )
-from ...language.ir.orders import Dependence, dependences, permuted
 from ...language.ir.types import BOOL, IntType
 from ...language.ir.walk import locals_bound, mapped, rewritten, with_sorts
-from ...language.labels import Trap
+from ...language.symmetry.errors import explained
+from ...language.symmetry.order_dependence import Dependence, dependences, permuted
+from ...language.values.labels import Trap
 from ..errors import AsymmetricSpec
 from .lowering.claims import roles
 

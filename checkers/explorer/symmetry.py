@@ -13,7 +13,7 @@ import ctypes
 import random
 from collections.abc import Iterable, Iterator
 
-from ...language.labels import Trap
+from ...language.values.labels import Trap
 from ..errors import InternalDisagreement
 from .compiled import Compiled
 from .native import NativeSpec

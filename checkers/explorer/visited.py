@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ...language.instance import Instance
-from ...language.values import State
+from ...language.values.core import State
 from . import control as c
 from .compiled import Compiled
 from .search import Goals, Limits, Reason, Search

@@ -6,18 +6,18 @@ import inspect
 from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 
-from ...language.declarations import mark_of
-from ...language.failures import UsageError
-from ...language.growing import with_room
+from ...language.base.failures import UsageError
+from ...language.declare.declarations import mark_of
 from ...language.instance import Instance
-from ...language.interpreter import mapped
 from ...language.ir.nodes import Refinement
 from ...language.ir.types import NodeType, Type
 from ...language.ir.walk import state_read
-from ...language.labels import Trapped
-from ...language.shape import Shape
+from ...language.reference.interpreter import mapped
+from ...language.retries import with_room
+from ...language.schema.shape import Shape
 from ...language.spec import sizes
-from ...language.values import State, Universe, Value
+from ...language.values.core import State, Universe, Value
+from ...language.values.labels import Trapped
 from ...traces.itf_values import Json, ValueCodec
 from ...traces.trace import stored
 

@@ -6,9 +6,9 @@ from collections.abc import Collection, Hashable, Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 
-from ...language.growing import with_room
 from ...language.ir.walk import state_read
-from ...language.values import State
+from ...language.retries import with_room
+from ...language.values.core import State
 from ...traces.adapter import IGNORE
 from ...traces.compared import hidden_parts
 from ...traces.lifted import Lifted

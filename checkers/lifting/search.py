@@ -6,9 +6,9 @@ from collections import Counter, deque
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 
-from ...language.labels import Label, Trap, Trapped
 from ...language.semantics import Semantics
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Label, Trap, Trapped
 
 _Place = tuple[State, int | None]
 """A state with the index of its stage; None on a detour."""

@@ -7,10 +7,10 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
-from ...language.counting import counted
-from ...language.diagnostics import SpecErrors
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.plurals import counted
 from ...language.instance import Instance
-from ...language.ir.drawing import to_try
+from ...language.ir.analysis.guarded_parameters import to_try
 from ..errors import InternalDisagreement, SpecProblem, UsageError
 from ..explorer import explore
 from ..explorer.rivals import Ground

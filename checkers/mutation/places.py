@@ -6,8 +6,8 @@ import ast
 import functools
 from dataclasses import dataclass
 
-from ...language.diagnostics import read_source
-from ...language.files import lines_of
+from ...language.base.diagnostics import read_source
+from ...language.base.files import lines_of
 from ...language.ir.nodes import Span
 
 

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from types import CodeType
 
-from ...language.diagnostics import read_source
-from ...language.files import lines_of
+from ...language.base.diagnostics import read_source
+from ...language.base.files import lines_of
 from ...language.frontend.source import SourceFile
 from ...language.ir.nodes import Span
 from .places import MutationSite, place_of

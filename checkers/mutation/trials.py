@@ -23,7 +23,7 @@ from tempfile import TemporaryDirectory
 from types import CodeType, FrameType, MethodType, ModuleType
 from typing import Any
 
-from ...language.diagnostics import read_source
+from ...language.base.diagnostics import read_source
 from ..processes import Overdue, Pool, ProcessDied, shared
 from .course import Part, select, turns
 from .judging import Judged

@@ -8,18 +8,18 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Any
 
+from ...language.base.kinds import PropertyKind
 from ...language.cpython.machine import Machine, OutsideError
 from ...language.cpython.rules import Claim, Function
 from ...language.cpython.snapshots import Snapshot
-from ...language.growing import Growing
+from ...language.declare.members import DeclarationError
+from ...language.evaluation.evaluator import Evaluator
 from ...language.instance import Instance
-from ...language.ir.evaluator import Evaluator
+from ...language.ir.capacity import LimitError, OutOfRoom
 from ...language.ir.nodes import Refinement
-from ...language.ir.room import LimitError, OutOfRoom
-from ...language.kinds import PropertyKind
-from ...language.labels import Label, Trap, Trapped
-from ...language.members import DeclarationError
-from ...language.values import State
+from ...language.retries import Growing
+from ...language.values.core import State
+from ...language.values.labels import Label, Trap, Trapped
 from ...traces.show import show_briefly, step_text
 from ...traces.trace import Trace
 from ..result import SecondOpinion

@@ -8,9 +8,9 @@ import numpy as np
 
 from ...language.cpython.semantics import ExactState
 from ...language.instance import Instance
-from ...language.labels import Label
 from ...language.outline import Outline
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Label
 from ..cpython.search import NO_MEMORY, OUTSIDE, Limits, Search
 from ..explorer.graph import Graph, no_next_state
 from ..explorer.search import Reason

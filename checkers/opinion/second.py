@@ -7,8 +7,8 @@ from dataclasses import replace
 from types import TracebackType
 from typing import Self
 
-from ...language.diagnostics import SpecErrors
-from ...language.failures import UsageError
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.outline import Outline
 from ...traces.trace import stored

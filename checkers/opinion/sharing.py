@@ -11,17 +11,17 @@ from collections.abc import Iterator, Sequence
 from types import FrameType
 from typing import Any
 
-from ...language.computed import parts_of
+from ...language.base.files import from_here
 from ...language.cpython.machine import Machine
 from ...language.cpython.reach import Reach
 from ...language.cpython.snapshots import Snapshot
-from ...language.files import from_here
+from ...language.declare.computed import parts_of
+from ...language.declare.members import assigned
 from ...language.instance import Instance
 from ...language.ir.types import DictType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 from ...language.ir.unions import is_mixed
-from ...language.labels import Label
-from ...language.members import assigned
-from ...language.shape import computed_attributes
+from ...language.schema.shape import computed_attributes
+from ...language.values.labels import Label
 
 
 def may_differ(instance: Instance) -> list[str]:

@@ -7,12 +7,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, NamedTuple
 
+from ...language.base.kinds import Kind, TrapKind
 from ...language.cpython.machine import Cut, Machine, Step
 from ...language.cpython.snapshots import Frozen, Snapshot
-from ...language.ir.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit
-from ...language.kinds import Kind, TrapKind
-from ...language.labels import Label, Trap
-from ...language.values import State
+from ...language.evaluation.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit
+from ...language.values.core import State
+from ...language.values.labels import Label, Trap
 from ...traces.compare import state_differences
 from ...traces.show import show_briefly, step_text
 from .compiled import Compiled, Numbers

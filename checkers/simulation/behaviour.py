@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ...language.growing import growing
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...language.ir.types import BagType, RecordType, SetType, UnionType
-from ...language.labels import Label, Trap
-from ...language.values import State, Value
+from ...language.retries import growing
+from ...language.values.core import State, Value
+from ...language.values.labels import Label, Trap
 from ...traces.adapter import Named
 from ...traces.compare import Difference, state_differences
 from ...traces.observed import Observed

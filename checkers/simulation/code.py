@@ -7,7 +7,7 @@ that the map has which it reads.
 
 from __future__ import annotations
 
-from ...language.domains import values_of
+from ...language.evaluation.python import PythonWriter
 from ...language.ir.nodes import (
     Apply,
     Binder,
@@ -20,7 +20,6 @@ from ...language.ir.nodes import (
     Stmt,
     Var,
 )
-from ...language.ir.python import PythonWriter
 from ...language.ir.types import (
     BagType,
     DictType,
@@ -34,7 +33,8 @@ from ...language.ir.types import (
     Type,
 )
 from ...language.ir.walk import find, locals_read, types_of
-from ...language.values import Universe, Value
+from ...language.values.core import Universe, Value
+from ...language.values.domains import values_of
 from ...traces.unseen import known
 from .sequences import Agreements, Kept, same
 

@@ -8,6 +8,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
+from ...language.evaluation.traps import has_assertions
 from ...language.ir.nodes import (
     Apply,
     Binder,
@@ -20,10 +21,9 @@ from ...language.ir.nodes import (
     Property,
     Var,
 )
-from ...language.ir.traps import has_assertions
 from ...language.ir.types import NodeType
 from ...language.ir.walk import children, conjuncts, rewritten, state_read
-from ...language.values import Universe
+from ...language.values.core import Universe
 from .code import PredicateWriter
 from .plain import plain
 from .stable import is_idle, is_symmetric, outlasts, sequences, stays_true

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 
-from ...language.growing import with_room
 from ...language.instance import Instance
 from ...language.ir.nodes import Property, TrapKind
-from ...language.labels import Label, Trap, Trapped
-from ...language.values import State
+from ...language.retries import with_room
+from ...language.values.core import State
+from ...language.values.labels import Label, Trap, Trapped
 from ...traces.shrinking import fewer
 from ...traces.trace import Trace
 from ..confirmation import Confirmation, Run

@@ -7,12 +7,12 @@ import time
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ...language.counting import counted
+from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...language.ir.bounds import bounds
+from ..capacity import roomy
 from ..explorer.compiled import chosen, names_of
 from ..result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
-from ..room import roomy
 from ..stateful.search import Budget, RandomSearch
 from ..stateful.stepper import BOUNDS, WITNESSES, Observation
 from ..stateful.walk import Walk

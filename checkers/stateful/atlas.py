@@ -7,7 +7,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from operator import itemgetter
 
-from ...language.counting import counted
+from ...language.base.plurals import counted
 from ..result import Reach
 from .stepper import Stepper
 from .walk import Walk

@@ -15,12 +15,12 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 from functools import cache
 
-from ...language.counting import counted
+from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...language.ir.nodes import Property, PropertyKind
-from ...language.labels import Label, Trapped
 from ...language.progress import Duty, assumed, cases, duties
-from ...language.values import Value
+from ...language.values.core import Value
+from ...language.values.labels import Label, Trapped
 from ..result import Violation
 from .code import Valueless
 from .findings import Findings

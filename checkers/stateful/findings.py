@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ...language.failures import UsageError
+from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.ir.nodes import Property, SpecIR
-from ...language.labels import Label
 from ...language.semantics import Semantics
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Label
 from ...traces.adapter import AnyAdapter
 from ...traces.compared import Compared, pending_lines, unshown_lines
 from ...traces.replay import ReplayResult, follow

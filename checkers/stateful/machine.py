@@ -29,14 +29,14 @@ from hypothesis.stateful import (
     run_state_machine_as_test,
 )
 
-from ...language.failures import UsageError
-from ...language.growing import with_room
+from ...language.base.failures import UsageError
 from ...language.instance import instantiate
 from ...language.ir.nodes import Action, SpecIR
 from ...language.ir.walk import has_choice
-from ...language.labels import Trap
+from ...language.retries import with_room
 from ...language.spec import Spec
-from ...language.values import Value, order_key
+from ...language.values.core import Value, order_key
+from ...language.values.labels import Trap
 from ...traces.adapter import AnyAdapter
 from ...traces.direct import Direct
 from .findings import Against

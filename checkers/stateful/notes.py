@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ...language.ir import nodes
-from ...language.ir.drawing import leading
+from ...language.ir.analysis.guarded_parameters import leading
 from ...language.ir.nodes import (
     Action,
     Apply,

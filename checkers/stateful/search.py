@@ -7,14 +7,15 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
-from ...language.counting import counted
-from ...language.failures import UsageError
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...language.ir.bounds import bounds
 from ...language.ir.nodes import PropertyKind, SpecIR
-from ...language.labels import Trap
+from ...language.values.labels import Trap
 from ...traces.trace import Outcome
 from .. import assertions
+from ..capacity import roomy
 from ..explorer.compiled import chosen
 from ..memory import peak_memory
 from ..result import (
@@ -27,7 +28,6 @@ from ..result import (
     Violation,
     of_random_runs,
 )
-from ..room import roomy
 from .atlas import Atlas
 from .code import Valueless
 from .fair_runs import FairRuns

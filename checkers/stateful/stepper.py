@@ -10,12 +10,12 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ...language.diagnostics import Code, Diagnostic, SpecErrors
+from ...language.base.diagnostics import Code, Diagnostic, SpecErrors
 from ...language.instance import Instance
 from ...language.ir.nodes import Property, PropertyKind, SpecIR
 from ...language.ir.walk import has_choice
-from ...language.labels import Label
-from ...language.values import State, Universe
+from ...language.values.core import State, Universe
+from ...language.values.labels import Label
 from ..explorer.codec import Codec
 from ..explorer.layout import LayoutError, Part
 from ..explorer.native import compile_quickly

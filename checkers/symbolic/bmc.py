@@ -15,12 +15,13 @@ from dataclasses import dataclass
 
 import z3
 
-from ...language.counting import counted
+from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...language.ir.nodes import Property, PropertyKind
-from ...language.values import State
+from ...language.values.core import State
 from ...traces.trace import Trace
 from .. import assertions
+from ..capacity import roomy
 from ..confirmation import Confirmation
 from ..memory import peak_memory
 from ..result import (
@@ -34,7 +35,6 @@ from ..result import (
     Verdict,
     Violation,
 )
-from ..room import roomy
 from ..strings import untried_strings
 from . import bits
 from .bits import Bit

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ...language.diagnostics import read_source
-from ...language.files import lines_of
+from ...language.base.diagnostics import read_source
+from ...language.base.files import lines_of
 from ...language.ir.nodes import Apply, Comprehension, Do, Expr, Fold, Op, Property, Span
 
 _WIDEST = 100

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ...language.counting import counted
-from ...language.diagnostics import SpecErrors
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ..assertions import TRAP_KINDS
 from ..errors import InternalDisagreement

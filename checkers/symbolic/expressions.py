@@ -1,4 +1,4 @@
-"""Evaluates IR expressions symbolically; the counterpart of `language.ir.expressions`.
+"""Evaluates IR expressions symbolically; the counterpart of `language.evaluation.expressions`.
 
 An expression may have no value (a trap). Where that can be, the condition for it is noted, together
 with what has to hold for the expression to be evaluated at all: the short-circuits of `and`, `or`,
@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import assert_never
 
+from ...language.evaluation.traps import trap_at
 from ...language.ir.nodes import (
     Apply,
     Assign,
@@ -31,9 +32,8 @@ from ...language.ir.nodes import (
     TrapKind,
     Var,
 )
-from ...language.ir.traps import trap_at
 from ...language.ir.types import BoolType, EnumType, MapType, NodeType, SetType
-from ...language.labels import Trap
+from ...language.values.labels import Trap
 from . import bits, compare, numbers
 from .bits import Bit
 from .collections import Item, items, of_items

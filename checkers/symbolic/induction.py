@@ -10,13 +10,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from ...language.counting import counted
+from ...language.base.plurals import counted
+from ...language.evaluation.traps import ASSERTIONS
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind
-from ...language.ir.traps import ASSERTIONS
-from ...language.values import State
+from ...language.values.core import State
 from ...traces.show import show
 from .. import assertions
+from ..capacity import roomy
 from ..confirmation import Confirmation
 from ..errors import UsageError
 from ..memory import peak_memory
@@ -30,7 +31,6 @@ from ..result import (
     Verdict,
     Violation,
 )
-from ..room import roomy
 from ..strings import untried_strings
 from . import bits, bmc
 from .conjuncts import Conjunct, conjuncts

@@ -16,10 +16,10 @@ from dataclasses import dataclass, field, replace
 
 import z3
 
-from ...language.counting import counted
+from ...language.base.plurals import counted
 from ...language.ir.nodes import Property, PropertyKind
 from ...language.progress import Duty, assumed, cases, duties
-from ...language.values import State
+from ...language.values.core import State
 from ...traces.lassos import judge
 from ..confirmation import Confirmation
 from ..result import Query, Violation

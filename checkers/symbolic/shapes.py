@@ -22,7 +22,7 @@ from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from ...language.ir.types import BagType, SetType, cardinality
-from ...language.values import Value
+from ...language.values.core import Value
 from . import numbers
 from .bits import Bit
 from .numbers import Num

@@ -1,4 +1,4 @@
-"""Executes IR statements symbolically; the counterpart of `language.ir.evaluator`.
+"""Executes IR statements symbolically; the counterpart of `language.evaluation.evaluator`.
 
 A body is run once, whatever its choices: an element that `choose` takes is an unknown of which the
 formula says that it is in the collection. Both arms of an `if` are run and merged, the body of a
@@ -24,7 +24,7 @@ from ...language.ir.nodes import (
     TrapKind,
 )
 from ...language.ir.types import BagType, SeqType, SetType, Type
-from ...language.labels import Trap
+from ...language.values.labels import Trap
 from . import bits, collections, numbers, sequences
 from .bits import Bit
 from .expressions import Expressions, Frame, merged

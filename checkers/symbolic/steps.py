@@ -14,11 +14,11 @@ from operator import eq
 
 import z3
 
-from ...language.diagnostics import SpecErrors
+from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.ir.nodes import Property
-from ...language.labels import Trap, Trapped
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Trap, Trapped
 from ..assertions import TRAP_KINDS, failure
 from ..confirmation import Confirmation, Run
 from ..result import INTERRUPTED, Query, Verdict, Violation

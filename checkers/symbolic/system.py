@@ -9,8 +9,8 @@ import z3
 
 from ...language.instance import Instance
 from ...language.ir.nodes import Action, Expr, SpecIR
-from ...language.labels import Label, Trap
-from ...language.values import State, Value
+from ...language.values.core import State, Value
+from ...language.values.labels import Label, Trap
 from . import bits, compare
 from .bits import Bit
 from .expressions import Expressions, Frame

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import z3
 
-from ...language.domains import values_of
-from ...language.enums import name_of
-from ...language.failures import UsageError
+from ...language.base.failures import UsageError
 from ...language.ir.types import (
     BagType,
     BoolType,
@@ -22,7 +20,9 @@ from ...language.ir.types import (
     UnionType,
     cardinality,
 )
-from ...language.values import FrozenBag, FrozenMap, Universe, Value, order_key, variant_name
+from ...language.values.core import FrozenBag, FrozenMap, Universe, Value, order_key, variant_name
+from ...language.values.domains import values_of
+from ...language.values.enums import name_of
 from . import bits, compare, numbers
 from .bits import Bit
 from .names import added, named, numbered

@@ -13,8 +13,8 @@ import z3
 
 from ...language.instance import Instance
 from ...language.ir.nodes import Expr, Property
-from ...language.labels import Trap
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Trap
 from . import bits
 from .bits import Bit
 from .names import named

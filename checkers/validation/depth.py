@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
 
-from ...language.values import Node, State
+from ...language.values.core import Node, State
 from .log import Event
 from .moves import Moves
 from .order import Cut

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from ...language.ir.expressions import Expressions, Frame
+from ...language.evaluation.expressions import Expressions, Frame
+from ...language.evaluation.python import PythonWriter
+from ...language.ir.capacity import room_of
 from ...language.ir.nodes import (
     Apply,
     Const,
@@ -11,8 +13,6 @@ from ...language.ir.nodes import (
     TrapKind,
     Var,
 )
-from ...language.ir.python import PythonWriter
-from ...language.ir.room import room_of
 from ...language.ir.signatures import max_size
 from ...language.ir.types import (
     BagType,
@@ -28,8 +28,8 @@ from ...language.ir.types import (
 )
 from ...language.ir.unions import family, is_variant
 from ...language.ir.walk import reads_names
-from ...language.labels import Trapped
-from ...language.values import Universe
+from ...language.values.core import Universe
+from ...language.values.labels import Trapped
 from . import runtime, sharing
 from .sharing import shared
 

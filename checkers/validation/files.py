@@ -13,8 +13,8 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, BinaryIO, cast
 
-from ...language.failures import UsageError
-from ...language.files import bounded_lines, decoded
+from ...language.base.failures import UsageError
+from ...language.base.files import bounded_lines, decoded
 
 if TYPE_CHECKING:
     from _typeshed import WriteableBuffer

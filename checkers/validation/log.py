@@ -23,9 +23,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from ...language.flaws import with_flaws
-from ...language.frozen_dicts import FrozenDict
-from ...language.growing import with_room
+from ...language.declare.flaws import with_flaws
 from ...language.instance import Instance
 from ...language.ir.nodes import Action, Kind
 from ...language.ir.types import (
@@ -37,7 +35,9 @@ from ...language.ir.types import (
     Type,
     UnionType,
 )
-from ...language.values import Value
+from ...language.retries import with_room
+from ...language.values.core import Value
+from ...language.values.frozen_dicts import FrozenDict
 from ...traces.itf_values import fail
 from ...traces.log_map import Line, LogMap, Numbered
 from ...traces.trace import Setting, TraceError

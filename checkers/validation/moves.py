@@ -7,13 +7,13 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import islice
 
-from ...language.counting import counted
-from ...language.ir.expressions import Frame
+from ...language.base.plurals import counted
+from ...language.evaluation.expressions import Frame
+from ...language.ir.capacity import is_open
 from ...language.ir.nodes import TrapKind
-from ...language.ir.room import is_open
 from ...language.ir.types import cardinality
-from ...language.labels import Trap
-from ...language.values import FrozenBag, State, Value
+from ...language.values.core import FrozenBag, State, Value
+from ...language.values.labels import Trap
 from .log import Candidate, Event, Told
 from .order import Cut, Runs
 from .patterns import Exact, Includes, Pattern

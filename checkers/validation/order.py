@@ -12,7 +12,7 @@ from enum import Enum
 from heapq import heappop, heappush
 from itertools import accumulate, pairwise
 
-from ...language.failures import UsageError
+from ...language.base.failures import UsageError
 from .log import Event
 
 Cut = tuple[int, ...]

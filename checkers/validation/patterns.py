@@ -29,11 +29,8 @@ from enum import Flag
 from functools import reduce
 from operator import or_
 
-from ...language.chains import require_room
-from ...language.enums import members_of
-from ...language.frozen_dicts import CLASSES
+from ...language.ir.capacity import admits
 from ...language.ir.dicts import is_ordered
-from ...language.ir.room import admits
 from ...language.ir.types import (
     BagType,
     BoolType,
@@ -53,7 +50,10 @@ from ...language.ir.types import (
     is_tuple,
 )
 from ...language.ir.unions import INFINITY, content, family, is_variant
-from ...language.values import FrozenBag, FrozenMap, Text, Universe, Value
+from ...language.schema.recursive_records import require_room
+from ...language.values.core import FrozenBag, FrozenMap, Text, Universe, Value
+from ...language.values.enums import members_of
+from ...language.values.frozen_dicts import CLASSES
 from ...traces.itf_values import Json, fail, integer, pairs, without_payload
 from ...traces.trace import TraceError
 from .sharing import LargeBag, record, settled

@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import islice
 
-from ...language.counting import counted
-from ...language.labels import Label, Trap
-from ...language.values import State, Value
+from ...language.base.plurals import counted
+from ...language.values.core import State, Value
+from ...language.values.labels import Label, Trap
 from ...traces.compare import differences
 from ...traces.show import show, show_briefly
 from ...traces.why_not import FalseGuard, false_guards

@@ -13,8 +13,8 @@ from functools import lru_cache
 from typing import Any
 
 from ...language.ir.nodes import SpecIR
-from ...language.ir.orders import dependences, permuted
-from ...language.values import FrozenBag, FrozenMap, Node, State, Universe, Value
+from ...language.symmetry.order_dependence import dependences, permuted
+from ...language.values.core import FrozenBag, FrozenMap, Node, State, Universe, Value
 from .sharing import LargeBag, LargeMap, LargeSet, LongSeq
 
 Blocks = frozenset[frozenset[Node]]

@@ -6,15 +6,15 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from typing import NoReturn
 
-from ...language.domains import values_of
-from ...language.ir.changes import ChangeRefusedError, changed
-from ...language.ir.expressions import Expressions, OutOfBoundError
+from ...language.evaluation.expressions import Expressions, OutOfBoundError
+from ...language.evaluation.traps import trap_at
+from ...language.evaluation.updates import ChangeRefusedError, changed
+from ...language.ir.capacity import exceeds
 from ...language.ir.nodes import Apply, Assign, Change, Mutate, TrapKind
-from ...language.ir.room import exceeds
-from ...language.ir.traps import trap_at
 from ...language.ir.types import BagType, SeqType, SetType, Type
-from ...language.labels import Trapped
-from ...language.values import FrozenBag, FrozenMap, Universe, Value, order_key
+from ...language.values.core import FrozenBag, FrozenMap, Universe, Value, order_key
+from ...language.values.domains import values_of
+from ...language.values.labels import Trapped
 from .sharing import LargeBag, LargeSet, LongSeq, plain, record, settled, shared
 
 _EMPTY: dict[type, Value] = {SetType: frozenset(), SeqType: (), BagType: FrozenBag()}

@@ -14,8 +14,8 @@ import math
 from collections.abc import Iterable
 from functools import cached_property
 
-from ...language.counting import counted
-from ...language.values import State
+from ...language.base.plurals import counted
+from ...language.values.core import State
 from ..memory import without_collector
 from .depth import DepthFirst
 from .independence import Independence

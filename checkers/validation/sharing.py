@@ -2,8 +2,8 @@
 
 A step changes one element of a log or of a network; copying the rest would make each event cost
 what all before it have brought. So a collection of more than `MANY` elements is one of these
-classes, and a smaller one is the value that every engine speaks (`language.values`). Which of the
-two it is follows from its size alone, so equal values are equal and hash alike.
+classes, and a smaller one is the value that every engine speaks (`language.values.core`). Which of
+the two it is follows from its size alone, so equal values are equal and hash alike.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from typing import Any, overload
 
 from rpds import HashTrieMap
 
-from ...language.boxes import Box
-from ...language.frozen_dicts import FrozenDict
-from ...language.mutable import FrozenEntries
-from ...language.rows import assembled, field_names, is_row
-from ...language.values import FrozenBag, FrozenMap, Node, Value
+from ...language.runtime.mutable import FrozenEntries
+from ...language.values.boxes import Box
+from ...language.values.core import FrozenBag, FrozenMap, Node, Value
+from ...language.values.frozen_dicts import FrozenDict
+from ...language.values.tuples import assembled, field_names, is_row
 
 MANY = 64
 """More elements than this are shared."""

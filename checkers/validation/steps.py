@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from ...language.ir.evaluator import Evaluator
+from ...language.evaluation.evaluator import Evaluator
+from ...language.evaluation.traps import is_limit
 from ...language.ir.nodes import (
     Action,
     Assign,
@@ -22,10 +23,9 @@ from ...language.ir.nodes import (
     SpecIR,
     Stmt,
 )
-from ...language.ir.traps import is_limit
 from ...language.ir.walk import rewritten
-from ...language.labels import Label, Transition, Trap, Trapped
-from ...language.values import State, Universe, Value
+from ...language.values.core import State, Universe, Value
+from ...language.values.labels import Label, Transition, Trap, Trapped
 from .expressions import Source
 from .sharing import plain, shared
 

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from ...language.ir.capacity import room_of
 from ...language.ir.nodes import (
     Action,
     Apply,
@@ -29,7 +30,6 @@ from ...language.ir.nodes import (
     Stmt,
     Var,
 )
-from ...language.ir.room import room_of
 from ...language.ir.signatures import max_size
 from ...language.ir.types import BagType, SeqType, SetType, cardinality
 from ...language.ir.walk import locals_bound, parts_of, state_read, statements_of

@@ -9,14 +9,14 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from itertools import product
 
-from ...language.domains import values_of
-from ...language.failures import UsageError
-from ...language.growing import growing as with_more_room
+from ...language.base.failures import UsageError
 from ...language.instance import Instance
+from ...language.ir.capacity import is_open
 from ...language.ir.nodes import Action
-from ...language.ir.room import is_open
 from ...language.ir.types import cardinality
-from ...language.values import State, Universe
+from ...language.retries import growing as with_more_room
+from ...language.values.core import State, Universe
+from ...language.values.domains import values_of
 from ...traces.log_map import LogMap
 from ..assertions import require_start
 from .log import UNLOGGED, Candidate, Event, is_declared

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...language.values import Value
+from ...language.values.core import Value
 from ...models.pysyncobj import spec
 from ...traces.adapter import IGNORE
 from ...traces.trace import Setting

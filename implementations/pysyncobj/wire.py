@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...language.values import Value
+from ...language.values.core import Value
 from ...models.pysyncobj import spec
 from . import server as library
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 from dataclasses import dataclass, field
 
-from ...language.values import Value
+from ...language.values.core import Value
 from ...traces.adapter import StepRefused
 
 

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Protocol, Self, TypeVar, runtime_checkable
 
-from ...language.values import FrozenBag, Value
+from ...language.values.core import FrozenBag, Value
 from ...traces.adapter import StepRefused
 from .site import has
 

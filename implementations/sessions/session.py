@@ -11,10 +11,10 @@ from functools import partial
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 from ...language import Node
-from ...language.failures import UsageError
+from ...language.base.failures import UsageError
 from ...language.ir.nodes import Kind
-from ...language.labels import Label
-from ...language.values import Value
+from ...language.values.core import Value
+from ...language.values.labels import Label
 from ...traces.adapter import Control, Named, Running, StepRefused, Tear
 from ...traces.trace import Setting
 from ..contract import Persist

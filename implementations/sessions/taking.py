@@ -6,7 +6,7 @@ from collections.abc import Coroutine, Iterable
 from copy import deepcopy
 from typing import Any, TypeVar
 
-from ...language.failures import UsageError
+from ...language.base.failures import UsageError
 from ...traces.awaiting import never_ran
 
 T = TypeVar("T")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
-from ...language.values import Value
+from ...language.values.core import Value
 from ...traces.adapter import Named, Tear
 from ..storage import MemoryLog
 

@@ -10,8 +10,8 @@ from types import ModuleType
 from typing import Any, Protocol, TypeAlias
 
 from ...language import Spec
-from ...language.failures import UsageError
-from ...language.shape import Shape, variable_attributes
+from ...language.base.failures import UsageError
+from ...language.schema.shape import Shape, variable_attributes
 from .. import contract
 from ..storage import Log
 from .needs import Need

@@ -9,8 +9,6 @@ from functools import cached_property, lru_cache, partial
 from typing import Any, Protocol, TypeAlias, assert_never, cast
 
 from ...language import Node, Spec
-from ...language.adopt import freeze
-from ...language.frozen_dicts import CLASSES
 from ...language.ir.types import (
     BagType,
     BoolType,
@@ -27,9 +25,11 @@ from ...language.ir.types import (
     UnionType,
 )
 from ...language.ir.unions import is_mixed
-from ...language.rows import Row
-from ...language.shape import Shape, parameter_attributes, shape_of
-from ...language.values import FrozenBag, FrozenMap, Text, Value
+from ...language.runtime.conversion import freeze
+from ...language.schema.shape import Shape, parameter_attributes, shape_of
+from ...language.values.core import FrozenBag, FrozenMap, Text, Value
+from ...language.values.frozen_dicts import CLASSES
+from ...language.values.tuples import Row
 from ...traces.adapter import IGNORE, AnyOf
 from ...traces.trace import Setting
 from .taking import is_fixed

@@ -18,8 +18,8 @@ from ...language.ir.types import (
     Type,
     UnionType,
 )
-from ...language.labels import Label
-from ...language.values import Universe, Value
+from ...language.values.core import Universe, Value
+from ...language.values.labels import Label
 from ..sessions import Vocabulary
 
 Pick = Callable[[Random], Value]

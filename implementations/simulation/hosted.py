@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
-from ...language.failures import UsageError
+from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
-from ...language.labels import Label
+from ...language.values.labels import Label
 from ...traces.adapter import Adapter, StepRefused, foreign
 from ...traces.raised import told
 from ...traces.trace import Setting, stored

@@ -8,7 +8,7 @@ from typing import Any
 
 from ...language.ir.nodes import Kind
 from ...language.ir.types import BagType, MapType, NodeType, RecordType, SetType, Type, UnionType
-from ...language.values import Node, Value
+from ...language.values.core import Node, Value
 from ...traces.adapter import IGNORE, Adapter, Named
 from ...traces.observed import Observed
 from .hosted import Hosted, Letter

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ...language.instance import Instance
-from ...language.values import Node, Universe, Value
+from ...language.values.core import Node, Universe, Value
 from ...traces.adapter import Adapter
 from ...traces.shrinking import fewer
 from ..sessions import Need

@@ -7,9 +7,9 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from copy import copy, deepcopy
 from typing import Any, ParamSpec, Protocol, TypeGuard, TypeVar
 
-from ...language.failures import UsageError
+from ...language.base.failures import UsageError
 from ...language.ir.types import BoolType, IntType, MapType, NodeType, Type
-from ...language.values import Universe, Value
+from ...language.values.core import Universe, Value
 from ...traces.adapter import IGNORE
 from ...traces.raised import told
 from ...traces.unseen import UNSEEN, UnseenError, seen

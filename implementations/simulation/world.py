@@ -13,7 +13,7 @@ from heapq import heappop, heappush
 from random import Random
 from typing import Any, NamedTuple
 
-from ...language.failures import UsageError
+from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...traces.adapter import Adapter

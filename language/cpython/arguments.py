@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import product
 from typing import Any, NamedTuple
 
-from ..computed import parts_of
-from ..members import DeclarationError
+from ..declare.computed import parts_of
+from ..declare.members import DeclarationError
 from .declared import ANYTHING, Declared, Ints, OneOf, Record, Strings
 from .guards import guarded_values
 from .objects import Objects

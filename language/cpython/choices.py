@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ..collections import Seq
-from ..declarations import Run
-from ..failures import Disabled
-from ..frozen import FrozenSeq
-from ..values import Value
+from ..base.failures import Disabled
+from ..declare.declarations import Run
+from ..runtime.collections import Seq
+from ..runtime.frozen import FrozenSeq
+from ..values.core import Value
 from .objects import Objects
 from .probes import Probe, probing
 

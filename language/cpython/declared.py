@@ -16,11 +16,11 @@ from functools import cached_property
 from itertools import combinations, product
 from typing import Any
 
-from ..adopt import Each, Empty, freeze, out_of_bound
-from ..collections import Bag, Map, Seq, Set
-from ..frozen import FrozenSeq, FrozenSet
-from ..rows import assembled, is_row
-from ..values import FrozenBag, FrozenMap, Node
+from ..runtime.collections import Bag, Map, Seq, Set
+from ..runtime.conversion import Each, Empty, freeze, out_of_bound
+from ..runtime.frozen import FrozenSeq, FrozenSet
+from ..values.core import FrozenBag, FrozenMap, Node
+from ..values.tuples import assembled, is_row
 from .library import LIBRARY, Home, StateBag, StateMap, StateSeq, StateSet, held, in_order
 
 _SCALARS = int, str, float, bytes, Enum, Node, type(None)

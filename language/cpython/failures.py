@@ -10,11 +10,11 @@ import threading
 from collections.abc import Callable, Collection, Iterator
 from types import TracebackType
 
-from ..diagnostics import read_source
-from ..failures import abridged
-from ..kinds import TrapKind
-from ..labels import Trap, Trapped
-from ..plain import plain
+from ..base.diagnostics import read_source
+from ..base.escaping import plain
+from ..base.failures import abridged
+from ..base.kinds import TrapKind
+from ..values.labels import Trap, Trapped
 
 PATIENCE = 10.0
 """Seconds of processor time that one step or property may take."""

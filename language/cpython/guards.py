@@ -10,9 +10,9 @@ from functools import lru_cache
 from types import CodeType, FunctionType, MethodType
 from typing import Any
 
-from ..declarations import require
-from ..diagnostics import read_source
-from ..patches import original_code
+from ..base.diagnostics import read_source
+from ..base.patches import original_code
+from ..declare.declarations import require
 from .probes import is_listing
 
 _DEEPEST = 4  # helpers within helpers

@@ -13,14 +13,14 @@ from collections.abc import Mapping
 from enum import Enum
 from typing import Any
 
-from ..binding import integers_of
-from ..collections import Bag, Map, Nodes, Seq, Set
-from ..declarations import AtMost, Between
-from ..enums import members_of
-from ..members import evaluated, member_class, type_variables
-from ..rows import is_record_class
-from ..values import Node
-from ..vocabulary import named_strings
+from ..declare.binding import integers_of
+from ..declare.declarations import AtMost, Between
+from ..declare.members import evaluated, member_class, type_variables
+from ..declare.strings import named_strings
+from ..runtime.collections import Bag, Map, Nodes, Seq, Set
+from ..values.core import Node
+from ..values.enums import members_of
+from ..values.tuples import is_record_class
 from .declared import ANYTHING, Declared, Ints, Keyed, Listed, Many, OneOf, Record, Strings
 
 _MANY: dict[Any, type] = {

@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Any, NamedTuple, Protocol
 
-from ..adopt import Each, Empty, Live, freeze, out_of_bound
-from ..collections import Bag, Map, Seq, Set
-from ..frozen import FrozenSeq, FrozenSet
-from ..values import FrozenMap, order_key
+from ..runtime.collections import Bag, Map, Seq, Set
+from ..runtime.conversion import Each, Empty, Live, freeze, out_of_bound
+from ..runtime.frozen import FrozenSeq, FrozenSet
+from ..values.core import FrozenMap, order_key
 
 LIBRARY = Live, FrozenSet, FrozenSeq, FrozenMap, Empty, Each
 """The classes of the language's own collections, which are values."""

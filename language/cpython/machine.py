@@ -10,12 +10,12 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from functools import cached_property
 from typing import Any, NamedTuple, TypeVar
 
-from ..declarations import running
-from ..failures import Disabled, LeftOut, UsageError
-from ..kinds import TrapKind
-from ..labels import Label, Trap, Trapped
-from ..members import DeclarationError
-from ..patches import unpatched
+from ..base.failures import Disabled, LeftOut, UsageError
+from ..base.kinds import TrapKind
+from ..base.patches import unpatched
+from ..declare.declarations import running
+from ..declare.members import DeclarationError
+from ..values.labels import Label, Trap, Trapped
 from .arguments import Arguments, Binding
 from .choices import Script
 from .failures import Endless, trap_of, watching

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
-from ..members import MISSING
-from ..values import State, Value, order_key
+from ..declare.members import MISSING
+from ..values.core import State, Value, order_key
 from .probes import probing
 from .program import Program
 from .reach import Reach

@@ -12,9 +12,9 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any, NoReturn
 
-from ..collections import Bag, Map, Seq, Set
-from ..frozen import FrozenSet
-from ..values import FrozenMap
+from ..runtime.collections import Bag, Map, Seq, Set
+from ..runtime.frozen import FrozenSet
+from ..values.core import FrozenMap
 from .library import StateSet
 
 _LISTS: list[Any] = [set, frozenset, dict, range, tuple, list, deque, type({}.keys())]

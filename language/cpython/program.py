@@ -12,15 +12,13 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property, lru_cache
 from typing import Any
 
-from ..adopt import Each, Empty
-from ..assumptions import AssumptionError, require_assumptions
-from ..binding import bind, node_sets
-from ..computed import CachedProperty, Computed, parts_of
-from ..declarations import FlawDeclaration, InitialValue, ParameterDeclaration
-from ..flaws import needs_flaws, with_flaws
-from ..kinds import Durability, Span
-from ..labels import Trapped
-from ..members import (
+from ..base.kinds import Durability, Span
+from ..declare.assumptions import AssumptionError, require_assumptions
+from ..declare.binding import bind, node_sets
+from ..declare.computed import CachedProperty, Computed, parts_of
+from ..declare.declarations import FlawDeclaration, InitialValue, ParameterDeclaration
+from ..declare.flaws import needs_flaws, with_flaws
+from ..declare.members import (
     MISSING,
     Attribute,
     DeclarationError,
@@ -34,8 +32,10 @@ from ..members import (
     spec_classes,
     value_of,
 )
-from ..temporal import FairnessDeclaration
-from ..values import Node, State
+from ..declare.temporal import FairnessDeclaration
+from ..runtime.conversion import Each, Empty
+from ..values.core import Node, State
+from ..values.labels import Trapped
 from .declared import ANYTHING, Declared, Keyed, Way
 from .hints import Hints
 from .reach import Reach, has_identity, span_in

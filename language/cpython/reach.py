@@ -17,10 +17,10 @@ from enum import Enum
 from types import CodeType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
-from ..computed import Computed
-from ..declarations import mark_of
-from ..kinds import Span
-from ..patches import original_code, original_vars
+from ..base.kinds import Span
+from ..base.patches import original_code, original_vars
+from ..declare.computed import Computed
+from ..declare.declarations import mark_of
 from .snapshots import LOCKS, attributes_of, is_written_in_python
 
 _LANGUAGE = __package__.rpartition(".")[0]

@@ -10,7 +10,9 @@ from collections.abc import Callable, Mapping
 from itertools import product
 from typing import Any
 
-from ..claims import (
+from ..base.kinds import Kind, PropertyKind
+from ..base.patches import original_code
+from ..declare.claims import (
     MistakeError,
     Signature,
     allowed_by,
@@ -19,11 +21,9 @@ from ..claims import (
     covered_by,
     separate_for,
 )
-from ..declarations import Condition, Mark, mark_of
-from ..kinds import Kind, PropertyKind
-from ..members import DeclarationError, DeclarationErrors, evaluated
-from ..patches import original_code
-from ..temporal import fairness_of
+from ..declare.declarations import Condition, Mark, mark_of
+from ..declare.members import DeclarationError, DeclarationErrors, evaluated
+from ..declare.temporal import fairness_of
 from .declared import ANYTHING, Declared
 from .program import Program
 

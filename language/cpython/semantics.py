@@ -8,9 +8,9 @@ from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import AbstractContextManager
 from typing import Any
 
-from ..kinds import TrapKind
-from ..labels import Label, Transition, Trap, Trapped
-from ..values import State, Value
+from ..base.kinds import TrapKind
+from ..values.core import State, Value
+from ..values.labels import Label, Transition, Trap, Trapped
 from .machine import Cut, Machine, Step
 from .snapshots import Snapshot
 

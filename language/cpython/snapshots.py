@@ -23,11 +23,11 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any, cast
 
-from ..adopt import Empty
-from ..collections import Bag, Map, Nodes, Seq, Set
-from ..frozen import FrozenSeq, FrozenSet
-from ..rows import Row
-from ..values import FrozenMap, Node, Text
+from ..runtime.collections import Bag, Map, Nodes, Seq, Set
+from ..runtime.conversion import Empty
+from ..runtime.frozen import FrozenSeq, FrozenSet
+from ..values.core import FrozenMap, Node, Text
+from ..values.tuples import Row
 from .declared import is_frozen
 from .library import held
 

@@ -19,8 +19,8 @@ from itertools import pairwise, permutations
 from types import CodeType, FunctionType
 from typing import Any
 
-from ..diagnostics import read_source
-from ..patches import original_code
+from ..base.diagnostics import read_source
+from ..base.patches import original_code
 from .probes import contains, getter, is_same, seen
 from .reach import Reach, nested
 

@@ -11,12 +11,12 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any
 
-from ..adopt import Empty
-from ..collections import Bag, Map, Seq, Set
-from ..frozen import FrozenSeq, FrozenSet
-from ..frozen_dicts import OrderedItems
-from ..rows import Row, assembled, field_names, is_row
-from ..values import FrozenBag, FrozenMap, Node, PlusInfinity, Text, Value
+from ..runtime.collections import Bag, Map, Seq, Set
+from ..runtime.conversion import Empty
+from ..runtime.frozen import FrozenSeq, FrozenSet
+from ..values.core import FrozenBag, FrozenMap, Node, PlusInfinity, Text, Value
+from ..values.frozen_dicts import OrderedItems
+from ..values.tuples import Row, assembled, field_names, is_row
 from .declared import is_frozen
 from .snapshots import attributes_of, is_written_in_python
 

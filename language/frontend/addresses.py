@@ -15,7 +15,7 @@ import ast
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Apply, Const, Expr, Local, Op, Span, Var
 from ..ir.types import (

@@ -6,7 +6,8 @@ import ast
 import re
 from functools import reduce
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import NEGATIVE
 from ..ir.nodes import (
     Apply,
     Bind,
@@ -22,7 +23,6 @@ from ..ir.nodes import (
     Stmt,
     Var,
 )
-from ..ir.traps import NEGATIVE
 from ..ir.types import BOOL, INT, BoolType, IntType, SeqType, SetType, Type, is_string, is_subtype
 from . import construct, enumerations, tuples, untested
 from .context import Body

@@ -6,12 +6,12 @@ import ast
 import inspect
 from collections.abc import Iterable
 
-from .. import instrumented
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..base.loggers import LEVELS, logs
 from ..ir.nodes import Apply, Bind, Const, Expr, Op, Stmt, TrapKind
 from ..ir.types import BOOL, OptionType, Type
 from ..ir.walk import rewritten
-from ..loggers import LEVELS, logs
+from ..reference import instrumented
 from . import construct, recursion, sequencing
 from .context import Body, SpecObject
 from .effects import effects_of

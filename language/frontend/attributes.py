@@ -5,8 +5,8 @@ from __future__ import annotations
 import ast
 from enum import Enum
 
-from ..computed import CachedProperty
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.computed import CachedProperty
 from ..ir.nodes import Apply, Expr, Op, Var
 from ..ir.types import (
     BOOL,

@@ -9,7 +9,7 @@ from __future__ import annotations
 import ast
 from typing import cast
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Binder, Comprehension, Expr, Fold, Local, Op
 from ..ir.types import (
     BOOL,

@@ -13,9 +13,13 @@ from collections.abc import Callable, Mapping, Sequence
 from itertools import takewhile
 from typing import Any, TypeVar
 
-from ..computed import shares_object
-from ..diagnostics import Code, Diagnostic, Diagnostics
-from ..ir.definedness import completes
+from ..base.diagnostics import Code, Diagnostic, Diagnostics
+from ..declare.computed import shares_object
+from ..declare.members import DeclarationError, DeclarationErrors, Method
+from ..declare.parts import members_of
+from ..declare.records import SPECIAL
+from ..declare.temporal import fairness_of, progress_of
+from ..ir.analysis.definedness import completes
 from ..ir.dicts import unencoded
 from ..ir.nodes import (
     Action,
@@ -32,12 +36,8 @@ from ..ir.nodes import (
     Variable,
 )
 from ..ir.types import BoolType, IntType, SetType, Sort
-from ..members import DeclarationError, DeclarationErrors, Method
-from ..parts import members_of
-from ..records import SPECIAL
-from ..shape import Shape, shape_of
+from ..schema.shape import Shape, shape_of
 from ..spec import Spec
-from ..temporal import fairness_of, progress_of
 from . import (
     class_uses,
     construct,
@@ -364,7 +364,7 @@ def build_ir(
 
     `followed`: steps will be supplied, so no engine has to enumerate the parameters of actions.
     """
-    from ..interpreter import property_mark
+    from ..reference.interpreter import property_mark
 
     builder = Builder(shape, sources, sink, followed)
     sources.parts |= members_of(shape.spec)

@@ -5,10 +5,10 @@ from __future__ import annotations
 import ast
 from typing import Any
 
-from ..computed import CachedProperty
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.computed import CachedProperty
+from ..ir.capacity import parts
 from ..ir.nodes import Expr
-from ..ir.room import parts
 from ..ir.walk import inner_types
 from . import aliases, iteration
 from .context import Body, SpecObject

@@ -11,9 +11,10 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Any, NoReturn
 
-from .. import declarations
-from ..collections import Seq, Set
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare import declarations
+from ..declare.plain_classes import admitted
+from ..declare.records import default_of, own_method, positional
 from ..ir import dicts
 from ..ir.nodes import UNTESTED, Apply, Expr, Fold, Op
 from ..ir.types import (
@@ -34,9 +35,8 @@ from ..ir.types import (
     is_tuple,
 )
 from ..ir.unions import INFINITY, content, family
-from ..plain_classes import admitted
-from ..records import default_of, own_method, positional
-from ..rows import field_names
+from ..runtime.collections import Seq, Set
+from ..values.tuples import field_names
 from . import (
     aliases,
     arithmetic,

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, cast
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Stmt
 from . import assertions, inlining, loops, managers, messages, raising, returns, statements
 from .context import Body

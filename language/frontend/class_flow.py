@@ -10,7 +10,6 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ..hashing import freezes
 from ..ir import dicts
 from ..ir.nodes import (
     Apply,
@@ -45,6 +44,7 @@ from ..ir.types import (
 )
 from ..ir.unions import is_variant
 from ..ir.walk import children
+from ..schema.hashability import freezes
 
 Step = int | str
 Facts = frozenset[tuple[tuple[Step, ...], str]]

@@ -9,15 +9,15 @@ import ast
 import contextlib
 from itertools import product
 
-from ..computed import parts_of
-from ..diagnostics import Code
-from ..hashing import ADVICE, freezes
+from ..base.diagnostics import Code
+from ..declare.computed import parts_of
+from ..declare.records import SPECIAL
+from ..ir.capacity import parts
 from ..ir.nodes import Expr, Refinement
-from ..ir.room import parts
 from ..ir.types import DictType, MapType, SeqType, SetType, Type, is_mutable, is_tuple, per_object
 from ..ir.unions import is_tagged
 from ..ir.walk import inner_types
-from ..records import SPECIAL
+from ..schema.hashability import ADVICE, freezes
 from .class_flow import (
     BOXED,
     EACH,

@@ -10,11 +10,11 @@ import ast
 import heapq
 from collections import deque
 
-from ..adapters import SET_FUNCTIONS
-from ..collections import Map, Seq, Set
-from ..declarations import empty
+from ..declare.declarations import empty
 from ..ir.nodes import Expr
 from ..ir.types import DictType, MapType, RecordType, SeqType, SetType
+from ..reference.adapters import SET_FUNCTIONS
+from ..runtime.collections import Map, Seq, Set
 from . import class_uses, expressions
 from .class_flow import OWN, Origin
 from .context import Body, Unit

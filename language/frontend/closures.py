@@ -6,7 +6,7 @@ import ast
 from types import CellType, CodeType, FunctionType
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from .context import Body, Constant
 from .scopes import assigned_names
 

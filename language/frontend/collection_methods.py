@@ -5,10 +5,10 @@ from __future__ import annotations
 import ast
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import TIE
 from ..ir.nodes import Apply, Expr, Op, Stmt
 from ..ir.signatures import element_type
-from ..ir.traps import TIE
 from ..ir.types import OptionType, SeqType, SetType, Type, is_subtype
 from . import (
     aliases,

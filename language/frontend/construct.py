@@ -5,9 +5,9 @@ from __future__ import annotations
 import operator
 from collections.abc import Callable, Sequence
 
+from ..evaluation.traps import may_be_unbound
 from ..ir.dicts import is_needed
 from ..ir.nodes import Apply, Const, Expr, Op, Span
-from ..ir.traps import may_be_unbound
 from ..ir.types import BOOL, INT, IntType, NodeType, OptionType, SetType, Type, is_subtype
 from .typing_rules import most_elements
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Expr, Local, Op
 from ..ir.types import RecordType
 from . import aliases, expressions, inlining, lowering

@@ -13,12 +13,12 @@ from functools import lru_cache
 from types import CodeType
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from ..annotations import AnnotationError, evaluated
-from ..diagnostics import Code, Diagnostics
+from ..base.diagnostics import Code, Diagnostics
+from ..declare.records import has_identity, own_method
 from ..ir.nodes import Expr, Local, Span
 from ..ir.types import ANY_INT, RecordType, Type
-from ..records import has_identity, own_method
-from ..shape import Shape
+from ..schema.annotations import AnnotationError, evaluated
+from ..schema.shape import Shape
 from . import imports
 from .source import SourceError, SourceFile, Sources, WrapperError
 from .typing_rules import join

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from collections import Counter
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Expr, Op, Stmt
 from . import dict_reads, expressions, lowering, ordering, statements, streams
 from .context import Body, Constant, SpecObject

@@ -15,9 +15,9 @@ from collections.abc import Iterator
 from dataclasses import is_dataclass
 from typing import Any
 
-from ..declarations import choose
-from ..instrumented import text_of
-from ..rereading import reread
+from ..declare.declarations import choose
+from ..reference.instrumented import text_of
+from ..reference.rereading import reread
 from . import aliases, dict_reads, links, loops, references, targets
 from .context import Body
 from .effects import (

@@ -12,7 +12,7 @@ import re
 from collections import Counter
 from functools import lru_cache
 
-from ..instrumented import Origins, parsed, text_of
+from ..reference.instrumented import Origins, parsed, text_of
 from . import dispatch
 from .scopes import assigned_in, own_statements
 

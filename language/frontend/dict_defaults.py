@@ -11,9 +11,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir import dicts
-from ..ir.definedness import Known, reads
+from ..ir.analysis.definedness import Known, reads
+from ..ir.capacity import parts
 from ..ir.nodes import (
     Action,
     Apply,
@@ -38,7 +39,6 @@ from ..ir.nodes import (
     Stmt,
     Var,
 )
-from ..ir.room import parts
 from ..ir.types import BOOL, DictType, SeqType, Type, is_subtype
 from ..ir.walk import children, find, locals_bound, parts_of, rewritten, statements_of
 from . import construct

@@ -8,8 +8,9 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, TypeVar
 
+from ..evaluation.traps import NO_KEY, OTHER_TYPE
 from ..ir import dicts
-from ..ir.definedness import FITS
+from ..ir.analysis.definedness import FITS
 from ..ir.nodes import (
     UNTESTED,
     Action,
@@ -33,7 +34,6 @@ from ..ir.nodes import (
     Var,
 )
 from ..ir.signatures import coercible, element_type, natural_type
-from ..ir.traps import NO_KEY, OTHER_TYPE
 from ..ir.types import (
     BOOL,
     DictType,

@@ -12,9 +12,9 @@ import copy
 from dataclasses import replace
 from functools import lru_cache
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir import dicts
-from ..ir.definedness import reads
+from ..ir.analysis.definedness import reads
 from ..ir.nodes import Apply, Assign, Bind, Const, Expr, For, Key, Local, Mutate, Op, Stmt, Var
 from ..ir.types import DictType, RecordType, strings
 from ..ir.walk import find, locals_bound, statements_of

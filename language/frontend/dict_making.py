@@ -10,17 +10,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from .. import union_annotations
-from ..adopt import Each, Empty
-from ..annotations import AnnotationError
-from ..computed import are_alike
-from ..diagnostics import Code
-from ..dict_annotations import as_initial, family_of, growing
+from ..base.diagnostics import Code
+from ..declare.computed import are_alike
+from ..evaluation.traps import TIE
 from ..ir import dicts
+from ..ir.analysis.commutativity import is_key_of
+from ..ir.capacity import exceeds, has_built_strings, is_open, parts
 from ..ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
-from ..ir.room import exceeds, has_built_strings, is_open, parts
-from ..ir.rounds import is_key_of
-from ..ir.traps import TIE
 from ..ir.types import (
     INT,
     DictType,
@@ -34,6 +30,10 @@ from ..ir.types import (
 )
 from ..ir.unions import variant_for
 from ..ir.walk import locals_read
+from ..runtime.conversion import Each, Empty
+from ..schema import union_annotations
+from ..schema.annotations import AnnotationError
+from ..schema.dict_annotations import as_initial, family_of, growing
 from . import (
     aliases,
     comprehensions,

@@ -8,7 +8,7 @@ import copy
 from functools import lru_cache
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import (

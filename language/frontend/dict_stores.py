@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from ..evaluation.traps import NO_ELEMENT, place_name
 from ..ir.nodes import (
     Apply,
     Assign,
@@ -21,7 +22,6 @@ from ..ir.nodes import (
     Var,
 )
 from ..ir.signatures import element_type
-from ..ir.traps import NO_ELEMENT, place_name
 from ..ir.types import (
     BOOL,
     DictType,

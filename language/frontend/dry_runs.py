@@ -6,7 +6,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from ..ir.definedness import FITS
+from ..evaluation.traps import NO_ELEMENT, place_name
+from ..ir.analysis.definedness import FITS
 from ..ir.nodes import (
     Apply,
     Assign,
@@ -29,7 +30,6 @@ from ..ir.nodes import (
     Var,
 )
 from ..ir.signatures import element_type
-from ..ir.traps import NO_ELEMENT, place_name
 from ..ir.types import BOOL, BagType, IntType, OptionType, SeqType
 from ..ir.walk import (
     has_choice,

@@ -5,9 +5,9 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterable
 
+from ..evaluation.traps import INFINITE, OTHER_TYPE, may_be_unbound
 from ..ir.dicts import is_needed
 from ..ir.nodes import Apply, Bind, Do, Expr, Op, Stmt
-from ..ir.traps import INFINITE, OTHER_TYPE, may_be_unbound
 from ..ir.unions import variant_for
 from ..ir.walk import find, locals_bound, parts_of
 from .context import Body

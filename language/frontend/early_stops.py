@@ -9,7 +9,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any, TypeVar, cast
 
-from ..ir.definedness import FITS
+from ..evaluation.traps import AHEAD, CAUSED, HIDDEN, LIMITS, trap_at
+from ..ir.analysis.definedness import FITS
 from ..ir.nodes import (
     Action,
     Apply,
@@ -21,10 +22,9 @@ from ..ir.nodes import (
     Refinement,
     TrapKind,
 )
-from ..ir.orders import doubtful_stops
-from ..ir.traps import AHEAD, CAUSED, HIDDEN, LIMITS, trap_at
 from ..ir.types import BOOL, OptionType, is_subtype
 from ..ir.walk import mapped, rewritten
+from ..symmetry.order_dependence import doubtful_stops
 from . import construct
 from .context import Unit
 

@@ -11,7 +11,7 @@ import contextlib
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Apply, Assign, Expr, If, Local, Op, Stmt
 from ..ir.types import DictType, MapType, RecordType, SeqType, SetType, Type, is_mutable, is_tuple

@@ -16,8 +16,9 @@ from functools import lru_cache
 from types import FunctionType
 from typing import Any, NamedTuple
 
-from .. import declarations
-from ..adapters import HEAP_FUNCTIONS
+from ..base.origin import LANGUAGE_FOLDER
+from ..declare import declarations
+from ..reference.adapters import HEAP_FUNCTIONS
 from . import imports
 from .closures import Unassigned
 from .context import Body
@@ -192,7 +193,7 @@ def is_helper(value: object) -> bool:
 
 
 _LIBRARIES = (
-    declarations.__file__.removesuffix("declarations.py"),
+    LANGUAGE_FOLDER,
     ast.__file__.removesuffix("ast.py"),
     "<frozen",
 )

@@ -11,9 +11,9 @@ import itertools
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import ENDLESS
 from ..ir.nodes import Binder, Expr, Op
-from ..ir.traps import ENDLESS
 from . import (
     aliases,
     construct,

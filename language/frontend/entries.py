@@ -8,12 +8,12 @@ from __future__ import annotations
 import ast
 import dataclasses
 
+from ..declare.records import has_identity
+from ..declare.strings import named_strings
+from ..ir.capacity import BUILDS
 from ..ir.nodes import Expr
-from ..ir.room import BUILDS
 from ..ir.types import RecordType
 from ..ir.walk import inner_types
-from ..records import has_identity
-from ..vocabulary import named_strings
 from . import expressions, fields, lowering
 from .context import Body
 from .effects import effects_of

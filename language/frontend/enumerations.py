@@ -10,13 +10,13 @@ from functools import lru_cache
 from itertools import pairwise, product
 from typing import Any
 
-from ..annotations import AnnotationError
-from ..diagnostics import Code
-from ..enums import members_of, name_of
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Span
 from ..ir.types import BOOL, EnumType, IntType, SeqType, Type, UnionType, is_string
 from ..ir.unions import INFINITY, NUMBERS, is_mixed, is_tagged
-from ..union_annotations import ADVICE
+from ..schema.annotations import AnnotationError
+from ..schema.union_annotations import ADVICE
+from ..values.enums import members_of, name_of
 from . import construct, eager, texts
 from .context import Body
 from .effects import is_helper

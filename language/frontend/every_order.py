@@ -13,7 +13,8 @@ import itertools
 import math
 from collections.abc import Callable
 
-from ..ir.definedness import FITS
+from ..evaluation.traps import MOST_ORDERED, MOST_ORDERS, ORDER_MATTERS, TOO_MANY_ORDERS
+from ..ir.analysis.definedness import FITS
 from ..ir.nodes import (
     Apply,
     Bind,
@@ -28,7 +29,6 @@ from ..ir.nodes import (
     Span,
     Stmt,
 )
-from ..ir.traps import MOST_ORDERED, MOST_ORDERS, ORDER_MATTERS, TOO_MANY_ORDERS
 from ..ir.types import BOOL, IntType
 from ..ir.walk import conjuncts, locals_bound
 from . import construct, dry_runs, lowering

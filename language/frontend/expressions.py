@@ -11,9 +11,9 @@ from enum import Enum
 from functools import cache, lru_cache
 from typing import Any, NoReturn
 
-from ..collections import Nodes
-from ..computed import Computed
-from ..diagnostics import REDEFINE, Code
+from ..base.diagnostics import REDEFINE, Code
+from ..declare.computed import Computed
+from ..declare.plain_classes import admitted
 from ..ir.nodes import Apply, Comprehension, Const, Expr, Fold, Local, Op, Var
 from ..ir.types import (
     ANY_INT,
@@ -34,8 +34,8 @@ from ..ir.types import (
 )
 from ..ir.unions import INFINITY, NUMBERS, family, variant_for
 from ..ir.walk import parts_of
-from ..plain_classes import admitted
-from ..rows import is_record_class
+from ..runtime.collections import Nodes
+from ..values.tuples import is_record_class
 from . import (
     aliases,
     class_uses,

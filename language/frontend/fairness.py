@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..claims import MistakeError, Signature, covered_by, decorator_of, meant, separate_for
-from ..diagnostics import Code, Diagnostics
+from ..base.diagnostics import Code, Diagnostics
+from ..declare.claims import MistakeError, Signature, covered_by, decorator_of, meant, separate_for
+from ..declare.temporal import FairnessDeclaration, fairness_of
 from ..ir.nodes import Action, Fairness, Kind
-from ..temporal import FairnessDeclaration, fairness_of
 from .source import Sources
 
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import combinations
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Apply, Const, Expr, Key, Op, Path
 from ..ir.types import (
@@ -24,7 +24,7 @@ from ..ir.types import (
     is_mutable,
     is_string,
 )
-from ..mutable import FrozenEntries, unnamed_entries
+from ..runtime.mutable import FrozenEntries, unnamed_entries
 from . import eager, expressions, texts, tuples
 from .context import Body, SpecObject
 from .effects import CHANGING, own_effects, record_methods

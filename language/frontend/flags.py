@@ -8,10 +8,10 @@ from collections.abc import Callable
 from enum import Flag
 from typing import Any
 
-from ..diagnostics import Code
-from ..enums import members_of
+from ..base.diagnostics import Code
 from ..ir.nodes import Const, Expr
 from ..ir.types import EnumType
+from ..values.enums import members_of
 from . import arithmetic, lowering, tabulation
 from .context import Body
 from .typing_rules import describe

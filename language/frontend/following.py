@@ -11,7 +11,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterator, Mapping
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Local
 from ..ir.types import IntType, Type
 from .context import Body, Meaning, Unit

@@ -15,8 +15,8 @@ import statistics
 from collections.abc import Callable, Iterator
 from typing import Any, cast
 
+from ..evaluation.traps import NO_NUMBER
 from ..ir.nodes import Bind, Const, Expr, Local, Op, Stmt
-from ..ir.traps import NO_NUMBER
 from . import construct, dict_reads, expressions, functions, idioms, lowering, tabulation
 from .context import Body, Constant, SpecObject
 from .scopes import assigned_names, parents_in

@@ -11,11 +11,11 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-from ..adapters import SET_FUNCTIONS
-from ..diagnostics import Code
-from ..ir.definedness import Known, defined
+from ..base.diagnostics import Code
+from ..ir.analysis.definedness import Known, defined
 from ..ir.nodes import Apply, Comprehension, Do, Expr, Fold, Op
 from ..ir.types import BOOL, DictType, IntType, OptionType, SeqType, SetType, Type
+from ..reference.adapters import SET_FUNCTIONS
 from . import (
     aliases,
     class_uses,

@@ -14,11 +14,11 @@ import inspect
 from collections import Counter, deque
 from collections.abc import Callable
 
-from ..collections import Seq, Set
-from ..declarations import choose
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.declarations import choose
 from ..ir.nodes import Expr
 from ..ir.types import Type
+from ..runtime.collections import Seq, Set
 from . import (
     construct,
     dict_reads,

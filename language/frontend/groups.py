@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Binder, Comprehension, Expr, Fold, Op
 from ..ir.types import BOOL
 from . import (

@@ -6,7 +6,7 @@ import ast
 import heapq
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Expr, If, Local, Op
 from ..ir.signatures import element_type
 from ..ir.types import IntType, SeqType, is_mutable

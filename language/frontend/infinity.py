@@ -11,12 +11,12 @@ import ast
 import math
 from typing import NoReturn, cast
 
-from .. import union_annotations
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import INFINITE
 from ..ir.nodes import Apply, Const, Expr, Op
-from ..ir.traps import INFINITE
 from ..ir.types import INT, IntType, Type, is_subtype
 from ..ir.unions import INFINITY
+from ..schema import union_annotations
 from . import construct, dict_reads, expressions, lowering, revisions, statements
 from .context import Body, Restart
 from .scopes import parents_in

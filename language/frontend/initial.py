@@ -7,11 +7,11 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import Any
 
-from ..adopt import Each, Empty
-from ..chains import is_instance, require_room
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.records import has_identity
+from ..declare.strings import syntax_of
+from ..ir.capacity import exceeds
 from ..ir.nodes import Apply, Const, Expr, Op
-from ..ir.room import exceeds
 from ..ir.types import (
     BagType,
     DictType,
@@ -27,10 +27,10 @@ from ..ir.types import (
     is_tuple,
 )
 from ..ir.unions import INFINITY, is_mixed
-from ..records import has_identity
-from ..rows import is_record_class
-from ..values import Node
-from ..vocabulary import syntax_of
+from ..runtime.conversion import Each, Empty
+from ..schema.recursive_records import is_instance, require_room
+from ..values.core import Node
+from ..values.tuples import is_record_class
 from . import classes, construct
 from .context import Body
 from .expressions import coerce, constant

@@ -11,9 +11,9 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..ir.analysis.guarded_parameters import parameter_of
 from ..ir.dicts import is_needed
-from ..ir.drawing import parameter_of
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import ANY_INT, BOOL, OptionType, SeqType, Type
 from ..ir.walk import state_written

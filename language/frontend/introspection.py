@@ -8,14 +8,14 @@ from enum import Enum, EnumMeta
 from types import NoneType
 from typing import cast
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import NO_METHOD
+from ..ir.capacity import BUILDS
 from ..ir.nodes import Apply, Expr, Op
-from ..ir.room import BUILDS
-from ..ir.traps import NO_METHOD
 from ..ir.types import BOOL, EnumType, IntType, OptionType, Type, UnionType, is_string, is_tuple
 from ..ir.unions import INFINITY
-from ..mutable import original
-from ..rows import field_names, is_record_class
+from ..runtime.mutable import original
+from ..values.tuples import field_names, is_record_class
 from . import aliases, construct, expressions, lowering, members, tables
 from .context import Body, Constant
 from .dispatch import KnownName

@@ -11,9 +11,9 @@ import ast
 from collections.abc import Iterator, Sequence
 from types import UnionType
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..ir.capacity import parts
 from ..ir.nodes import Apply, Bind, Do, Expr, For, Local, Op
-from ..ir.room import parts
 from ..ir.types import DictType, SeqType, SetType
 from ..ir.walk import locals_read, state_read, statements_of
 from . import (

@@ -10,9 +10,10 @@ from __future__ import annotations
 import ast
 import sys
 
-from ..diagnostics import Code, Diagnostics
-from ..domains import values_of
+from ..base.diagnostics import Code, Diagnostics
+from ..evaluation.traps import TIE
 from ..ir import dicts
+from ..ir.capacity import has_built_strings, parts
 from ..ir.nodes import (
     Apply,
     Assign,
@@ -27,12 +28,11 @@ from ..ir.nodes import (
     Refinement,
     Var,
 )
-from ..ir.orders import permuted
-from ..ir.room import has_built_strings, parts
-from ..ir.traps import TIE
 from ..ir.types import DictType, EnumType, NodeType, SeqType
 from ..ir.walk import find
-from ..shape import Shape
+from ..schema.shape import Shape
+from ..symmetry.order_dependence import permuted
+from ..values.domains import values_of
 from . import construct, dict_loops, dict_reads, initial, insertions
 from .context import Body
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from dataclasses import dataclass
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Expr
 from . import expressions, functions, lowering
 from .context import Body

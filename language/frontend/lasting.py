@@ -15,14 +15,14 @@ from collections.abc import Iterator
 from functools import cached_property
 from itertools import islice, product
 
-from ..computed import parts_of
-from ..diagnostics import Code, Diagnostics
-from ..hashing import ADVICE
+from ..base.diagnostics import Code, Diagnostics
+from ..declare.computed import parts_of
+from ..declare.members import spec_classes
+from ..declare.records import has_identity
 from ..ir.nodes import Span
 from ..ir.types import Type
-from ..members import spec_classes
-from ..records import has_identity
-from ..shape import Shape
+from ..schema.hashability import ADVICE
+from ..schema.shape import Shape
 from . import sharing
 from .context import Body, Unit
 from .tables import is_table

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import ast
 
-from ..chains import class_name, is_end
 from ..ir.nodes import Apply, Const, Expr, Op
 from ..ir.types import BOOL, OptionType, RecordType, SeqType, Type
+from ..schema.recursive_records import class_name, is_end
 from . import construct, lowering
 from .context import Body
 

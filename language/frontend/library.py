@@ -11,13 +11,13 @@ import operator
 from collections.abc import Callable
 from typing import Any
 
-from ..adapters import SET_FUNCTIONS
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.records import SPECIAL
+from ..evaluation.traps import NO_NUMBER
 from ..ir.nodes import Expr, Op
 from ..ir.signatures import element_type
-from ..ir.traps import NO_NUMBER
 from ..ir.types import BoolType, IntType, SetType, is_subtype
-from ..records import SPECIAL
+from ..reference.adapters import SET_FUNCTIONS
 from . import (
     aliases,
     class_uses,

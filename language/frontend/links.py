@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.dicts import KNOWN
 from ..ir.nodes import Apply, Expr, Local, Op, Var
 from ..ir.types import is_tuple

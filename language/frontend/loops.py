@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Bind, Expr, For, If, Local, Op, Stmt
 from ..ir.types import BOOL, OptionType, Type
 from ..ir.walk import find, has_choice, locals_bound, rewritten
@@ -235,7 +235,7 @@ def _flagged(
     elif going:
         inner = made.body
         match inner:
-            case (If(test, then, ()),):  # the form that `ir/claims.py` knows
+            case (If(test, then, ()),):  # the form that `ir/analysis/order_conditions.py` knows
                 going, inner = [*going, test], then
         turn = If(construct.junction(Op.AND, going), inner, (), made.span)
         out.append(replace(made, body=(turn,)))

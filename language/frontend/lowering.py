@@ -7,7 +7,8 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..ir.definedness import FITS
+from ..ir.analysis.definedness import FITS
+from ..ir.capacity import Room
 from ..ir.nodes import (
     Apply,
     Bind,
@@ -24,7 +25,6 @@ from ..ir.nodes import (
     Stmt,
     Var,
 )
-from ..ir.room import Room
 from ..ir.signatures import element_type
 from ..ir.types import IntType, SeqType, SetType, Type
 from . import aliases, construct, expressions, ordering

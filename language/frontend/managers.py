@@ -14,7 +14,7 @@ from functools import lru_cache
 from itertools import takewhile
 from typing import Any
 
-from ..instrumented import text_of
+from ..reference.instrumented import text_of
 from . import imports
 from .scopes import assigned_in, own_statements
 

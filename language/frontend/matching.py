@@ -6,7 +6,7 @@ import ast
 import dataclasses
 from collections.abc import Sequence
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, If, Local, Op, Stmt
 from ..ir.types import BOOL, EnumType, OptionType, RecordType, SeqType, Type, UnionType, is_tuple
 from ..ir.unions import is_variant, variant_for

@@ -8,11 +8,11 @@ from enum import Enum
 from types import FunctionType
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.records import own_method
 from ..ir.nodes import Apply, Expr, Op
 from ..ir.types import BOOL, EnumType, OptionType, RecordType, Type, UnionType
-from ..mutable import original
-from ..records import own_method
+from ..runtime.mutable import original
 from . import construct, eager, untested
 from .context import Body, Constant
 from .expressions import constant, unify

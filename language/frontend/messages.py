@@ -6,7 +6,7 @@ import ast
 import contextlib
 from collections.abc import Iterator
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Bind, Const, Expr, Local, Stmt, Var
 from ..ir.types import BoolType, IntType, is_string
 from . import expressions, iteration, statements, streams

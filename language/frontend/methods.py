@@ -11,8 +11,8 @@ import sys
 import typing
 from typing import Any
 
-from .. import declarations, temporal
-from ..diagnostics import REDEFINE, Code, Diagnostics
+from ..base.diagnostics import REDEFINE, Code, Diagnostics
+from ..declare import declarations, temporal
 from .effects import is_helper
 from .source import SourceFile, Sources
 from .wrappers import is_wrapper

@@ -8,11 +8,9 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 
-from .. import union_annotations
-from ..annotations import AnnotationError
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import OTHER_TYPE
 from ..ir.nodes import Apply, Expr, Op
-from ..ir.traps import OTHER_TYPE
 from ..ir.types import (
     BOOL,
     INT,
@@ -40,6 +38,8 @@ from ..ir.unions import (
     is_variant,
     variant_for,
 )
+from ..schema import union_annotations
+from ..schema.annotations import AnnotationError
 from . import construct, expressions
 from .context import Body
 

@@ -11,10 +11,10 @@ import ast
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from .. import instrumented
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Expr, Local, Op, Stmt
 from ..ir.types import DictType, SeqType, is_mutable
+from ..reference import instrumented
 from . import (
     addresses,
     aliases,

@@ -8,7 +8,7 @@ import re
 from functools import lru_cache
 from types import CodeType
 
-from ..instrumented import text_of
+from ..reference.instrumented import text_of
 from .dispatch import KnownName, is_pure
 
 

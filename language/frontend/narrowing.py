@@ -5,12 +5,12 @@ from __future__ import annotations
 import ast
 from enum import EnumMeta
 
-from .. import union_annotations
-from ..annotations import AnnotationError
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.types import BOOL, INT, NodeType, OptionType, RecordType, Type, UnionType
 from ..ir.unions import INFINITY, is_mixed
-from ..rows import is_record_class
+from ..schema import union_annotations
+from ..schema.annotations import AnnotationError
+from ..values.tuples import is_record_class
 from . import introspection, mixed
 from .context import Body, Constant
 from .expressions import expression, is_none, key_of, meaning

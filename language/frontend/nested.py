@@ -7,11 +7,9 @@ import re
 from collections.abc import Callable
 from dataclasses import replace
 
-from .. import payloads, union_annotations
-from ..annotations import AnnotationError
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import OTHER_TYPE
 from ..ir.nodes import Expr, Op
-from ..ir.traps import OTHER_TYPE
 from ..ir.types import (
     BOOL,
     INT,
@@ -24,6 +22,8 @@ from ..ir.types import (
     is_tuple,
 )
 from ..ir.unions import DICTS, INTS, SEQUENCES, SETS, content, family, is_mixed, variant_for
+from ..schema import payloads, union_annotations
+from ..schema.annotations import AnnotationError
 from . import class_uses, construct, enumerations, expressions, lowering, mixed, ordering, tuples
 from .context import Body
 from .syntax import edited, located

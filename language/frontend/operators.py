@@ -6,7 +6,7 @@ import ast
 from dataclasses import replace
 from enum import Flag
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import (
     Apply,
     Binder,

@@ -5,7 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar, cast
 
+from ..evaluation.traps import MOST_ORDERS
 from ..ir import dicts
+from ..ir.capacity import parts
 from ..ir.nodes import (
     Action,
     Bind,
@@ -23,8 +25,6 @@ from ..ir.nodes import (
     Require,
     Stmt,
 )
-from ..ir.room import parts
-from ..ir.traps import MOST_ORDERS
 from ..ir.types import BOOL, SeqType
 from ..ir.walk import has_choice, locals_bound, locals_read, mapped, statements_of
 from . import construct, dry_runs, every_order, ties

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import ast
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir import dicts
+from ..ir.capacity import parts
 from ..ir.nodes import Apply, Assign, Expr, Op, Refinement
-from ..ir.room import parts
 from ..ir.types import DictType, MapType, OptionType
 from ..ir.walk import parts_of
 from . import (

@@ -10,9 +10,9 @@ import ast
 import re
 from collections.abc import Iterable
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..ir.capacity import parts
 from ..ir.nodes import Apply, Bind, Binder, Comprehension, Do, Expr, Local, Op
-from ..ir.room import parts
 from ..ir.types import OptionType, SeqType, SetType, Type, is_tuple, per_object
 from ..ir.walk import find
 from . import idioms

@@ -8,14 +8,13 @@ import inspect
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from ..annotations import scattered
-from ..declarations import require
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.declarations import require
 from ..ir import dicts
-from ..ir.definedness import Known, defined
-from ..ir.drawing import drawn_from, to_try
+from ..ir.analysis.definedness import Known, defined
+from ..ir.analysis.guarded_parameters import drawn_from, to_try
+from ..ir.capacity import is_open, parts
 from ..ir.nodes import Action, Apply, Const, Expr, Op, Parameter, Require, Stmt
-from ..ir.room import is_open, parts
 from ..ir.signatures import comparable, element_type
 from ..ir.types import (
     BOOL,
@@ -32,6 +31,7 @@ from ..ir.types import (
     is_tuple,
 )
 from ..ir.walk import locals_read
+from ..schema.annotations import scattered
 from . import special
 from .arithmetic import ends
 from .context import Body

@@ -6,7 +6,7 @@ import ast
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Expr, Local, Stmt
 from ..ir.walk import find, state_read
 from . import (

@@ -8,8 +8,9 @@ import inspect
 from dataclasses import replace
 from enum import Enum
 
-from .. import declarations
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare import declarations
+from ..evaluation.traps import place_name
 from ..ir.nodes import (
     Assign,
     Change,
@@ -21,7 +22,6 @@ from ..ir.nodes import (
     Require,
     Stmt,
 )
-from ..ir.traps import place_name
 from ..ir.types import (
     BagType,
     DictType,

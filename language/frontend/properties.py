@@ -7,11 +7,11 @@ import math
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from ..claims import MistakeError, allowed_by, assumed_by, condition_for
-from ..declarations import Condition, Mark
-from ..diagnostics import Code, Diagnostics
+from ..base.diagnostics import Code, Diagnostics
+from ..declare.claims import MistakeError, allowed_by, assumed_by, condition_for
+from ..declare.declarations import Condition, Mark
+from ..ir.capacity import has_built_strings
 from ..ir.nodes import Expr, Parameter, Property, PropertyKind
-from ..ir.room import has_built_strings
 from ..ir.types import BoolType, EnumType, IntType, NodeType, cardinality
 from .context import Unit
 

@@ -10,7 +10,8 @@ from collections.abc import Iterator
 from enum import EnumMeta
 from typing import Any, NoReturn
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.records import ORDERS, SPECIAL, own_method
 from ..ir.nodes import Expr
 from ..ir.types import (
     DictType,
@@ -24,9 +25,8 @@ from ..ir.types import (
     is_tuple,
 )
 from ..ir.unions import is_mixed
-from ..mutable import original
-from ..records import ORDERS, SPECIAL, own_method
-from ..rows import is_record_class
+from ..runtime.mutable import original
+from ..values.tuples import is_record_class
 from . import dict_reads, formulas, iteration, streams
 from .context import Body, SpecObject
 from .effects import effects_of, global_named, is_helper, uncached

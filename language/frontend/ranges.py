@@ -6,9 +6,9 @@ import ast
 import math
 from dataclasses import replace
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..ir.capacity import RANGE, is_wide, parts, room_of
 from ..ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op
-from ..ir.room import RANGE, is_wide, parts, room_of
 from ..ir.signatures import natural_type
 from ..ir.types import INT_MAX, IntType, SetType, Type, per_object
 from . import construct

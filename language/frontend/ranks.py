@@ -5,10 +5,10 @@ from __future__ import annotations
 import ast
 from typing import Any
 
-from ..collections import Nodes
+from ..ir.capacity import ORDERED
 from ..ir.nodes import Apply, Expr, Op
-from ..ir.room import ORDERED
 from ..ir.types import BOOL, NodeType, Sort
+from ..runtime.collections import Nodes
 from . import construct, lowering, ordering
 from .context import Body
 

@@ -6,12 +6,12 @@ import ast
 import contextlib
 import inspect
 
-from ..annotations import AnnotationError
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import CALLS
 from ..inference.variables import result_hint
 from ..ir.nodes import Stmt, TrapKind
-from ..ir.traps import CALLS
 from ..ir.types import BOOL, IntType, OptionType, RecordType, Type, tuple_of
+from ..schema.annotations import AnnotationError
 from . import assertions, construct, sequencing
 from .context import Body, Skip
 from .typing_rules import BLANK_LIST

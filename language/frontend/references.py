@@ -10,7 +10,7 @@ import ast
 from collections.abc import Callable
 from typing import NamedTuple
 
-from .. import declarations
+from ..declare import declarations
 from ..ir.types import DictType, MapType, SeqType
 from . import (
     aliases,

@@ -7,10 +7,10 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Bind, Binder, Do, Expr, Local, Property, Refinement, SpecIR, Stmt, Var
 from ..ir.walk import locals_bound, rewritten, state_read
-from ..shape import Shape
+from ..schema.shape import Shape
 from .context import Body, Constant, SpecObject
 from .expressions import coerce, expression_stored, meaning
 from .initial import plain_value
@@ -45,7 +45,7 @@ def _require_one_return(body: Body, statements: list[ast.stmt], name: str) -> No
 
 
 def _parameters(body: Body, abstract: Any, given: dict[str, ast.expr]) -> dict[str, Any]:
-    from ..shape import parameter_attributes
+    from ..schema.shape import parameter_attributes
 
     found: dict[str, Any] = {}
     for attribute in parameter_attributes(abstract):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from typing import Any, NoReturn
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from .context import Body
 
 _CHANCE = "a check tries every outcome, and leaves none to chance"

@@ -6,7 +6,7 @@ import ast
 from collections.abc import Sequence
 from functools import lru_cache
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt
 from ..ir.types import (
     BOOL,

@@ -12,11 +12,11 @@ import ast
 import copy
 from typing import NoReturn
 
-from ..diagnostics import Code
-from ..instrumented import text_of
+from ..base.diagnostics import Code
+from ..evaluation.traps import UNBOUND
 from ..ir.nodes import Apply, Expr, Op
-from ..ir.traps import UNBOUND
 from ..ir.types import OptionType
+from ..reference.instrumented import text_of
 from .context import Body, Restart
 from .dispatch import is_pure
 from .scopes import assigned_in, own_statements, parents_in

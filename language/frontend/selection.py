@@ -9,11 +9,11 @@ from __future__ import annotations
 import ast
 from collections.abc import Callable
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.records import SPECIAL
+from ..evaluation.traps import TIE
 from ..ir import dicts
 from ..ir.nodes import Apply, Bind, Binder, Comprehension, Expr, Fold, If, Local, Op
-from ..ir.orders import permuted
-from ..ir.traps import TIE
 from ..ir.types import (
     BOOL,
     BoolType,
@@ -26,7 +26,7 @@ from ..ir.types import (
     is_tuple,
 )
 from ..ir.walk import find
-from ..records import SPECIAL
+from ..symmetry.order_dependence import permuted
 from . import (
     aliases,
     collection_methods,

@@ -11,10 +11,10 @@ import ast
 from collections.abc import Iterator, Sequence
 from typing import Any, cast
 
-from .. import declarations
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare import declarations
+from ..declare.records import SPECIAL
 from ..ir.nodes import Bind, Expr, Local, Stmt
-from ..records import SPECIAL
 from . import (
     addresses,
     assertions,

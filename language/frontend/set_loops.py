@@ -14,9 +14,12 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any, TypeVar, cast
 
-from ..diagnostics import Code
-from ..ir.claims import Claim, claim_of
-from ..ir.definedness import FITS, Known
+from ..base.diagnostics import Code
+from ..evaluation.traps import TIE, may_overflow
+from ..ir.analysis.commutativity import Rounds, Touched, is_key_of
+from ..ir.analysis.definedness import FITS, Known
+from ..ir.analysis.order_conditions import Claim, claim_of
+from ..ir.capacity import is_open
 from ..ir.nodes import (
     Action,
     Apply,
@@ -36,12 +39,9 @@ from ..ir.nodes import (
     Refinement,
     Stmt,
 )
-from ..ir.orders import loops_in
-from ..ir.room import is_open
-from ..ir.rounds import Rounds, Touched, is_key_of
-from ..ir.traps import TIE, may_overflow
 from ..ir.types import INT, DictType, SeqType, SetType, strings
 from ..ir.walk import conjuncts, find, locals_read, mapped, rewritten, statements_of
+from ..symmetry.order_dependence import loops_in
 from . import aliases, construct, every_order, lowering, tuples
 from .context import Body
 from .dict_loops import bare, store_of

@@ -14,7 +14,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterable, Iterator
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Expr, Key, Op, Path, Span, Var
 from ..ir.types import (
     DictType,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from dataclasses import replace
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Comprehension, Const, Expr, Fold, Op
 from ..ir.signatures import element_type
 from ..ir.types import IntType, SeqType

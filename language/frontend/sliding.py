@@ -6,7 +6,7 @@ import ast
 from collections.abc import Iterable
 from typing import NoReturn
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.types import RecordType, SeqType
 from . import dict_reads, iteration
 from .context import Body, Restart, SpecObject

@@ -11,11 +11,11 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any
 
-from ..diagnostics import read_source
-from ..files import lines_of
+from ..base.diagnostics import read_source
+from ..base.files import lines_of
+from ..declare.records import own_code
+from ..declare.strings import named_strings
 from ..ir.nodes import Span
-from ..records import own_code
-from ..vocabulary import named_strings
 from . import dispatch, imports, managers, named_variables, wrappers
 from .desugaring import desugared, flattened
 

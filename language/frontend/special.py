@@ -8,12 +8,12 @@ import dataclasses
 import inspect
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.records import ORDERS, SPECIAL, compares_fields, own_method
+from ..ir.capacity import parts
 from ..ir.nodes import Expr, Op
-from ..ir.room import parts
 from ..ir.types import BOOL, IntType, RecordType, Type, is_tuple
-from ..records import ORDERS, SPECIAL, compares_fields, own_method
-from ..rows import field_names
+from ..values.tuples import field_names
 from . import aliases, construct, expressions, inlining, lowering, members, tuples
 from .context import Body, SpecObject
 from .effects import effects_of, global_named, record_methods

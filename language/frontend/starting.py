@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..ir.capacity import is_open
 from ..ir.nodes import Assign, Binder, Choose, For, If, Parameter, Path, Stmt, Var
-from ..ir.room import is_open
 from ..ir.types import cardinality
 from ..ir.walk import parts_of
 from . import construct

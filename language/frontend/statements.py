@@ -6,8 +6,9 @@ import ast
 from collections.abc import Sequence
 from functools import lru_cache
 
-from .. import declarations
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare import declarations
+from ..evaluation.traps import place_name
 from ..ir.nodes import (
     Apply,
     Bind,
@@ -24,7 +25,6 @@ from ..ir.nodes import (
     Require,
     Stmt,
 )
-from ..ir.traps import place_name
 from ..ir.types import OptionType, RecordType, SetType, Type, UnionType, is_tuple
 from . import (
     addresses,

@@ -14,15 +14,15 @@ from dataclasses import replace
 from functools import partial, reduce
 from typing import Any, NamedTuple
 
-from ..collections import Set
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..declare.records import ORDERS, own_method
+from ..declare.strings import syntax_of
+from ..ir.capacity import parts
 from ..ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op, Var
-from ..ir.room import parts
 from ..ir.signatures import element_type
 from ..ir.types import BOOL, BagType, IntType, RecordType, SeqType, SetType, Type
 from ..ir.walk import parts_of
-from ..records import ORDERS, own_method
-from ..vocabulary import syntax_of
+from ..runtime.collections import Set
 from . import (
     aliases,
     class_uses,

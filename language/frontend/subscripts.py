@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Const, Expr, Op
 from ..ir.types import (
     DictType,

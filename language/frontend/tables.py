@@ -10,10 +10,10 @@ from collections.abc import Set as AbstractSet
 from functools import reduce
 from typing import Any
 
-from ..annotations import AnnotationError
-from ..computed import parts_of
-from ..diagnostics import Code
-from ..dict_annotations import family_of
+from ..base.diagnostics import Code
+from ..declare.computed import parts_of
+from ..declare.plain_classes import admitted
+from ..declare.records import has_identity, own_method, spelling
 from ..ir import dicts
 from ..ir.nodes import Apply, Expr, Op
 from ..ir.types import (
@@ -31,8 +31,8 @@ from ..ir.types import (
     strings,
     tuple_of,
 )
-from ..plain_classes import admitted
-from ..records import has_identity, own_method, spelling
+from ..schema.annotations import AnnotationError
+from ..schema.dict_annotations import family_of
 from . import construct, expressions, fields, mixed
 from .context import Body, Constant, SpecObject
 from .typing_rules import BLANK_SET, describe, join

@@ -1,7 +1,7 @@
 """Operations on strings. CPython computes each for all values of its operands, in advance.
 
 The result is a decision tree. An int without bounds gets provisional room, and a new string joins
-`str` when it is first stored (see `ir/room.py`).
+`str` when it is first stored (see `ir/capacity.py`).
 """
 
 from __future__ import annotations
@@ -13,10 +13,10 @@ import operator
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import OTHER_TYPE
+from ..ir.capacity import BUILDS, JOINS, Room, parts
 from ..ir.nodes import Apply, Const, Expr, If, Op
-from ..ir.room import BUILDS, JOINS, Room, parts
-from ..ir.traps import OTHER_TYPE
 from ..ir.types import (
     BOOL,
     BoolType,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Callable, Iterator
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Apply, Bind, Const, Expr, If, Local, Op, Stmt
 from ..ir.types import OptionType, RecordType, SeqType
 from ..ir.unions import is_mixed, is_tagged

@@ -8,7 +8,7 @@ import operator
 from collections.abc import Callable
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Expr, Op
 from ..ir.signatures import element_type
 from ..ir.types import Type, is_string, is_tuple

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Const, Expr, Op, Span
 from ..ir.types import EnumType, OptionType, Type, is_string, strings
 from . import construct, eager

@@ -9,8 +9,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TypeVar, cast
 
+from ..ir.capacity import is_open
 from ..ir.nodes import Action, Apply, Bind, Do, Expr, For, If, Local, Op, Refinement, Stmt
-from ..ir.room import is_open
 from ..ir.walk import locals_read, rewritten, statements_of
 from .context import LoopKey, Unit
 

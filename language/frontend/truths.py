@@ -6,7 +6,7 @@ import ast
 from collections.abc import Callable
 from functools import lru_cache
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
 from ..ir.types import (

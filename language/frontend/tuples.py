@@ -6,9 +6,9 @@ import ast
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import ARGUMENTS
 from ..ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Span
-from ..ir.traps import ARGUMENTS
 from ..ir.types import (
     BOOL,
     IntType,

@@ -5,8 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import combinations
 
+from ..declare.records import confusable
+from ..ir.capacity import MOST, Room, is_wide, parts, room_of
 from ..ir.dicts import dict_of, has_slots, most_keys
-from ..ir.room import MOST, Room, is_wide, parts, room_of
 from ..ir.types import (
     BOOL,
     INT_MAX,
@@ -31,7 +32,6 @@ from ..ir.types import (
 )
 from ..ir.unions import INFINITY, NUMBERS, content, family, is_mixed, is_tagged, variant_for
 from ..ir.walk import inner_types
-from ..records import confusable
 
 _ZERO = IntType(0, 0)
 BLANK_LIST, BLANK_SET = SeqType(_ZERO, 0, "list"), SetType(_ZERO, 0, "set")

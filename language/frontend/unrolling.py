@@ -9,7 +9,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Collection
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir.nodes import Bind, Const, For, If, Stmt
 from ..ir.walk import has_choice, locals_bound
 from .context import Body

@@ -7,9 +7,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import NoReturn
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..ir.capacity import parts
 from ..ir.nodes import UNTESTED, Apply, Const, Expr, Local, Op, Stmt
-from ..ir.room import parts
 from ..ir.types import (
     BOOL,
     DictType,

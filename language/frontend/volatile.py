@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import ast
 
-from ..adopt import Each
-from ..diagnostics import Code
+from ..base.diagnostics import Code
 from ..ir import dicts
 from ..ir.nodes import Apply, Assign, Durability, Expr, Key, Local, Op, Path, Stmt
 from ..ir.types import DictType, MapType, NodeType
-from ..shape import VariableShape
+from ..runtime.conversion import Each
+from ..schema.shape import VariableShape
 from .context import Body
 from .expressions import expression
 from .initial import plain_value

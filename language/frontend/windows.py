@@ -9,10 +9,10 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from ..diagnostics import Code
+from ..base.diagnostics import Code
+from ..evaluation.traps import NO_NUMBER
 from ..ir.nodes import Binder, Comprehension, Const, Expr, Fold, Op
 from ..ir.signatures import element_type
-from ..ir.traps import NO_NUMBER
 from ..ir.types import BOOL, IntType, NodeType, OptionType, RecordType, Type, is_string
 from . import (
     aliases,

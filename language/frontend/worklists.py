@@ -13,8 +13,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, cast
 
-from ..diagnostics import Code
-from ..ir.definedness import Known, defined
+from ..base.diagnostics import Code
+from ..ir.analysis.definedness import Known, defined
 from ..ir.nodes import Apply, Bind, Binder, Comprehension, Expr, Local, Op, Span, Stmt, TrapKind
 from ..ir.types import SeqType, SetType
 from ..ir.walk import locals_bound, rewritten

@@ -10,7 +10,7 @@ import dis
 import inspect
 from typing import Any
 
-from ..diagnostics import REDEFINE
+from ..base.diagnostics import REDEFINE
 
 
 def is_wrapper(function: Any) -> bool:

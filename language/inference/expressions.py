@@ -10,8 +10,8 @@ from itertools import combinations, combinations_with_replacement, permutations,
 from types import FunctionType
 from typing import TYPE_CHECKING, Any
 
-from ..rows import field_names, is_record_class
-from ..values import Node
+from ..values.core import Node
+from ..values.tuples import field_names, is_record_class
 from . import library
 from .hints import has_gap, hint_of
 from .values import (

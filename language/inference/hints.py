@@ -9,8 +9,8 @@ from functools import lru_cache
 from types import GenericAlias
 from typing import Annotated, Any
 
-from ..adopt import Each
-from ..values import Node
+from ..runtime.conversion import Each
+from ..values.core import Node
 from .values import (
     DEEPEST,
     NONE,

@@ -9,7 +9,7 @@ from dataclasses import replace
 from enum import Flag
 from typing import Any
 
-from ..rows import field_names, is_record_class
+from ..values.tuples import field_names, is_record_class
 from .values import (
     NONE,
     Box,

@@ -9,13 +9,13 @@ import inspect
 from collections.abc import Iterable
 from typing import Any
 
-from ..annotations import evaluated
-from ..computed import Computed
-from ..declarations import mark_of
+from ..declare.computed import Computed
+from ..declare.declarations import mark_of
+from ..declare.members import MISSING, Attribute, type_variables, unmarked_start
+from ..declare.parts import members_of
 from ..frontend.effects import is_helper
 from ..frontend.source import SourceError, Sources
-from ..members import MISSING, Attribute, type_variables, unmarked_start
-from ..parts import members_of
+from ..schema.annotations import evaluated
 from . import library
 from .expressions import Bound, Closure, Scope, Self
 from .hints import has_gap, hint_of

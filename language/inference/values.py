@@ -17,15 +17,15 @@ from functools import lru_cache
 from itertools import chain, islice
 from typing import Any
 
-from .. import records
-from ..adopt import Each, Empty
-from ..annotations import AnnotationError, node_class_of
-from ..collections import Bag, Map, Seq, Set
-from ..declarations import InitialValue
-from ..dict_annotations import family_of
-from ..plain_classes import admitted
-from ..rows import field_names, is_record_class
-from ..values import Node
+from ..declare import records
+from ..declare.declarations import InitialValue
+from ..declare.plain_classes import admitted
+from ..runtime.collections import Bag, Map, Seq, Set
+from ..runtime.conversion import Each, Empty
+from ..schema.annotations import AnnotationError, node_class_of
+from ..schema.dict_annotations import family_of
+from ..values.core import Node
+from ..values.tuples import field_names, is_record_class
 
 Values = list[Any]
 NONE = type(None)

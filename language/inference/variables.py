@@ -11,10 +11,8 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
-from ..adopt import Each
-from ..annotations import AnnotationError, node_class_of
-from ..computed import Computed, parts_of
-from ..declarations import (
+from ..declare.computed import Computed, parts_of
+from ..declare.declarations import (
     FlawDeclaration,
     InitialValue,
     ParameterDeclaration,
@@ -23,7 +21,7 @@ from ..declarations import (
     mark_of,
     volatile,
 )
-from ..members import (
+from ..declare.members import (
     MISSING,
     Attribute,
     DeclarationError,
@@ -33,7 +31,9 @@ from ..members import (
     spec_classes,
     value_of,
 )
-from ..records import has_identity
+from ..declare.records import has_identity
+from ..runtime.conversion import Each
+from ..schema.annotations import AnnotationError, node_class_of
 from .hints import admitting, completed, has_gap, hint_of, written
 from .values import Known, Values, boxes, defaults_to_none, elements, is_bare, of_value, union
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import Any, TypeVar
 
+from .capacity import is_open
 from .nodes import UNTESTED, Apply, Expr, Op, Span
-from .room import is_open
 from .types import (
     BOOL,
     DictType,

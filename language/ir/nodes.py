@@ -13,11 +13,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum
 
-from ..kinds import Durability as Durability
-from ..kinds import Kind as Kind
-from ..kinds import PropertyKind as PropertyKind
-from ..kinds import Span as Span
-from ..kinds import TrapKind as TrapKind
+from ..base.kinds import Durability as Durability
+from ..base.kinds import Kind as Kind
+from ..base.kinds import PropertyKind as PropertyKind
+from ..base.kinds import Span as Span
+from ..base.kinds import TrapKind as TrapKind
 from .types import Sort, Type
 
 UNTESTED = "untested: "

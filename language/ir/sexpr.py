@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ..failures import abridged
+from ..base.failures import abridged
 
 WIDTH = 100
 

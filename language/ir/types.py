@@ -16,7 +16,7 @@ from functools import lru_cache, wraps
 from math import comb
 from typing import TypeVar
 
-from ..kinds import Sort as Sort
+from ..base.kinds import Sort as Sort
 
 INT_MIN = -(2**31)
 INT_MAX = 2**31 - 1

@@ -5,8 +5,8 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from typing import assert_never
 
+from ..evaluation.traps import trap_at
 from ..ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, TrapKind, Var
-from ..ir.traps import trap_at
 from ..ir.types import (
     BagType,
     BoolType,
@@ -19,7 +19,7 @@ from ..ir.types import (
     SetType,
     Type,
 )
-from ..values import singular
+from ..values.core import singular
 from .domains import LARGEST, before, values
 from .scope import Scope
 from .terms import (

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from ..domains import values_of
-from ..enums import name_of
 from ..ir.types import (
     BagType,
     EnumType,
@@ -20,7 +18,9 @@ from ..ir.types import (
     Type,
     UnionType,
 )
-from ..values import Node, Universe, Value, order_key, variant_name
+from ..values.core import Node, Universe, Value, order_key, variant_name
+from ..values.domains import values_of
+from ..values.enums import name_of
 from .layout import text
 from .terms import Listed, Name, Term
 from .vocabulary import NONE, Vocabulary

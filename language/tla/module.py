@@ -6,13 +6,13 @@ import textwrap
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
-from ..ir.drawing import drawn_from, required_source
+from ..ir.analysis.guarded_parameters import drawn_from, required_source
+from ..ir.capacity import is_open
 from ..ir.nodes import Action, Binder, Property, PropertyKind, Refinement, Require, SpecIR
-from ..ir.room import is_open
 from ..ir.signatures import element_type
 from ..ir.types import RecordType, Sort, UnionType
 from ..ir.walk import find
-from ..values import singular
+from ..values.core import singular
 from .bodies import Bodies
 from .domains import is_value, values
 from .layout import WIDTH, behind, lines

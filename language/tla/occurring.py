@@ -10,11 +10,11 @@ from __future__ import annotations
 import contextlib
 from collections import defaultdict
 
-from ..ir.evaluator import Evaluator
+from ..evaluation.evaluator import Evaluator
+from ..ir.capacity import OutOfRoom
 from ..ir.nodes import SpecIR
-from ..ir.room import OutOfRoom
-from ..labels import Trap, Trapped
-from ..values import State, Value
+from ..values.core import State, Value
+from ..values.labels import Trap, Trapped
 
 MOST_STATES = 50_000
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Protocol
 
+from ..ir.capacity import is_open
 from ..ir.nodes import Action, Expr, Fairness, Property, PropertyKind, Require, SpecIR
-from ..ir.room import is_open
 from ..ir.types import SetType, cardinality
 from ..ir.walk import find
-from ..values import Node
+from ..values.core import Node
 from .bodies import Bodies
 from .domains import values
 from .literals import Literals

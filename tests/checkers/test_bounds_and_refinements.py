@@ -33,10 +33,10 @@ from quorate.language import (
     weak_fairness,
     within,
 )
+from quorate.language.declare.temporal import left_out_of
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.bounds import lifted
-from quorate.language.ir.evaluator import Evaluator
 from quorate.language.ir.verifier import verify
-from quorate.language.temporal import left_out_of
 from quorate.tests.reference_progress import Answer, Runs
 from quorate.tests.reference_search import reference_search
 

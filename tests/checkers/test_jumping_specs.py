@@ -10,11 +10,11 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.language import SpecErrors
-from quorate.language.ir.orders import dependences
-from quorate.language.ir.parser import parse_ir
-from quorate.language.ir.printer import print_ir
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
-from quorate.language.labels import Trap
+from quorate.language.symmetry.order_dependence import dependences
+from quorate.language.values.labels import Trap
 from quorate.tests.generated.jumps import SPEC, jumping_source
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_search import reference_search

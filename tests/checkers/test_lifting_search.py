@@ -8,7 +8,7 @@ from itertools import groupby, pairwise
 
 from quorate.checkers.lifting.search import Course, Search
 from quorate.language.ir.nodes import TrapKind
-from quorate.language.labels import Transition, Trap
+from quorate.language.values.labels import Transition, Trap
 
 TRAP = Trap(TrapKind.BOUND, "x", "too large")
 

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from quorate.checkers.lifting.chain import Chain
 from quorate.checkers.lifting.engine import Lifting
 from quorate.language import Node, Nodes, Spec, action, invariant, refines, require
-from quorate.language.growing import with_room
 from quorate.language.instance import instantiate
+from quorate.language.retries import with_room
 from quorate.traces.trace import Trace, TraceMeta
 
 

@@ -22,10 +22,10 @@ from quorate.language import (
     invariant,
     require,
 )
-from quorate.language.ir.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import Stmt
-from quorate.language.labels import Transition
-from quorate.language.values import State
+from quorate.language.values.core import State
+from quorate.language.values.labels import Transition
 from quorate.tests.reference_search import reference_search
 
 

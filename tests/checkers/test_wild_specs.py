@@ -17,10 +17,10 @@ from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.symbolic.bmc import search
 from quorate.checkers.symbolic.induction import prove
 from quorate.language import Instance, SpecErrors
-from quorate.language.failures import UsageError
-from quorate.language.growing import with_room
+from quorate.language.base.failures import UsageError
+from quorate.language.ir.capacity import RoomLimitError
 from quorate.language.ir.nodes import Property
-from quorate.language.ir.room import RoomLimitError
+from quorate.language.retries import with_room
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.lists import list_source
 from quorate.tests.generated.sources import instance_of

@@ -11,7 +11,7 @@ import pytest
 
 from quorate.cli import packages
 from quorate.cli.bisect import Search, Tried
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import write
 from quorate.traces.trace import Outcome

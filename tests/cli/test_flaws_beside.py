@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from quorate.cli import registry
-from quorate.language.flaws import needs_flaws
+from quorate.language.declare.flaws import needs_flaws
 from quorate.tests.cli.specs import write
 
 SPEC = """

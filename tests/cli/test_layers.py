@@ -11,7 +11,7 @@ from quorate.cli.layers import select
 from quorate.cli.registry import find
 from quorate.cli.settings import chosen, values
 from quorate.cli.testing import checked
-from quorate.language.shape import shape_of
+from quorate.language.schema.shape import shape_of
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, write
 from quorate.traces.document import read_document

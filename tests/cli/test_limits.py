@@ -7,9 +7,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate.checkers import room
+from quorate.checkers import capacity
 from quorate.checkers.explorer import explore
-from quorate.language.ir.room import OutOfRoom, Room
+from quorate.language.ir.capacity import OutOfRoom, Room
 from quorate.tests.generated.sources import instance_of
 
 SPEC = """
@@ -145,9 +145,9 @@ def test_a_proof_does_not_skip_an_assertion_about_sizes(quorate) -> None:
 
 def test_attempts_with_more_room_share_the_time_limit(monkeypatch) -> None:
     given = []
-    monkeypatch.setattr(room, "time", SimpleNamespace(perf_counter=lambda: 40 * len(given)))
+    monkeypatch.setattr(capacity, "time", SimpleNamespace(perf_counter=lambda: 40 * len(given)))
 
-    @room.roomy("explore")
+    @capacity.roomy("explore")
     def engine(instance, time_limit):
         given.append(time_limit)
         if len(given) == 1:

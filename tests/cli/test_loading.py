@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from quorate.cli import loading, registry
-from quorate.language.diagnostics import SpecErrors
-from quorate.language.failures import UsageError
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.failures import UsageError
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
 
 
@@ -68,8 +68,8 @@ def test_a_model_of_the_suite_is_found_by_its_name_alone() -> None:
 
 
 def test_a_model_of_the_suite_named_by_its_file_is_the_same_class() -> None:
-    module = loading.load_module(str(loading.SUITE / "language" / "values.py"))
-    assert module.__name__ == "quorate.language.values"
+    module = loading.load_module(str(loading.SUITE / "language" / "values" / "core.py"))
+    assert module.__name__ == "quorate.language.values.core"
 
 
 def test_a_manifest_beside_the_file_gives_instances(lock: str, tmp_path: Path) -> None:

@@ -19,7 +19,7 @@ from quorate.cli.manifest import Manifest, ManifestError, SurvivorEntry, load
 from quorate.cli.mutate import mutate
 from quorate.cli.status import Status
 from quorate.cli.survivors import score
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.tests.cli.conftest import Quorate
 
 PLACE = MutationSite(

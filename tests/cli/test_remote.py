@@ -20,7 +20,7 @@ from quorate.cli.interrupts import unheard
 from quorate.cli.remote import Remote, RemoteError
 from quorate.cli.replay import load
 from quorate.cli.serving import serve
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.traces import Control, Outcome
 from quorate.traces.replay import follow
 

@@ -10,7 +10,7 @@ import pytest
 from quorate.cli import registry
 from quorate.cli.instances import build
 from quorate.cli.settings import stored
-from quorate.language.labels import Trap
+from quorate.language.values.labels import Trap
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, MANIFEST, write
 from quorate.traces import Outcome, Trace, TraceMeta, itf

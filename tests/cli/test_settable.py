@@ -9,7 +9,7 @@ import pytest
 from quorate.cli.instances import build
 from quorate.cli.registry import find
 from quorate.language import Instance, SpecErrors
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.tests.cli.conftest import Quorate
 
 SPEC = """

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.cli import registry, settings, suggest
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.tests.cli.specs import MANIFEST, write
 
 

@@ -14,8 +14,8 @@ import pytest
 from quorate.checkers.errors import InternalDisagreement, SpecProblem
 from quorate.cli.outputs import JsonOutput, require_writable
 from quorate.cli.status import Status, outcome
-from quorate.language.diagnostics import Code, Diagnostic, SpecErrors
-from quorate.language.failures import UsageError
+from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
+from quorate.language.base.failures import UsageError
 
 PROGRAM = Path(sys.executable).parent / "quorate"
 

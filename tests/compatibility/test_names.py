@@ -7,7 +7,7 @@ from pathlib import Path
 
 from quorate.cli import registry
 from quorate.language import Spec
-from quorate.language.flaws import with_flaws
+from quorate.language.declare.flaws import with_flaws
 
 
 def listed(file):

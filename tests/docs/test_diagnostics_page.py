@@ -10,7 +10,7 @@ import pytest
 from quorate.cli.instances import build
 from quorate.cli.registry import find
 from quorate.language import SpecErrors
-from quorate.language.diagnostics import Code
+from quorate.language.base.diagnostics import Code
 
 PAGE = (Path(__file__).parents[2] / "docs" / "diagnostics.md").read_text(encoding="utf-8")
 SECTIONS = dict(re.findall(r"^### (Q\d+): [^\n]*\n(.*?)(?=^##|\Z)", PAGE, re.DOTALL | re.MULTILINE))

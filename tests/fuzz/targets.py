@@ -18,11 +18,11 @@ from typing import Any
 from quorate.checkers.validation import Limits, read_log, validate
 from quorate.cli import manifest
 from quorate.language import instantiate
-from quorate.language.failures import UsageError
-from quorate.language.ir.parser import IRSyntaxError, parse_ir
-from quorate.language.ir.printer import print_ir
+from quorate.language.base.failures import UsageError
+from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
-from quorate.language.labels import Label, Trap
+from quorate.language.values.labels import Label, Trap
 from quorate.tests.fuzz.everything import Everything
 from quorate.traces import Trace, TraceMeta, itf
 from quorate.traces.document import parse_document

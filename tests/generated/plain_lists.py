@@ -9,10 +9,10 @@ from textwrap import indent
 from typing import Any
 
 from quorate.language import Instance
-from quorate.language.adopt import freeze
 from quorate.language.ir.verifier import verify
-from quorate.language.labels import Trap
+from quorate.language.runtime.conversion import freeze
 from quorate.language.semantics import Semantics
+from quorate.language.values.labels import Trap
 from quorate.tests.generated.names import Below
 from quorate.tests.generated.sources import instance_of
 

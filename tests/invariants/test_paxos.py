@@ -11,7 +11,7 @@ from quorate.cli import registry
 from quorate.cli.instances import build
 from quorate.invariants import consensus, paxos
 from quorate.language import Set, action, deliver, instantiate, require
-from quorate.language.declarations import mark_of
+from quorate.language.declare.declarations import mark_of
 from quorate.language.ir.nodes import PropertyKind
 from quorate.models.paxos.consensus import Value
 from quorate.models.paxos.spec import Accept, Accepted, Paxos, Prepare, Promise

@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from quorate.language import Instance, Spec, instantiate
-from quorate.language.ir.parser import parse_ir
-from quorate.language.ir.printer import print_ir
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
-from quorate.language.labels import Transition, Trap, Trapped
 from quorate.language.semantics import Semantics
-from quorate.language.values import State
+from quorate.language.values.core import State
+from quorate.language.values.labels import Transition, Trap, Trapped
 
 from .author_spec import Lock
 from .feature_specs import SPECS as FEATURE_SPECS

@@ -9,7 +9,7 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.language import Instance, SpecErrors
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_search import reference_search
 

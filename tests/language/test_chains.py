@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.language import SpecErrors
-from quorate.language.ir.room import OutOfRoom, RoomLimitError
+from quorate.language.ir.capacity import OutOfRoom, RoomLimitError
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.chains import step
 from quorate.tests.generated.sources import instance_of

@@ -8,8 +8,8 @@ import pytest
 
 from quorate.checkers.symbolic.prove.lifting import NotGeneric, lifted
 from quorate.language import Instance, SpecErrors
-from quorate.language.computed import advice_at
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
+from quorate.language.declare.computed import advice_at
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.sources import instance_of
 

@@ -15,7 +15,7 @@ from types import ModuleType
 import pytest
 
 from quorate.language import SpecErrors, instantiate
-from quorate.language.diagnostics import Diagnostic
+from quorate.language.base.diagnostics import Diagnostic
 
 BAD = sorted((Path(__file__).parent / "bad").glob("*.txt"))
 

@@ -12,14 +12,14 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.checkers.validation.patterns import Reader
 from quorate.checkers.validation.sharing import shared
-from quorate.language.domains import values_of
 from quorate.language.ir.dicts import dict_of
-from quorate.language.ir.orders import dependences
-from quorate.language.ir.parser import parse_ir
-from quorate.language.ir.printer import print_ir
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.types import BOOL, IntType, OptionType
+from quorate.language.symmetry.order_dependence import dependences
 from quorate.language.tla.module import Checked, write_module
-from quorate.language.values import order_key
+from quorate.language.values.core import order_key
+from quorate.language.values.domains import values_of
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_search import reference_search
 from quorate.traces.compare import differences

@@ -15,7 +15,7 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.language import Instance
 from quorate.language.ir.verifier import verify
-from quorate.language.labels import Trap
+from quorate.language.values.labels import Trap
 from quorate.tests.generated.sources import instance_of
 
 HEAD = """

@@ -6,7 +6,6 @@ from itertools import product
 
 import pytest
 
-from quorate.language.domains import is_value, values_of
 from quorate.language.ir.types import (
     BOOL,
     BagType,
@@ -19,6 +18,7 @@ from quorate.language.ir.types import (
     Type,
     UnionType,
 )
+from quorate.language.values.domains import is_value, values_of
 from quorate.tests.traces.support import universe_of
 
 SMALL = IntType(0, 2)

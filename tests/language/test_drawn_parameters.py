@@ -24,7 +24,7 @@ from quorate.language import (
     record,
     require,
 )
-from quorate.language.labels import Trap
+from quorate.language.values.labels import Trap
 
 Large = Annotated[int, between(0, 2**12)]
 M = TypeVar("M")

@@ -10,7 +10,7 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.checkers.symbolic.bmc import search
 from quorate.language import SpecErrors
-from quorate.language.ir.orders import dependences
+from quorate.language.symmetry.order_dependence import dependences
 from quorate.tests.generated.orders import assert_as_every_order, order_body, translated
 from quorate.tests.generated.plain_lists import instance
 

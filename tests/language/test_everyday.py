@@ -8,7 +8,7 @@ from textwrap import indent
 import pytest
 
 from quorate.language import Instance, SpecErrors
-from quorate.language.instrumented import listening
+from quorate.language.reference.instrumented import listening
 from quorate.tests.generated.plain_lists import ACTION, HEAD, assert_twin_agrees, first_steps
 from quorate.tests.generated.sources import instance_of
 

@@ -7,7 +7,7 @@ from textwrap import indent
 import pytest
 
 from quorate.language import Instance, SpecErrors
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.tests.generated.sources import instance_of
 
 SOURCE = """

@@ -7,8 +7,8 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.checkers.symbolic.bmc import search
-from quorate.language.ir.parser import parse_ir
-from quorate.language.ir.printer import print_ir
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.plain_lists import first_steps, instance
 

@@ -7,8 +7,8 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.language import Instance, SpecErrors
+from quorate.language.evaluation.traps import ORDER_MATTERS
 from quorate.language.ir.nodes import Apply
-from quorate.language.ir.traps import ORDER_MATTERS
 from quorate.language.ir.walk import find
 from quorate.tests.generated.plain_lists import HEAD, assert_twin_agrees, first_steps
 from quorate.tests.generated.sources import instance_of

@@ -12,7 +12,7 @@ from quorate.checkers.symbolic.prove.lifting import NotGeneric, lifted
 from quorate.language import Instance, SpecErrors
 from quorate.language.inference.hints import written
 from quorate.language.ir.verifier import verify
-from quorate.language.shape import variable_attributes
+from quorate.language.schema.shape import variable_attributes
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.generated.unannotated import variable
 

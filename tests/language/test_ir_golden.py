@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from quorate.language import instantiate
-from quorate.language.ir.printer import print_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
 
 from .feature_specs import Messages, Service

@@ -9,8 +9,8 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.language import Instance, SpecErrors
-from quorate.language.ir.traps import is_limit
-from quorate.language.labels import Trap
+from quorate.language.evaluation.traps import is_limit
+from quorate.language.values.labels import Trap
 from quorate.tests.generated.plain_lists import ACTION, HEAD, assert_twin_agrees
 from quorate.tests.generated.sources import instance_of
 

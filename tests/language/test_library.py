@@ -7,7 +7,7 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.language import Instance, SpecErrors
-from quorate.language.growing import with_room
+from quorate.language.retries import with_room
 from quorate.language.tla.layout import lines
 from quorate.language.tla.terms import Call, Name
 from quorate.tests.generated.plain_lists import assert_as_python, instance

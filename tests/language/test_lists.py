@@ -10,7 +10,7 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.language import SpecErrors
-from quorate.language.ir.orders import dependences
+from quorate.language.symmetry.order_dependence import dependences
 from quorate.tests.generated.plain_lists import (
     CHANGES,
     SHARING,

@@ -23,7 +23,7 @@ from quorate.language import (
     require,
 )
 from quorate.language.ir.types import RecordType, SetType
-from quorate.language.labels import Trap
+from quorate.language.values.labels import Trap
 
 M = TypeVar("M")
 Small = Annotated[int, between(0, 3)]

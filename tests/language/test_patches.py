@@ -12,7 +12,7 @@ import pytest
 from quorate.cli import registry
 from quorate.cli.identity import identity
 from quorate.language import instantiate
-from quorate.language.declarations import Run, record_place, running
+from quorate.language.declare.declarations import Run, record_place, running
 
 SOURCE = """
 from dataclasses import dataclass

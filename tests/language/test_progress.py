@@ -27,11 +27,11 @@ from quorate.language import (
     weak_fairness,
     within,
 )
-from quorate.language.diagnostics import SpecErrors
-from quorate.language.ir.expressions import Expressions, Frame
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.evaluation.expressions import Expressions, Frame
 from quorate.language.ir.nodes import Fairness
-from quorate.language.ir.parser import parse_ir
-from quorate.language.ir.printer import print_ir
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 
 

@@ -15,8 +15,8 @@ from quorate.checkers.symbolic.bmc import search
 from quorate.checkers.validation.patterns import Reader
 from quorate.checkers.validation.sharing import shared
 from quorate.language import Instance, SpecErrors
-from quorate.language.ir.parser import parse_ir
-from quorate.language.ir.printer import print_ir
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.sources import instance_of
 from quorate.traces.itf_values import ValueCodec

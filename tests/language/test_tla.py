@@ -35,9 +35,9 @@ from quorate.language import (
     require,
 )
 from quorate.language import Node as Member
-from quorate.language.failures import UsageError
-from quorate.language.ir.evaluator import Evaluator
-from quorate.language.ir.parser import parse_ir
+from quorate.language.base.failures import UsageError
+from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.ir.text.parser import parse_ir
 from quorate.language.tla.module import Checked, Module, write_module
 from quorate.tests.generated.specs import random_spec
 from quorate.tests.reference_search import reference_search

@@ -19,8 +19,8 @@ import pytest
 from quorate.benchmarks import tlc
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
+from quorate.language.evaluation.expressions import Expressions, Frame
 from quorate.language.instance import Instance
-from quorate.language.ir.expressions import Expressions, Frame
 from quorate.language.ir.nodes import (
     Action,
     Apply,
@@ -36,9 +36,9 @@ from quorate.language.ir.nodes import (
 )
 from quorate.language.ir.signatures import IllTypedError
 from quorate.language.ir.types import BOOL, IntType, SetType
-from quorate.language.labels import Trapped
 from quorate.language.tla.module import Checked, write_module
-from quorate.language.values import Universe
+from quorate.language.values.core import Universe
+from quorate.language.values.labels import Trapped
 from quorate.tests.generated.expressions import natural
 
 # -- expressions ----------------------------------------------------------------------------------

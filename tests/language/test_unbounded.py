@@ -12,10 +12,10 @@ from quorate.checkers.simulation import walk
 from quorate.checkers.stateful.search import search
 from quorate.checkers.symbolic import bmc, induction
 from quorate.language import Instance, SpecErrors
-from quorate.language.growing import with_room
-from quorate.language.ir import room
+from quorate.language.ir import capacity
 from quorate.language.ir.verifier import verify
-from quorate.language.labels import Trap
+from quorate.language.retries import with_room
+from quorate.language.values.labels import Trap
 from quorate.tests.generated.sources import instance_of
 
 TOP = 2**63 - 1
@@ -159,7 +159,7 @@ def test_a_violation_beyond_the_first_room_is_found(engine) -> None:
 
 @pytest.mark.parametrize("engine", [explore, bmc.search, induction.prove, search])
 def test_growth_without_end_is_inconclusive(engine, monkeypatch) -> None:
-    monkeypatch.setattr(room, "MOST", 4)
+    monkeypatch.setattr(capacity, "MOST", 4)
     result = engine(instance("log: list[bool] = []", "self.log.append(True)"))
     assert result.verdict is Verdict.INCONCLUSIVE
     assert result.reason.startswith("log grows to 5 elements")

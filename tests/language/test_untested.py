@@ -10,7 +10,7 @@ import pytest
 
 from quorate.language import SpecErrors
 from quorate.language.ir.verifier import verify
-from quorate.language.labels import Trap
+from quorate.language.values.labels import Trap
 from quorate.tests.generated.sources import instance_of
 
 SOURCE = """

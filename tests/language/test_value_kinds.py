@@ -11,12 +11,12 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.validation.patterns import Reader
 from quorate.checkers.validation.sharing import shared
 from quorate.checkers.validation.steps import Steps
-from quorate.language import Instance, SpecErrors, survey
+from quorate.language import Instance, SpecErrors, string_survey
+from quorate.language.evaluation.traps import ARGUMENTS, NO_METHOD, OTHER_TYPE
 from quorate.language.frontend import tabulation
-from quorate.language.growing import with_room
-from quorate.language.ir.room import JOINS, OutOfRoom
-from quorate.language.ir.traps import ARGUMENTS, NO_METHOD, OTHER_TYPE
-from quorate.language.labels import Trap
+from quorate.language.ir.capacity import JOINS, OutOfRoom
+from quorate.language.retries import with_room
+from quorate.language.values.labels import Trap
 from quorate.tests.generated.plain_lists import ACTION, assert_twin_agrees, first_steps
 from quorate.tests.generated.sources import instance_of
 from quorate.traces.itf_values import ValueCodec
@@ -214,7 +214,7 @@ def test_edited_text_is_learnt_in_one_go() -> None:
 
 
 def test_text_beyond_the_survey_needs_no_full_table(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(survey, "MOST_STEPS", 7)
+    monkeypatch.setattr(string_survey, "MOST_STEPS", 7)
     monkeypatch.setattr(tabulation, "MANY", 1)
     made = spec("str = 'ab'", "require(len(V) < 4); V = V[:i] + 'k' + V[i:]")
 

@@ -56,8 +56,8 @@ LAYERS: dict[str, set[str] | None] = {
 }
 STANDARD_LIBRARY_ONLY = {"implementations", *SHARED}
 COMPILER = re.compile(
-    r"quorate\.(checkers\.(explorer|symbolic)|language\.(frontend|ir|inference|tla|annotations|shape"
-    r"|instance|interpreter|instrumented|limited|outline))\b"
+    r"quorate\.(checkers\.(explorer|symbolic)|language\.(frontend|compiler|ir|inference|tla|schema"
+    r"|evaluation|symmetry|instance|reference|outline))\b"
 )
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 

@@ -8,8 +8,7 @@ from zlib import crc32
 
 from hypothesis import strategies as st
 
-from quorate.language.domains import values_of
-from quorate.language.ir.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import (
     Action,
     Apply,
@@ -53,7 +52,8 @@ from quorate.language.ir.types import (
     Type,
     UnionType,
 )
-from quorate.language.values import FrozenBag, FrozenMap, Universe, Value
+from quorate.language.values.core import FrozenBag, FrozenMap, Universe, Value
+from quorate.language.values.domains import values_of
 from quorate.traces import Trace, TraceMeta
 
 # -- a vote: nodes prepare, a coordinator commits when all votes are in, or aborts ---------------

@@ -10,8 +10,8 @@ from quorate.benchmarks.agreement import instance_of
 from quorate.checkers.explorer import explore
 from quorate.cli.registry import find
 from quorate.language import Instance, UsageError, choose, choosing, instantiate
-from quorate.language.labels import Trap
-from quorate.language.shape import flaws_of
+from quorate.language.schema.shape import flaws_of
+from quorate.language.values.labels import Trap
 from quorate.tests.language.feature_specs import SPECS
 from quorate.tests.traces.support import VOTE, disagreement
 from quorate.traces import TraceMeta

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.traces.events import SYSTEM, derive
 from quorate.traces.show import GenericRecord
 

@@ -7,8 +7,8 @@ import pytest
 from quorate.language import Spec, action, instantiate
 from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import Sort
-from quorate.language.labels import Label
-from quorate.language.values import FrozenMap, Node
+from quorate.language.values.core import FrozenMap, Node
+from quorate.language.values.labels import Label
 from quorate.models.batch import messages
 from quorate.traces.events import SYSTEM, events_of
 from quorate.traces.interchange.reading import read_foreign

@@ -14,8 +14,8 @@ from rich.console import Console
 
 from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import Sort
-from quorate.language.labels import Label
-from quorate.language.values import Node, Text
+from quorate.language.values.core import Node, Text
+from quorate.language.values.labels import Label
 from quorate.tests.traces.support import UNIVERSE, VOTE, disagreement, run
 from quorate.traces import Trace, TraceMeta, itf
 from quorate.traces.document import parse_document

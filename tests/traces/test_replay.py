@@ -11,11 +11,11 @@ from typing import Any, cast
 
 import pytest
 
-from quorate.language.ir.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import Apply, Kind, Op, TrapKind, Var
 from quorate.language.ir.types import BOOL
-from quorate.language.labels import Label, Trap
-from quorate.language.values import FrozenBag, FrozenMap
+from quorate.language.values.core import FrozenBag, FrozenMap
+from quorate.language.values.labels import Label, Trap
 from quorate.tests.traces.support import (
     ABOUT,
     DISAGREE,

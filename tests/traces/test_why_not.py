@@ -8,7 +8,7 @@ from pathlib import Path
 
 from quorate.language import Map, Node, Nodes, Set, Spec, action, choose, each, empty, require
 from quorate.language.instance import Instance, instantiate
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.traces import Trace, TraceMeta
 from quorate.traces.conformance import walk
 from quorate.traces.why_not import WhyNot, why_not

@@ -10,11 +10,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice, pairwise
 
+from ...language.evaluation.evaluator import Evaluator
 from ...language.instance import Instance
-from ...language.ir.evaluator import Evaluator
 from ...language.ir.nodes import Action, Property, PropertyKind
-from ...language.labels import Label, Transition, Trap, Trapped
-from ...language.values import State
+from ...language.values.core import State
+from ...language.values.labels import Label, Transition, Trap, Trapped
 from ..lassos import refuting
 from ..show import show, step_text
 from ..trace import Trace, TraceError, TraceMeta

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import json
 
-from ...language.labels import Label
-from ...language.plain import plain
-from ...language.values import FrozenMap, State, Value
+from ...language.base.escaping import plain
+from ...language.values.core import FrozenMap, State, Value
+from ...language.values.labels import Label
 from ..events import Participants, events
 from ..show import is_record, record_fields
 from ..trace import Trace

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 
-from ...language.enums import name_of
 from ...language.ir.nodes import SpecIR
 from ...language.ir.types import (
     BagType,
@@ -25,7 +24,8 @@ from ...language.ir.types import (
 from ...language.tla.layout import text
 from ...language.tla.literals import Literals, variant_of
 from ...language.tla.vocabulary import NONE, Vocabulary
-from ...language.values import Value, order_key
+from ...language.values.core import Value, order_key
+from ...language.values.enums import name_of
 from ..itf_values import Json
 from ..trace import Trace
 

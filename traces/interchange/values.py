@@ -22,12 +22,9 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
-from ...language.chains import require_room
-from ...language.counting import counted
-from ...language.domains import values_of
-from ...language.frozen_dicts import CLASSES
+from ...language.base.plurals import counted
+from ...language.ir.capacity import exceeds
 from ...language.ir.nodes import SpecIR
-from ...language.ir.room import exceeds
 from ...language.ir.types import (
     BagType,
     BoolType,
@@ -44,9 +41,12 @@ from ...language.ir.types import (
     Type,
     UnionType,
 )
-from ...language.rows import Row
+from ...language.schema.recursive_records import require_room
 from ...language.tla.vocabulary import Vocabulary
-from ...language.values import FrozenBag, FrozenMap, Node, Universe, Value, order_key
+from ...language.values.core import FrozenBag, FrozenMap, Node, Universe, Value, order_key
+from ...language.values.domains import values_of
+from ...language.values.frozen_dicts import CLASSES
+from ...language.values.tuples import Row
 from ..itf_values import Json, fail, integer, pairs, without_payload
 from ..show import show
 from ..trace import TraceError

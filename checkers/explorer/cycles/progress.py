@@ -18,8 +18,8 @@ from functools import cached_property
 
 from ....language.ir.bounds import bounds_of, lifted
 from ....language.ir.nodes import Property, PropertyKind
-from ....language.ir.orders import permuted
 from ....language.progress import assumed, is_budget
+from ....language.symmetry.order_dependence import permuted
 from ..compiled import Compiled
 from ..kernels.graph import fields as f
 from ..lowering.claims import Batch, Role, roles

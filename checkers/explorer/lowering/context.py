@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
+from ....language.evaluation.traps import trap_at
 from ....language.ir.nodes import (
     Apply,
     Assign,
@@ -19,10 +20,9 @@ from ....language.ir.nodes import (
     Span,
     TrapKind,
 )
-from ....language.ir.traps import trap_at
 from ....language.ir.type_text import shown
 from ....language.ir.types import BagType, SeqType, SetType, Type, cardinality
-from ....language.labels import Trap
+from ....language.values.labels import Trap
 from ..layout import DENSE_LIMIT, Layout, LayoutError, StateLayout, layout_of
 from .access import Location, Value
 from .collections import Refuse

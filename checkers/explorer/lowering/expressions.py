@@ -6,6 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import assert_never
 
+from ....language.evaluation.traps import may_overflow
 from ....language.ir.nodes import (
     Apply,
     Bind,
@@ -24,7 +25,6 @@ from ....language.ir.nodes import (
     Var,
 )
 from ....language.ir.signatures import max_size
-from ....language.ir.traps import may_overflow
 from ....language.ir.type_text import shown
 from ....language.ir.types import (
     BOOL,

@@ -9,9 +9,8 @@ from functools import partial
 from itertools import takewhile
 from typing import cast
 
-from ....language.ir.bounds import bounds, bounds_of
-from ....language.ir.definedness import Known, defined
-from ....language.ir.drawing import (
+from ....language.ir.analysis.definedness import Known, defined
+from ....language.ir.analysis.guarded_parameters import (
     drawn,
     drawn_from,
     element_of,
@@ -19,6 +18,8 @@ from ....language.ir.drawing import (
     membership,
     required_source,
 )
+from ....language.ir.bounds import bounds, bounds_of
+from ....language.ir.capacity import MOST_STEPPED, is_open
 from ....language.ir.nodes import (
     Action,
     Apply,
@@ -33,7 +34,6 @@ from ....language.ir.nodes import (
     Stmt,
     TrapKind,
 )
-from ....language.ir.room import MOST_STEPPED, is_open
 from ....language.ir.types import (
     BOOL,
     INT,
@@ -45,7 +45,7 @@ from ....language.ir.types import (
     cardinality,
 )
 from ....language.ir.walk import has_choice, locals_read, state_written
-from ....language.labels import Trap
+from ....language.values.labels import Trap
 from ..kernels.graph.fields import LOGGED
 from ..layout import DENSE_LIMIT, Bits, LayoutError, StateLayout, layout_of
 from . import collections, marks, shapes

@@ -13,13 +13,13 @@ from dataclasses import dataclass
 from itertools import product
 from typing import Any
 
-from ....language.domains import values_of
-from ....language.ir.expressions import Expressions, Frame
+from ....language.evaluation.expressions import Expressions, Frame
 from ....language.ir.nodes import Const, Expr, Local, SpecIR, Var
 from ....language.ir.types import Type, cardinality
 from ....language.ir.walk import locals_bound, locals_read, mapped, reads_names, substituted
-from ....language.labels import Trapped
-from ....language.values import Universe, Value
+from ....language.values.core import Universe, Value
+from ....language.values.domains import values_of
+from ....language.values.labels import Trapped
 from ..codec import Values
 from ..layout import WORD, Layout, enumerable
 from .safety import safe

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from ....language.evaluation.traps import may_overflow
 from ....language.ir.nodes import Apply, Comprehension, Op, TrapKind
-from ....language.ir.traps import may_overflow
 from ....language.ir.types import INT, IntType
 from ..layout import layout_of
 from .access import Value

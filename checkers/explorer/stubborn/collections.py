@@ -20,7 +20,7 @@ from ....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ....language.values import Value, order_key
+from ....language.values.core import Value, order_key
 from .formulas import FALSE, TRUE, Formula
 from .places import SIZE, Place, Step, Via
 from .terms import EMPTY, Edited, Fixed, Opaque, Queue, Shape, Term, Terms, fixed

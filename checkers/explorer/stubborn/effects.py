@@ -8,7 +8,7 @@ from itertools import product
 
 from ....language.ir.nodes import Action, SpecIR
 from ....language.ir.types import MapType, OptionType, RecordType, SetType, Type, cardinality
-from ....language.values import Value
+from ....language.values.core import Value
 from ..lowering.marks import keys_of
 from .collections import FEW, MOST_ELEMENTS
 from .execution import Execution

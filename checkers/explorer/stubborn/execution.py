@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import assert_never
 
-from ....language.ir.expressions import Frame
+from ....language.evaluation.expressions import Frame
 from ....language.ir.nodes import (
     Apply,
     Assign,
@@ -33,7 +33,7 @@ from ....language.ir.nodes import (
 )
 from ....language.ir.types import BagType, MapType, SeqType, SetType
 from ....language.ir.walk import locals_bound, locals_read, state_read, state_written, statements_of
-from ....language.values import FrozenBag, Universe
+from ....language.values.core import FrozenBag, Universe
 from ..lowering.safety import safe
 from .collections import Elements
 from .formulas import FALSE, NOTHING, TRUE, Basis, Cell, Form, Formula

@@ -8,9 +8,9 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 
-from ....language.ir.expressions import Expressions, OutOfBoundError
+from ....language.evaluation.expressions import Expressions, OutOfBoundError
+from ....language.ir.capacity import OutOfRoom
 from ....language.ir.nodes import Apply, Change, Op
-from ....language.ir.room import OutOfRoom
 from ....language.ir.types import (
     BagType,
     IntType,
@@ -24,8 +24,8 @@ from ....language.ir.types import (
     is_subtype,
     is_tuple,
 )
-from ....language.labels import Trapped
-from ....language.values import FrozenMap, Universe
+from ....language.values.core import FrozenMap, Universe
+from ....language.values.labels import Trapped
 from .collections import MOST_ELEMENTS, Collections, Elements, ordered, sequence
 from .formulas import FALSE, TRUE, Formula
 from .places import INNER, PRESENT, SIZE, Place, Via

@@ -8,8 +8,7 @@ from itertools import product
 from math import prod
 from typing import NamedTuple
 
-from ....language.domains import is_value, values_of
-from ....language.ir.room import OutOfRoom
+from ....language.ir.capacity import OutOfRoom
 from ....language.ir.types import (
     BOOL,
     INT,
@@ -24,7 +23,8 @@ from ....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ....language.values import FrozenMap, Universe, Value
+from ....language.values.core import FrozenMap, Universe, Value
+from ....language.values.domains import is_value, values_of
 from .formulas import FALSE, NOTHING, TRUE, Basis, Formula, Formulas
 from .places import INNER, MISSING, PRESENT, WINDOW, Place, Step, Via, follow
 

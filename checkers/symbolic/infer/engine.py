@@ -19,7 +19,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from ....language.counting import counted
+from ....language.base.plurals import counted
 from ....language.instance import Instance
 from ....language.ir.nodes import PropertyKind
 from ...errors import UsageError

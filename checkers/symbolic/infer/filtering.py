@@ -13,10 +13,10 @@ from dataclasses import dataclass, field, replace
 
 import z3
 
-from ....language.counting import counted
+from ....language.base.plurals import counted
 from ....language.ir.nodes import Property
-from ....language.labels import Trapped
-from ....language.values import State
+from ....language.values.core import State
+from ....language.values.labels import Trapped
 from ...result import Query
 from .. import bits
 from ..bits import Bit

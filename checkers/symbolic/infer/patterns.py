@@ -12,7 +12,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ....language.domains import values_of
 from ....language.instance import Instance
 from ....language.ir.nodes import (
     Apply,
@@ -40,7 +39,8 @@ from ....language.ir.types import (
     UnionType,
 )
 from ....language.ir.walk import find, types_of
-from ....language.values import Value
+from ....language.values.core import Value
+from ....language.values.domains import values_of
 from ..prove.lifting import Ordered
 
 MEMBER = "member"

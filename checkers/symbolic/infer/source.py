@@ -9,7 +9,7 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from ....language.values import singular
+from ....language.values.core import singular
 from .clauses import Clause
 from .patterns import Grammar
 

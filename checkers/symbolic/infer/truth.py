@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ....language.ir.expressions import Expressions, Frame
+from ....language.evaluation.expressions import Expressions, Frame
 from ....language.ir.nodes import Apply, Comprehension, Expr, Var
-from ....language.values import State, Value
+from ....language.values.core import State, Value
 from .patterns import Filling, Grammar, Pattern, hole
 
 

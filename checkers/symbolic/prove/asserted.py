@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ....language.evaluation.traps import HIDDEN, LIMITS
 from ....language.frontend.construct import conditional, truth
 from ....language.ir.nodes import (
     Apply,
@@ -22,7 +23,6 @@ from ....language.ir.nodes import (
     Stmt,
     TrapKind,
 )
-from ....language.ir.traps import HIDDEN, LIMITS
 from ....language.ir.types import BOOL, OptionType, RecordType
 from ....language.ir.walk import children, parts_of
 

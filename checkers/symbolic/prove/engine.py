@@ -17,12 +17,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from ....language.counting import counted
+from ....language.base.plurals import counted
+from ....language.evaluation.traps import HIDDEN, has_assertions
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
+from ....language.ir.capacity import is_wide
 from ....language.ir.nodes import Apply, Const, Op, Property, PropertyKind, SpecIR
-from ....language.ir.room import is_wide
-from ....language.ir.traps import HIDDEN, has_assertions
 from ....language.ir.types import BOOL
 from ....language.ir.walk import find, types_of
 from ... import assertions

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ....language.counting import counted
+from ....language.base.plurals import counted
 from ....language.instance import Instance
 from ....language.ir.nodes import Const, Property, PropertyKind, Require
 from ....language.ir.types import BOOL

@@ -12,10 +12,10 @@ import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from ....language.diagnostics import SpecErrors
-from ....language.failures import UsageError
+from ....language.base.diagnostics import SpecErrors
+from ....language.base.failures import UsageError
+from ....language.evaluation.traps import ASSERTIONS
 from ....language.instance import Instance
-from ....language.ir.traps import ASSERTIONS
 from ...confirmation import Confirmation
 from ...result import CheckResult, PropertyVerdict, Query, Violation
 from .. import bmc

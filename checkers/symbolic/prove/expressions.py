@@ -8,6 +8,7 @@ from typing import Any, TypeGuard
 
 import z3
 
+from ....language.ir.capacity import is_wide
 from ....language.ir.nodes import (
     Apply,
     Bind,
@@ -24,7 +25,6 @@ from ....language.ir.nodes import (
     Stmt,
     Var,
 )
-from ....language.ir.room import is_wide
 from ....language.ir.types import (
     BOOL,
     BoolType,

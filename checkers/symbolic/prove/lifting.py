@@ -19,14 +19,14 @@ from enum import Enum
 from itertools import islice
 from typing import Any
 
-from ....language.declarations import ParameterDeclaration
-from ....language.diagnostics import SpecErrors
-from ....language.failures import UsageError
+from ....language.base.diagnostics import SpecErrors
+from ....language.base.failures import UsageError
+from ....language.declare.declarations import ParameterDeclaration
 from ....language.instance import Instance
 from ....language.ir.nodes import Apply, Const, Expr, Op, Span, SpecIR
 from ....language.ir.types import BagType, IntType, SeqType, SetType, Sort
 from ....language.ir.walk import find, types_of
-from ....language.shape import computed_attributes, parameter_attributes
+from ....language.schema.shape import computed_attributes, parameter_attributes
 
 LIMIT = "limit"
 """The value of a literal that is the parameter plus a number: the `above` of its type."""

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 import z3
 
+from ....language.evaluation.traps import ASSERTIONS
 from ....language.ir.nodes import Const, Property, PropertyKind, Span
-from ....language.ir.traps import ASSERTIONS
 from ....language.ir.types import BOOL
 from .. import bits
 from ..bits import Bit

@@ -10,12 +10,12 @@ import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from ....language.counting import counted
-from ....language.diagnostics import SpecErrors
-from ....language.failures import UsageError
+from ....language.base.diagnostics import SpecErrors
+from ....language.base.failures import UsageError
+from ....language.base.plurals import counted
 from ....language.instance import Instance
 from ....language.ir.nodes import TrapKind
-from ....language.labels import Trap
+from ....language.values.labels import Trap
 from ...assertions import TRAP_KINDS
 from ...errors import InternalDisagreement
 from ...result import CheckResult, OtherSize, Verdict, Violation

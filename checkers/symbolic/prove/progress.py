@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
+from ....language.evaluation.traps import has_assertions
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds_of
 from ....language.ir.nodes import SpecIR
-from ....language.ir.traps import has_assertions
 from ....language.progress import is_budget
 from ...errors import InternalDisagreement, UsageError
 from ...result import Obligation, PropertyVerdict, Violation

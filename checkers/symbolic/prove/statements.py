@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
+from ....language.evaluation.traps import has_assertions
 from ....language.ir.nodes import (
     Assign,
     Bind,
@@ -26,7 +27,6 @@ from ....language.ir.nodes import (
     Stmt,
     Variable,
 )
-from ....language.ir.traps import has_assertions
 from ....language.ir.types import IntType, MapType, OptionType, SetType
 from ....language.ir.walk import conjuncts
 from .. import bits

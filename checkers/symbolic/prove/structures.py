@@ -15,7 +15,7 @@ from typing import Any
 import z3
 
 from ....language.ir.types import DictType, EnumType, OptionType, RecordType, UnionType
-from ....language.values import singular
+from ....language.values.core import singular
 from ...result import Query, Violation
 from .. import bits
 from ..queries import Answer, Clock, Solver

@@ -9,7 +9,7 @@ from typing import Any
 
 import z3
 
-from ....language.ir.room import is_wide
+from ....language.ir.capacity import is_wide
 from ....language.ir.types import (
     BoolType,
     EnumType,

@@ -7,7 +7,7 @@ from collections.abc import Hashable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from ....language.values import Value
+from ....language.values.core import Value
 from ....models.batch.restart import RestartingBatch
 from ....traces.adapter import StepRefused
 from ....traces.trace import Setting

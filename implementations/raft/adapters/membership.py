@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from ....language.ir.nodes import Kind
-from ....language.labels import Label
+from ....language.values.labels import Label
 from ....models.raft import membership as spec
 from ....models.raft.spec import Entry
 from ....traces.adapter import IGNORE, Named, StepRefused

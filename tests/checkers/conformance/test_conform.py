@@ -21,9 +21,9 @@ from quorate.language import (
     start,
     timeout,
 )
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.traces import Control, NondeterministicStep, Outcome, StepRefused
 from quorate.traces.replay import follow
 

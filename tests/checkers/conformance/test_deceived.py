@@ -25,7 +25,7 @@ from quorate.language import (
     request,
     require,
 )
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.traces import (
     IGNORE,
     Control,

@@ -14,10 +14,10 @@ from quorate.checkers.explorer.codec import Codec
 from quorate.checkers.explorer.control import LEAVE_OUT
 from quorate.checkers.explorer.layout import StateLayout
 from quorate.checkers.explorer.native import NativeSpec, compile_instance
-from quorate.language.ir.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import PropertyKind, SpecIR
-from quorate.language.labels import Trap, Trapped
-from quorate.language.values import FrozenMap, Node, State, Universe, Value
+from quorate.language.values.core import FrozenMap, Node, State, Universe, Value
+from quorate.language.values.labels import Trap, Trapped
 from quorate.tests.checkers.explorer.native_calls import LIMIT, Calls
 
 T = TypeVar("T")

@@ -9,8 +9,8 @@ from typing import Any
 import numpy as np
 
 from quorate.checkers.explorer.native import NativeSpec
-from quorate.language.labels import Trap
-from quorate.language.values import State
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
 
 LIMIT = 4096
 Words = tuple[int, ...]

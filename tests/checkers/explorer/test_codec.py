@@ -8,7 +8,6 @@ import pytest
 
 from quorate.checkers.explorer.codec import Codec
 from quorate.checkers.explorer.layout import StateLayout
-from quorate.language.domains import values_of
 from quorate.language.ir.nodes import Const, SpecIR, Variable
 from quorate.language.ir.types import (
     BOOL,
@@ -25,7 +24,8 @@ from quorate.language.ir.types import (
     Type,
     UnionType,
 )
-from quorate.language.values import Universe, order_key
+from quorate.language.values.core import Universe, order_key
+from quorate.language.values.domains import values_of
 from quorate.tests.checkers.explorer.agreement import narrow_layouts
 
 NODE = NodeType(Sort("rms", 3))

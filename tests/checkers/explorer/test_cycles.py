@@ -34,7 +34,7 @@ from quorate.language import (
     within,
 )
 from quorate.language.instance import Instance
-from quorate.language.ir.parser import parse_ir
+from quorate.language.ir.text.parser import parse_ir
 from quorate.tests.generated.progress import progress_instance
 
 

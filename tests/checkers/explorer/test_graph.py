@@ -25,7 +25,7 @@ from quorate.language import (
     start,
 )
 from quorate.language.instance import Instance
-from quorate.language.labels import Trap
+from quorate.language.values.labels import Trap
 from quorate.tests.generated.specs import random_spec
 from quorate.tests.language.feature_specs import SPECS
 from quorate.tests.reference_search import reference_search

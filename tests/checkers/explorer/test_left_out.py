@@ -28,7 +28,7 @@ from quorate.language import (
     start,
     within,
 )
-from quorate.language.counting import counted
+from quorate.language.base.plurals import counted
 from quorate.tests.reference_search import reference_search
 
 

@@ -12,9 +12,9 @@ from quorate.checkers.explorer.fingerprint import fingerprint
 from quorate.checkers.explorer.layout import LayoutError
 from quorate.checkers.explorer.native import NativeSpec, compile_instance
 from quorate.language.ir.nodes import Span, SpecIR
-from quorate.language.ir.parser import parse_ir
-from quorate.language.labels import Trap
-from quorate.language.values import FrozenBag, State
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.values.core import FrozenBag, State
+from quorate.language.values.labels import Trap
 from quorate.tests.checkers.explorer.agreement import Agreement, compiled
 from quorate.tests.checkers.explorer.native_calls import LIMIT, Calls
 from quorate.tests.generated.specs import random_spec

@@ -6,9 +6,9 @@ import pytest
 
 from quorate.checkers.explorer.layout import LayoutError
 from quorate.checkers.explorer.native import compile_quickly
-from quorate.language.ir.evaluator import Evaluator
-from quorate.language.labels import Trap
-from quorate.language.values import Universe
+from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.values.core import Universe
+from quorate.language.values.labels import Trap
 from quorate.tests.checkers.explorer.agreement import Agreement, narrow_layouts
 from quorate.tests.checkers.explorer.native_calls import Calls
 from quorate.tests.generated.specs import random_spec

@@ -9,7 +9,7 @@ from quorate.checkers.explorer.lowering.masks import Tables
 from quorate.checkers.explorer.lowering.rewriting import conjuncts
 from quorate.checkers.explorer.lowering.safety import safe
 from quorate.language.ir.nodes import Apply, Comprehension, Expr, Op, SpecIR, Var
-from quorate.language.ir.parser import parse_ir
+from quorate.language.ir.text.parser import parse_ir
 from quorate.tests.checkers.explorer.agreement import Agreement, narrow_layouts
 from quorate.tests.generated.selections import HEAD, UNION, random_selections
 

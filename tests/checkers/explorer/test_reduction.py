@@ -13,7 +13,7 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.explorer.search import Reason, Search
 from quorate.checkers.result import CheckResult
 from quorate.language import Spec, instantiate
-from quorate.language.diagnostics import SpecErrors
+from quorate.language.base.diagnostics import SpecErrors
 
 from . import loop_specs
 from .loop_specs import OPEN, REDUCED, REFUSED, WATCHED

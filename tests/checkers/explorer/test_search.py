@@ -11,8 +11,8 @@ from quorate.checkers.errors import UsageError
 from quorate.checkers.explorer import Progress, explore
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.language.instance import Instance
-from quorate.language.ir.parser import parse_ir
-from quorate.language.ir.printer import print_ir
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.tests.reference_search import reference_search
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 

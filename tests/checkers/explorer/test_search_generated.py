@@ -6,10 +6,10 @@ import pytest
 
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.instance import Instance
-from quorate.language.ir.evaluator import Evaluator
 from quorate.language.ir.nodes import PropertyKind
-from quorate.language.labels import Trap, Trapped
+from quorate.language.values.labels import Trap, Trapped
 from quorate.tests.generated.specs import random_spec
 from quorate.tests.reference_search import Found, always_possible, reference_search
 

@@ -26,7 +26,7 @@ from quorate.language import (
     step_property,
 )
 from quorate.language.instance import Instance
-from quorate.language.ir.parser import parse_ir
+from quorate.language.ir.text.parser import parse_ir
 from quorate.tests.checkers.explorer.test_search import instance
 
 

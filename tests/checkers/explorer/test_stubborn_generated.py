@@ -12,7 +12,7 @@ from quorate.benchmarks.partial_order import findings
 from quorate.checkers.explorer import explore
 from quorate.checkers.explorer.lowering.marks import starts
 from quorate.checkers.result import Verdict
-from quorate.language.diagnostics import SpecErrors
+from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.jumps import jumping_source

@@ -13,10 +13,10 @@ import pytest
 from quorate.checkers.errors import AsymmetricSpec
 from quorate.checkers.explorer.reduction import Reduction
 from quorate.language import instantiate
-from quorate.language.domains import values_of
-from quorate.language.ir.evaluator import Evaluator
-from quorate.language.labels import Trap
-from quorate.language.values import Node, State
+from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.values.core import Node, State
+from quorate.language.values.domains import values_of
+from quorate.language.values.labels import Trap
 from quorate.tests.generated.loops import loop_specs
 
 from .agreement import renamed

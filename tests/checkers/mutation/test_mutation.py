@@ -32,7 +32,7 @@ from quorate.language import (
     witness,
 )
 from quorate.language.instance import Instance
-from quorate.language.labels import Trap
+from quorate.language.values.labels import Trap
 
 
 class Ballot(Spec):

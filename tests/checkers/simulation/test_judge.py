@@ -24,7 +24,7 @@ from quorate.language import (
     instantiate,
     step_property,
 )
-from quorate.language.values import FrozenMap, State
+from quorate.language.values.core import FrozenMap, State
 from quorate.traces.conformance import walk
 from quorate.traces.trace import TraceMeta
 from quorate.traces.unseen import seen

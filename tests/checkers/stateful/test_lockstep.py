@@ -30,7 +30,7 @@ from quorate.language import (
     request,
     require,
 )
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.traces import Control, NondeterministicStep, StepRefused
 
 

@@ -12,11 +12,11 @@ from quorate.checkers.stateful.notes import Branch, noted
 from quorate.checkers.stateful.projection import projection
 from quorate.checkers.stateful.stepper import Stepper
 from quorate.language import Instance, instantiate
-from quorate.language.ir.evaluator import Evaluator, _Branch
+from quorate.language.evaluation.evaluator import Evaluator, _Branch
 from quorate.language.ir.nodes import If, SpecIR, Stmt
 from quorate.language.ir.verifier import verify
-from quorate.language.labels import Label, Trap
-from quorate.language.values import State
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap
 from quorate.models.atomic_commit.two_phase_system import TwoPhaseCommitSystem
 from quorate.tests.generated.specs import random_spec
 from quorate.tests.language.feature_specs import SPECS, Ring

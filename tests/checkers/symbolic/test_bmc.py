@@ -35,7 +35,7 @@ from quorate.language import (
     require,
     start,
 )
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.tests.generated.specs import random_spec
 
 SPECS = 40

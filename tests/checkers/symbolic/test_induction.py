@@ -29,7 +29,7 @@ from quorate.language import (
     require,
     witness,
 )
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.traces.replay import replay
 from quorate.traces.trace import Outcome
 

@@ -19,11 +19,11 @@ from quorate.cli.instances import build
 from quorate.cli.registry import from_manifest, manifests
 from quorate.cli.settings import settle
 from quorate.language import Instance, Set, Spec, action, at_most, between, empty, instantiate
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.language.ir.nodes import Property
-from quorate.language.labels import Label, Transition, Trap, Trapped
 from quorate.language.semantics import Semantics
-from quorate.language.values import State
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Transition, Trap, Trapped
 from quorate.tests.generated.elements import COLLECTIONS, ELEMENTS, elements_instance
 from quorate.tests.generated.specs import random_spec
 

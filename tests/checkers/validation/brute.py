@@ -9,11 +9,11 @@ from functools import lru_cache
 from random import Random
 from typing import Any
 
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.instance import Instance
-from quorate.language.ir.evaluator import Evaluator
 from quorate.language.ir.types import NodeType, RecordType
-from quorate.language.labels import Label
-from quorate.language.values import State, Value
+from quorate.language.values.core import State, Value
+from quorate.language.values.labels import Label
 from quorate.tests.checkers.validation.parts import Part, part_of, whole
 from quorate.traces.itf_values import ValueCodec
 

@@ -9,8 +9,8 @@ from enum import Enum
 from random import Random
 from typing import Any
 
-from quorate.language.labels import Label
-from quorate.language.values import FrozenBag, Node, State, Value
+from quorate.language.values.core import FrozenBag, Node, State, Value
+from quorate.language.values.labels import Label
 from quorate.tests.checkers.validation.plain import Line, Plain, spelled
 from quorate.traces import LogMap
 

@@ -8,7 +8,7 @@ from random import Random
 from typing import Any
 
 from quorate.language.ir.types import BagType, MapType, RecordType, SeqType, SetType, Type
-from quorate.language.values import Value
+from quorate.language.values.core import Value
 from quorate.traces.itf_values import ValueCodec
 
 

@@ -13,8 +13,8 @@ from typing import Any
 
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
-from quorate.language.values import FrozenBag, FrozenMap, Node, State, Value
+from quorate.language.values.core import FrozenBag, FrozenMap, Node, State, Value
+from quorate.language.values.labels import Label
 from quorate.traces import LogMap
 
 Line = dict[str, Any]

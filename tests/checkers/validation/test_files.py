@@ -8,7 +8,7 @@ import pytest
 import zstandard
 
 from quorate.checkers.validation import log_lines
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 
 LINES = [f'{{"event": "é{number}"}}\n' for number in range(40)]
 TEXT = "".join(LINES).encode()

@@ -10,7 +10,7 @@ import pytest
 
 from quorate.checkers.validation import Event, read_log
 from quorate.language import Map, Spec, action, each, instantiate
-from quorate.language.values import FrozenMap
+from quorate.language.values.core import FrozenMap
 from quorate.models.raft.spec import Raft
 from quorate.traces import LogMap, TraceError
 

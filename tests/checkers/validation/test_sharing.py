@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 
 from quorate.checkers.validation.sharing import MANY, LargeSet, LongSeq, plain, settled, shared
-from quorate.language.values import FrozenMap, order_key
+from quorate.language.values.core import FrozenMap, order_key
 
 
 def test_sequences_with_a_common_beginning_do_not_disturb_each_other() -> None:

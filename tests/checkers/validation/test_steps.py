@@ -9,10 +9,10 @@ import pytest
 
 from quorate.checkers.validation import sharing
 from quorate.checkers.validation.steps import Steps
-from quorate.language.ir.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import SpecIR
-from quorate.language.labels import Label, Transition, Trap
-from quorate.language.values import State, Universe
+from quorate.language.values.core import State, Universe
+from quorate.language.values.labels import Label, Transition, Trap
 from quorate.tests.generated.specs import random_spec
 
 SEEDS = 80

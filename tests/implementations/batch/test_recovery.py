@@ -39,7 +39,7 @@ from quorate.implementations.contract import (
 from quorate.implementations.simulation import SETTLES, simulate
 from quorate.language import instantiate
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.models.batch.restart import RestartingBatch
 from quorate.traces.adapter import StepRefused
 

@@ -17,7 +17,7 @@ from quorate.implementations.simulation.steps import Ask, Deliver, Restart
 from quorate.implementations.storage import MemoryLog
 from quorate.language import instantiate
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.tests.implementations.mistakes.conftest import loaded
 from quorate.tests.implementations.mistakes.planted import AGAIN, ANSWER, CORE, WRITES, Mistake
 from quorate.traces import Outcome, replay

@@ -11,10 +11,10 @@ import pytest
 from quorate.checkers.conformance import conform
 from quorate.cli import registry
 from quorate.language import Instance
-from quorate.language.ir.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import Const, Fairness, Kind, Property, PropertyKind
 from quorate.language.ir.types import BOOL
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,

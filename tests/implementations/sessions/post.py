@@ -28,7 +28,7 @@ from quorate.language import (
 )
 from quorate.language import action as internal
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.models.environment import CrashRestart, Partitions, Timers, UnorderedNetwork
 
 # The spec: a letter goes from the office to a node, which keeps it, and may be reminded to answer.

@@ -17,7 +17,7 @@ from quorate.implementations.sessions import (
 )
 from quorate.language import Node
 from quorate.language.ir.types import Sort
-from quorate.language.values import FrozenBag
+from quorate.language.values.core import FrozenBag
 from quorate.traces import StepRefused
 
 SITES = Sort("sites", 2)

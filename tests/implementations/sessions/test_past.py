@@ -12,7 +12,7 @@ from quorate.implementations.sessions import CoreSession, Vocabulary
 from quorate.implementations.storage import Log
 from quorate.language import Node
 from quorate.language.ir.nodes import Kind
-from quorate.language.labels import Label
+from quorate.language.values.labels import Label
 from quorate.tests.implementations.sessions.post import (
     Answer,
     Answered,

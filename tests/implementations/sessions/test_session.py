@@ -10,9 +10,9 @@ import pytest
 
 from quorate.implementations.sessions import CoreSession, InProcess
 from quorate.language import Map, Node, Nodes, each, instantiate
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.language.ir.nodes import Kind
-from quorate.language.values import FrozenMap
+from quorate.language.values.core import FrozenMap
 from quorate.tests.implementations.sessions.post import (
     Answer,
     Ask,

@@ -24,7 +24,7 @@ from quorate.language import (
     empty,
     record,
 )
-from quorate.language.values import FrozenBag, FrozenMap
+from quorate.language.values.core import FrozenBag, FrozenMap
 from quorate.traces import IGNORE, any_of
 
 

@@ -28,7 +28,7 @@ from quorate.implementations.simulation.replaying import Replay
 from quorate.implementations.simulation.shown import Shown
 from quorate.implementations.simulation.steps import text
 from quorate.language import instantiate
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.language.instance import Instance
 from quorate.tests.implementations.simulation.seen import Direct, Seen
 from quorate.traces.adapter import IGNORE, Adapter

@@ -6,10 +6,9 @@ from typing import Any
 
 import pytest
 
-from quorate.language.domains import values_of
-from quorate.language.ir.evaluator import Evaluator
+from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import Kind, TrapKind
-from quorate.language.ir.parser import parse_ir
+from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.types import (
     BOOL,
     BagType,
@@ -25,8 +24,9 @@ from quorate.language.ir.types import (
     cardinality,
 )
 from quorate.language.ir.verifier import verify
-from quorate.language.labels import Label, Trap, Trapped
-from quorate.language.values import FrozenBag, FrozenMap, Node, Universe, order_key
+from quorate.language.values.core import FrozenBag, FrozenMap, Node, Universe, order_key
+from quorate.language.values.domains import values_of
+from quorate.language.values.labels import Label, Trap, Trapped
 
 DECLARATIONS = """
   (sort peers 3)

@@ -32,7 +32,7 @@ from quorate.language.ir.nodes import (
     Stmt,
     Var,
 )
-from quorate.language.ir.parser import parse_ir
+from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.types import (
     BOOL,
     EnumType,

@@ -11,7 +11,7 @@ from quorate.checkers.explorer import explore
 from quorate.cli import registry
 from quorate.cli.manifest import InstanceEntry
 from quorate.language import action, instantiate, require
-from quorate.language.failures import Disabled
+from quorate.language.base.failures import Disabled
 from quorate.models.leader_election.ring import Message, Process, RingLeaderElection
 
 MODEL = registry.find("ring-leader-election")

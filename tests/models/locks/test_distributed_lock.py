@@ -8,7 +8,7 @@ from quorate.checkers.explorer import explore
 from quorate.cli import registry
 from quorate.cli.instances import build
 from quorate.cli.manifest import InstanceEntry
-from quorate.language.failures import Disabled
+from quorate.language.base.failures import Disabled
 from quorate.models.locks.distributed import DistributedLock, Locked, Transfer
 
 MODEL = registry.find("distributed-lock")

@@ -10,7 +10,7 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.cli import registry
 from quorate.language import deliver, instantiate, request, require
-from quorate.language.failures import Disabled
+from quorate.language.base.failures import Disabled
 from quorate.models.locks.service import Client, Lease, LockService, Release, Write
 
 MODEL = registry.find("lock-service")

@@ -9,7 +9,7 @@ import pytest
 
 from quorate.invariants.raft import committed_on_majority, leader_completeness
 from quorate.language import Node
-from quorate.language.failures import Disabled
+from quorate.language.base.failures import Disabled
 from quorate.models.raft.spec import (
     AppendEntries,
     AppendEntriesReply,

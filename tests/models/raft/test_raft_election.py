@@ -11,7 +11,7 @@ from quorate.checkers.explorer import explore
 from quorate.cli import registry
 from quorate.cli.instances import build
 from quorate.language import Node, deliver, instantiate, require
-from quorate.language.failures import Disabled
+from quorate.language.base.failures import Disabled
 from quorate.models.raft.election import Leader, RaftElection, Term, Vote
 
 MODEL = registry.find("raft-election")

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.language import Node
-from quorate.language.failures import Disabled, UsageError
+from quorate.language.base.failures import Disabled, UsageError
 from quorate.models.raft.full import RaftFull
 from quorate.models.raft.membership import Membership
 from quorate.models.raft.reads import Call, Confirmation, Reads

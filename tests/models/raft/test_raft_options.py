@@ -7,7 +7,7 @@ import pytest
 from quorate.cli import registry
 from quorate.cli.instances import build
 from quorate.language import UsageError
-from quorate.language.failures import Disabled
+from quorate.language.base.failures import Disabled
 from quorate.models.raft.reads import RaftReads, Reads
 from quorate.traces import Setting
 

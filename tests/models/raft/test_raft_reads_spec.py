@@ -8,7 +8,7 @@ import pytest
 
 from quorate.invariants.linearizability import linearizable_reads
 from quorate.language import Node
-from quorate.language.failures import Disabled
+from quorate.language.base.failures import Disabled
 from quorate.models.raft.reads import Answer, Call, Confirmation, RaftReads, Reads
 from quorate.models.raft.spec import RequestVote, Role
 from quorate.tests.models.raft.steps import elect

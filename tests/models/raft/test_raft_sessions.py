@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from quorate.language import Node
-from quorate.language.failures import Disabled
+from quorate.language.base.failures import Disabled
 from quorate.models.raft.sessions import RaftSessions
 
 

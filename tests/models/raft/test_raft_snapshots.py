@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from quorate.language import Node
-from quorate.language.failures import Disabled
+from quorate.language.base.failures import Disabled
 from quorate.models.raft.snapshots import InstallSnapshot, InstallSnapshotReply, RaftSnapshots
 from quorate.models.raft.spec import (
     AppendEntries,

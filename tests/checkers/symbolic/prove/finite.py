@@ -30,7 +30,6 @@ from quorate.checkers.symbolic.prove.values import (
 from quorate.cli.instances import build
 from quorate.cli.registry import find
 from quorate.language import Instance
-from quorate.language.domains import values_of
 from quorate.language.ir.types import (
     BoolType,
     DictType,
@@ -43,7 +42,8 @@ from quorate.language.ir.types import (
     SetType,
     UnionType,
 )
-from quorate.language.values import State, Value
+from quorate.language.values.core import State, Value
+from quorate.language.values.domains import values_of
 
 
 class Finite:

@@ -29,7 +29,7 @@ from quorate.language import (
     parameter,
     require,
 )
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 
 Term = Annotated[int, between(0, "terms")]
 

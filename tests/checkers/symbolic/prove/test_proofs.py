@@ -31,7 +31,7 @@ from quorate.language import (
     parameter,
     require,
 )
-from quorate.language.failures import UsageError
+from quorate.language.base.failures import UsageError
 from quorate.language.ir.nodes import If, Require, Stmt
 
 PROVED = (

@@ -21,10 +21,10 @@ from quorate.checkers.symbolic.queries import Clock
 from quorate.cli.instances import build
 from quorate.cli.registry import from_manifest, manifests
 from quorate.language import instantiate
-from quorate.language.diagnostics import SpecErrors
-from quorate.language.failures import UsageError
-from quorate.language.ir.parser import parse_ir
-from quorate.language.ir.printer import print_ir
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.failures import UsageError
+from quorate.language.ir.text.parser import parse_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.tests.generated.sources import instance_of, loaded
 from quorate.tests.reference_progress import Answer, Runs
 

@@ -15,7 +15,7 @@ from quorate.checkers.symbolic.prove.lifting import lifted
 from quorate.checkers.symbolic.prove.theory import Theory
 from quorate.checkers.symbolic.prove.values import Outside
 from quorate.language import instantiate
-from quorate.language.labels import Trap
+from quorate.language.values.labels import Trap
 from quorate.tests.checkers.symbolic.test_system import reached
 from quorate.tests.generated.sources import loaded
 

@@ -8,8 +8,8 @@ import pytest
 
 from quorate.checkers.symbolic import bits
 from quorate.language.ir.nodes import PropertyKind
-from quorate.language.labels import Trap
-from quorate.language.values import State
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
 from quorate.tests.checkers.symbolic.test_system import reached
 
 from .finite import Finite

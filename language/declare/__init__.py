@@ -1,0 +1,1 @@
+"""The words in which a spec is declared, and the reading of its class body."""

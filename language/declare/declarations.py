@@ -1,0 +1,440 @@
+"""Declarations of a spec: parameters, flaws, initial values, bounds and method decorators.
+
+The functions return what they are given, or a marker typed as `Any`, so that a spec is clean under
+a type checker and its methods stay ordinary functions.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import threading
+import types
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from typing import Any, TypeVar, dataclass_transform
+
+from ..base.failures import Disabled, LeftOut, UsageError
+from ..base.kinds import Durability, Kind, PropertyKind
+from ..runtime.collections import Set
+from ..runtime.conversion import Destination, Each, Empty, Live, check, freeze
+from ..runtime.frozen import FrozenSeq
+from ..values.core import order_key
+from .parameter_arithmetic import StandIn
+
+F = TypeVar("F", bound=Callable[..., Any])
+T = TypeVar("T")
+
+Condition = str | Callable[..., Any]
+"""A predicate on states: a method of the spec, its name, or a function that takes the spec."""
+
+
+@dataclasses.dataclass(frozen=True)
+class ParameterDeclaration(StandIn):
+    """A parameter of the spec; `default` is None where it must be given."""
+
+    default: Any
+    at_least: int | None
+    at_most: int | None
+
+
+@dataclasses.dataclass(frozen=True)
+class FlawDeclaration:
+    """A named departure from the correct protocol."""
+
+    text: str
+
+
+@dataclasses.dataclass(frozen=True)
+class InitialValue:
+    """An initial value together with what a crash leaves of the variable."""
+
+    value: Any
+    durability: Durability
+
+
+@dataclasses.dataclass(frozen=True)
+class Between:
+    """Bounds of an integer, both included."""
+
+    low: int | str
+    high: int | str
+
+
+@dataclasses.dataclass(frozen=True)
+class AtMost:
+    """Bounds of a collection."""
+
+    count: int | str | None
+    copies: int | str
+
+
+@dataclasses.dataclass(frozen=True)
+class Mark:
+    """The role that a decorator gives to a method or to a property function."""
+
+    role: str  # "action", "property", "refinement", "constraint", "assumption" or "start"
+    kind: Kind | PropertyKind | None = None
+    by: tuple[str, ...] | None = None
+    repairs: bool = True
+    abstract: Any = None
+    when: Condition | None = None
+    once: Condition | None = None
+    assuming: tuple[object, ...] | None = None
+    faults_stop: bool = False
+    ranking: tuple[Condition, ...] = ()
+
+
+def parameter(
+    default: Any = None, *, at_least: int | None = None, at_most: int | None = None
+) -> Any:
+    """A parameter of the spec: a node set (given by its size), an int, a bool or an enumeration.
+
+    Without a default it must be given. The bounds apply to ints and to sizes of node sets.
+    """
+    return ParameterDeclaration(default, at_least, at_most)
+
+
+def flaw(text: str) -> Any:
+    """A named flaw: False in the correct protocol. `text` says what is done wrong."""
+    return FlawDeclaration(text)
+
+
+def between(low: int | str, high: int | str) -> Between:
+    """Bound an int, both ends included.
+
+    As in `Annotated[int, between(0, "ballots - 1")]`: a string is an expression over the int
+    parameters, `len(...)` of the node sets, and `.value` of enumerations whose values are ints.
+    """
+    return Between(low, high)
+
+
+def at_most(count: int | str | None = None, *, copies: int | str = 1) -> AtMost:
+    """The bounds of a collection: its elements; of a bag the distinct ones, and the copies."""
+    return AtMost(count, copies)
+
+
+def each(value: Any) -> Any:
+    """A map with the same value at every key."""
+    return Each(value)
+
+
+def empty() -> Any:
+    """The empty set, sequence or bag."""
+    return Empty()
+
+
+def durable(value: T) -> T:
+    """Mark a variable as one that survives a crash; `value` is what it starts with."""
+    return InitialValue(value, Durability.DURABLE)  # type: ignore[return-value]
+
+
+def volatile(value: T) -> T:
+    """Mark a variable as lost in a crash: `lose_volatile` sets it back to this initial value."""
+    return InitialValue(value, Durability.VOLATILE)  # type: ignore[return-value]
+
+
+def marker(mark: Mark, text: str = "") -> Callable[[F], F]:
+    """A decorator that leaves a mark; `text` is its documentation."""
+
+    def decorate(function: F | None = None, **options: object) -> F:
+        if options or not isinstance(function, types.FunctionType):
+            message = "the decorator of a step or property stands alone, right above a `def`"
+            raise UsageError(f"{message}: @action, say, without parentheses")
+        if mark_of(function) is not None:
+            message = f"{function.__name__} has two decorators of the language"
+            raise UsageError(f"{message}: write a method for each")
+        function.__quorate__ = mark  # type: ignore[attr-defined]
+        return function
+
+    decorate.__doc__ = text
+    vars(decorate)["mark"] = mark
+    return decorate
+
+
+action = marker(
+    Mark("action", Kind.INTERNAL),
+    "A step that a node takes by itself. Its parameters take all values of their types.",
+)
+request = marker(
+    Mark("action", Kind.REQUEST), "A step that a client, or whoever runs the system, asks for."
+)
+deliver = marker(Mark("action", Kind.DELIVER), "A step in which a message arrives.")
+drop = marker(Mark("action", Kind.DROP), "The network loses a message.")
+duplicate = marker(Mark("action", Kind.DUPLICATE), "The network makes a copy of a message.")
+timeout = marker(
+    Mark("action", Kind.TIMEOUT),
+    "A timer runs out. It may at any moment, unless a guard says otherwise.",
+)
+crash = marker(Mark("action", Kind.CRASH), "A node crashes: see `volatile`.")
+restart = marker(Mark("action", Kind.RESTART), "A node starts again, from what is durable.")
+partition = marker(Mark("action", Kind.PARTITION), "Nodes are cut off from others.")
+heal = marker(Mark("action", Kind.HEAL), "Nodes that were cut off are back.")
+
+invariant = marker(
+    Mark("property", PropertyKind.ALWAYS), "A method that has to be true in every reachable state."
+)
+witness = marker(
+    Mark("property", PropertyKind.SOMETIMES),
+    "A method that has to be true in some reachable state: something worth seeing.",
+)
+step_property = marker(
+    Mark("property", PropertyKind.STEP),
+    "A method `(self, after)` that has to be true of every step, from `self` to `after`.",
+)
+step_witness = marker(
+    Mark("property", PropertyKind.SOMETIMES_STEP),
+    "A method `(self, after)` that has to be true of some step.",
+)
+constraint = marker(
+    Mark("constraint"),
+    "A method that bounds the search: from a state in which it is false, nobody goes on.",
+)
+start = marker(
+    Mark("start"),
+    "A method that runs on the initial values; with `choose`, there are several initial states.",
+)
+assume = marker(
+    Mark("assumption"),
+    "A method that says which parameters go together, in its docstring too. It reads no state.",
+)
+
+
+def always_possible(
+    by: Iterable[str] | None = None, *, repairs: bool = True, when: str | None = None
+) -> Callable[[F], F]:
+    """From every reachable state, a state satisfying this stays in reach of the actions `by`.
+
+    `when` names a method of the spec: only from states in which it is True.
+
+    `by` names the fault-free actions; None means every action whose kind is not a fault (crash,
+    drop, duplicate, partition) and, without `repairs`, not a repair either (restart, heal).
+    """
+    if callable(by) or isinstance(by, str):
+        raise UsageError('write @always_possible(), or @always_possible(by=("deliver", ...))')
+    names = None if by is None else tuple(by)
+    kind = PropertyKind.ALWAYS_POSSIBLE
+    return marker(Mark("property", kind, names, repairs=repairs, when=when))
+
+
+def refines(abstract: type) -> Callable[[F], F]:
+    """The method maps this spec's state to a state of `abstract`; each step must be one of its."""
+    from ..spec import Spec
+
+    if not (isinstance(abstract, type) and issubclass(abstract, Spec)):
+        raise UsageError("write @refines(AbstractSpec)")
+    return marker(Mark("refinement", abstract=abstract))
+
+
+def named(name: str) -> Callable[[F], F]:
+    """Give a property function outside a spec the name that commands and reports use."""
+    if not isinstance(name, str) or not name.strip():
+        raise UsageError('write @named("ElectionSafety")')
+
+    def give(function: F) -> F:
+        if "." in function.__qualname__.rpartition("<locals>.")[2]:
+            raise UsageError(f"@named is for functions: rename the method {function.__qualname__}")
+        vars(function)["__quorate_name__"] = name
+        return function
+
+    return give
+
+
+def given_name(function: object) -> str | None:
+    """Return the name given with `@named`, if any."""
+    return getattr(function, "__quorate_name__", None)
+
+
+def mark_of(function: object) -> Mark | None:
+    """The mark of a decorated function, or None."""
+    mark = getattr(function, "__quorate__", None)
+    return mark if isinstance(mark, Mark) else None
+
+
+def mark_given_by(decorator: object) -> Mark | None:
+    """The mark that a decorator such as `deliver` leaves, or None."""
+    mark = getattr(decorator, "mark", None)
+    return mark if isinstance(mark, Mark) else None
+
+
+def condition_of(spec: type, given: Condition) -> tuple[types.FunctionType, type | None] | None:
+    """The function behind a condition and, for a method, its class. Overrides count."""
+    name = str(getattr(given, "__name__", given))
+    defined = [(vars(owner)[name], owner) for owner in spec.__mro__ if name in vars(owner)]
+    if isinstance(given, types.FunctionType) and all(one is not given for one, _ in defined):
+        return (given, None) if name.isidentifier() else None
+    return defined[0] if defined and isinstance(defined[0][0], types.FunctionType) else None
+
+
+class Run:
+    """The context of a method while an engine runs it, or a person steps it by hand."""
+
+    lifted = False
+    """True if `within` does nothing."""
+    stopped: object = None
+    """The exception of the last guard that was false. A spec's `except` cannot take it back."""
+
+    def __init__(
+        self,
+        choose: Callable[[list[Any]], Any],
+        records: Callable[[str], Destination | None],
+        while_limits: dict[tuple[str, int], int] | None = None,
+    ) -> None:
+        self.while_limits = while_limits  # None except under the reference interpreter
+        self.choose = choose
+        self.records = records
+
+    def pick(self, options: Iterable[Any]) -> Any:
+        """The element that `choose` returns."""
+        choices = list(options)
+        if not isinstance(options, Live | list | tuple):
+            # A set would freeze parts of the state, which the action may want to change.
+            parts = (x for one in choices for x in (one if isinstance(one, tuple) else [one]))
+            if self.while_limits is None or any(
+                isinstance(x, Live) or _can_change(x) for x in parts
+            ):
+                with contextlib.suppress(TypeError):  # Python's other objects have no order.
+                    choices = sorted(choices, key=lambda x: order_key(freeze(x)))
+            else:
+                choices = list(Set(choices))
+        if not choices:
+            raise Disabled
+        return self.choose(choices)
+
+    def complete(self, made: Any, names: Sequence[str]) -> None:
+        """Freeze the fields of a new `@record`, and keep them to their bounds."""
+        for name in names:
+            value = freeze(getattr(made, name))
+            if isinstance(value, FrozenSeq):
+                value = FrozenSeq(value)
+                value.subject = name
+            object.__setattr__(made, name, value)
+        place = self.records(type(made).__name__)
+        if place is not None and (checked := check(made, place)) is not made:
+            vars(made).update(vars(checked))
+
+
+BY_HAND = Run(lambda choices: choices[0], lambda name: None)
+"""The run of a spec that no engine runs."""
+
+
+class _Thread(threading.local):
+    """The run of each thread. Code under test may use the spec's records in other threads."""
+
+    run: Run = BY_HAND
+
+
+_thread = _Thread()
+
+
+@contextlib.contextmanager
+def running(run: Run) -> Iterator[None]:
+    """Within it, `require`, `choose` and the bounds of records belong to this run."""
+    outer, _thread.run = _thread.run, run
+    try:
+        yield
+    finally:
+        _thread.run = outer
+
+
+def record_place(name: str) -> Destination | None:
+    """The type of a record in the spec that is running, if there is one."""
+    return _thread.run.records(name)
+
+
+def current_run() -> Run | None:
+    """The run of the reference interpreter, if one is under way."""
+    return run if (run := _thread.run).while_limits is not None else None
+
+
+def require(condition: object, reason: str = "") -> None:
+    """A guard: the action is not enabled unless the condition holds. `reason` is for readers."""
+    if not condition:
+        _thread.run.stopped = Disabled
+        raise Disabled
+
+
+def within(condition: object, beyond: str = "") -> None:
+    """A bound of the model: a guard that is there to keep the number of states small.
+
+    Steps beyond it are omitted and reported; `beyond` describes them ("more crashes"). Put it after
+    the protocol's guards, so that only enabled steps are counted.
+    """
+    if not condition and not _thread.run.lifted:
+        _thread.run.stopped = LeftOut(beyond)
+        raise LeftOut
+
+
+def _can_change(value: object) -> bool:
+    return not getattr(getattr(value, "__dataclass_params__", None), "frozen", True)
+
+
+def choose(options: Iterable[T]) -> T:
+    """Any element: one successor for each. With no element the action is not enabled.
+
+    Outside a check, when a spec is stepped by hand, the first element is taken.
+    """
+    chosen: T = _thread.run.pick(options)
+    return chosen
+
+
+@contextlib.contextmanager
+def choosing(*values: Any) -> Iterator[None]:
+    """Within it, when a spec is stepped by hand, `choose` takes these values, in order.
+
+    Raises UsageError where one of them cannot be chosen, or no value is left.
+    """
+    left = list(values)
+
+    def next_value(options: list[Any]) -> Any:
+        if not left or left[0] not in options:
+            given = repr(left[0]) if left else "nothing more"
+            raise UsageError(f"choosing {given}, where there is {options}")
+        return options[options.index(left.pop(0))]
+
+    with running(Run(next_value, lambda name: None)):
+        yield
+
+
+def is_quorum(subset: Collection[Any], nodes: Collection[Any]) -> bool:
+    """True if `subset` holds a majority of `nodes`, so that any two quorums share a node."""
+    return 2 * len(subset) > len(nodes)
+
+
+@dataclass_transform(frozen_default=True)
+def record(cls: type[T]) -> type[T]:
+    """A frozen dataclass whose fields keep to their bounds; a message, a log entry."""
+    for name in (
+        "__post_init__",
+        "__eq__",
+        "__ne__",
+        "__hash__",
+        "__init__",
+        "__new__",
+        "__match_args__",
+    ):
+        if name in cls.__dict__:
+            raise UsageError(f"the record {cls.__name__} defines {name}: a record is plain values")
+    if any(is_record(base) for base in cls.__mro__):
+        message = f"the record {cls.__name__} derives from a record: write its fields out"
+        raise UsageError(message)
+
+    names: tuple[str, ...] = ()
+
+    def keep_to_bounds(self: Any) -> None:
+        _thread.run.complete(self, names)
+
+    cls.__post_init__ = keep_to_bounds  # type: ignore[attr-defined]
+    cls.__quorate_record__ = True  # type: ignore[attr-defined]
+    made = dataclasses.dataclass(frozen=True)(cls)
+    fields = dataclasses.fields(made)  # type: ignore[arg-type]
+    for field in fields:
+        if field.kw_only or not (field.compare and field.init):
+            message = f"the field {field.name} of the record {cls.__name__} has options"
+            raise UsageError(f"{message}: a record is plain values")
+    names = tuple(field.name for field in fields)
+    return made
+
+
+def is_record(cls: type) -> bool:
+    """True for a class declared with @record."""
+    return "__quorate_record__" in cls.__dict__

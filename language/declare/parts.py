@@ -1,0 +1,205 @@
+"""Named parts: a mixin that a spec has several times, such as two networks.
+
+`control = part(Network)` compiles the mixin again with `control_` before each of its own names, and
+makes that copy a base of the spec. `self.control.send` is another spelling of `self.control_send`.
+"""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import linecache
+import re
+import sys
+import typing
+from collections.abc import Iterator
+from typing import Any, TypeVar
+
+from ..base.diagnostics import read_source
+from ..base.failures import UsageError
+from ..base.files import lines_of
+from ..base.kinds import PropertyKind
+from .declarations import mark_of
+from .part_bounds import require_own_bounds
+from .temporal import FairnessDeclaration
+
+S = TypeVar("S")
+
+_NAMING = re.compile(r"between|at_most|\w+_fairness|always_possible|leads_to|\w*eventually\w*")
+"""Functions whose string arguments name members of the class."""
+
+
+def part(mixin: type[S]) -> S:
+    """A named copy of a mixin.
+
+    After `control = part(UnorderedNetwork[Command])`, steps call `self.control.send(...)`.
+    Elsewhere the name is a prefix of parameters, variables, steps and hooks: `control_lossy`.
+    """
+    return typing.cast(S, Part(mixin))
+
+
+class _TooEarlyError(UsageError, AttributeError):
+    """A part has its members only once the class of the spec exists."""
+
+
+class Part:
+    """A part in the body of a spec class. `members` are the names that its mixin declares."""
+
+    def __init__(self, given: Any) -> None:
+        from ..spec import Spec
+
+        self.mixin, self.arguments = typing.get_origin(given) or given, typing.get_args(given)
+        bases = set(getattr(self.mixin, "__bases__", ())) - {typing.Generic}
+        if bases != {Spec}:
+            raise UsageError(f"part() takes a class that derives from Spec alone, not {given!r}")
+        names = (*vars(self.mixin), *inspect.get_annotations(self.mixin))
+        self.members = frozenset(name for name in names if not name.startswith("__"))
+        self.prefix = ""
+
+    def __getattr__(self, name: str) -> Any:
+        if name not in vars(self).get("members", ()):
+            raise AttributeError(f"the part has no {name!r}")
+        names = (key for key, one in sys._getframe(1).f_locals.items() if one is self)
+        full = f"{next(names, 'PART')}_{name}"
+        raise _TooEarlyError(f'a class body names a member of a part in quotes: write "{full}"')
+
+    def __get__(self, spec: object, owner: type) -> Any:
+        return self if spec is None else _View(spec, self.prefix)
+
+
+class _View:
+    """A part of a live spec."""
+
+    def __init__(self, spec: object, prefix: str) -> None:
+        vars(self).update(_spec=spec, _prefix=prefix)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._spec, self._prefix + name)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        setattr(self._spec, self._prefix + name, value)
+
+
+def members_of(spec: type) -> set[tuple[str, str]]:
+    """The pairs of part and member that a spec class has."""
+    found = (one for owner in spec.__mro__ for one in vars(owner).items())
+    return {(name, own) for name, one in found if isinstance(one, Part) for own in one.members}
+
+
+def mix_in(spec: Any) -> None:
+    """Give a new spec class a base for each of its parts."""
+    for name, one in list(vars(spec).items()):
+        if not isinstance(one, Part):
+            continue
+        if one.prefix or name in inspect.get_annotations(spec):
+            raise UsageError(f"write `{name} = part(...)`, without an annotation")
+        one.prefix = f"{name}_"
+        for taken in (name, *(one.prefix + member for member in sorted(one.members))):
+            if any(taken in vars(base) for base in spec.__mro__[1:]):
+                raise UsageError(f"{spec.__name__} already has {taken}: rename the part {name}")
+        base = _copy(one)
+        written = vars(spec).get("__orig_bases__", spec.__bases__)
+        spec.__orig_bases__ = (base[one.arguments] if one.arguments else base, *written)
+        spec.__bases__ = (base, *spec.__bases__)
+
+
+def _copy(one: Part) -> Any:
+    """Compile a mixin under its prefix. The lines of the copy keep their numbers."""
+    module, name = sys.modules[one.mixin.__module__], one.mixin.__qualname__
+    try:
+        file = inspect.getfile(module)
+        text = read_source(file)
+        (written,) = _defining(name, text)
+    except (OSError, TypeError, ValueError):
+        raise UsageError(f"part() needs {name} defined once, at the top of a file") from None
+    require_own_bounds(written, vars(module), one.members)
+    lines = [f"{line}\n".encode() for line in lines_of(text)]
+    for row, column in sorted(set(_uses(written, one, lines)), reverse=True):
+        lines[row - 1] = lines[row - 1][:column] + one.prefix.encode() + lines[row - 1][column:]
+    text, path = b"".join(lines).decode(), f"{file} ({name} as {one.prefix[:-1]})"
+    linecache.cache[path] = len(text), None, text.splitlines(keepends=True), path
+    made: dict[str, Any] = {}
+    exec(compile(ast.Module([*_defining(name, text)], []), path, "exec"), vars(module), made)
+    _require_renamed(made[name], one, path)
+    return made[name]
+
+
+def written_in(path: str) -> str:
+    """The file of a code object's `co_filename`, which for a part also names the copy."""
+    return re.sub(r" \([\w.]+ as \w+\)$", "", path)
+
+
+def _require_renamed(copy: type, one: Part, path: str) -> None:
+    """Refuse functions and names from outside the class: they would mean members of the spec."""
+    for name, member in vars(copy).items():
+        used: list[object] = [member]
+        if isinstance(member, FairnessDeclaration):
+            used = [step for step in member.steps if isinstance(step, str)]
+        elif mark := mark_of(member):
+            used += [mark.when, mark.once, *mark.ranking, *(mark.assuming or ())]
+        elif not inspect.isfunction(member):
+            continue
+        for found in used:
+            outside = inspect.isfunction(found) and inspect.getfile(inspect.unwrap(found)) != path
+            if outside or (isinstance(found, str) and found in one.members - vars(copy).keys()):
+                raise UsageError(
+                    f"{copy.__name__} cannot be a part: {name.removeprefix(one.prefix)} uses "
+                    f"{getattr(found, '__name__', found)} from outside the class, where names get "
+                    "no prefix. Write it out in the class"
+                )
+
+
+def _defining(name: str, text: str) -> list[ast.ClassDef]:
+    return [n for n in ast.parse(text).body if isinstance(n, ast.ClassDef) and n.name == name]
+
+
+def _uses(node: Any, one: Part, lines: list[bytes]) -> Iterator[tuple[int, int]]:
+    """The lines and byte columns at which a class names its own members."""
+    names, scope = one.members, vars(sys.modules[one.mixin.__module__])
+    seen: set[str] = set()
+    for statement in node.body:
+        inner = set()
+        if isinstance(statement, ast.FunctionDef):
+            start = lines[statement.lineno - 1].index(b" " + statement.name.encode() + b"(")
+            yield statement.lineno, start + 1
+            inner = {found for line in statement.body for found in ast.walk(line)}
+            yield from _through_self(statement, one)
+        for found in ast.walk(statement):
+            match found:
+                case ast.Name(name, context) if found not in inner and name in names:
+                    if name in seen or isinstance(context, ast.Store):
+                        seen.add(name)
+                        yield found.lineno, found.col_offset
+                case ast.Call(ast.Name(name) | ast.Attribute(attr=name)):
+                    if _NAMING.fullmatch(getattr(scope.get(name), "__name__", name)):
+                        yield from _in_strings(found, names)
+        seen.add(getattr(statement, "name", ""))
+
+
+def _through_self(method: ast.FunctionDef, one: Part) -> Iterator[tuple[int, int]]:
+    member = vars(one.mixin).get(method.name)
+    if isinstance(member, staticmethod):
+        return
+    mark = mark_of(member)
+    of_steps = mark and isinstance(mark.kind, PropertyKind) and mark.kind.of_steps
+    positional = *method.args.posonlyargs, *method.args.args
+    selves = [argument.arg for argument in positional[: 2 if of_steps else 1]]
+    owners = set()
+    for found in ast.walk(method):
+        match found:
+            case ast.Attribute(ast.Name(owner), name) if owner in selves:
+                owners.add(found.value)
+                if name in one.members:
+                    yield found.end_lineno or 0, (found.end_col_offset or 0) - len(name.encode())
+            case ast.Name(owner) if owner in selves and found not in owners:
+                raise UsageError(f"{method.name} passes `{owner}` on: in a part, pass the values")
+
+
+def _in_strings(call: ast.Call, names: frozenset[str]) -> Iterator[tuple[int, int]]:
+    for argument in (*call.args, *(one.value for one in call.keywords if one.arg != "per")):
+        for found in ast.walk(argument):
+            if isinstance(found, ast.Constant) and isinstance(text := found.value, str):
+                for word in re.finditer(r"(?<![.\w])\w+", text):
+                    if word[0] in names:
+                        before = len(text[: word.start()].encode())
+                        yield found.lineno, found.col_offset + 1 + before

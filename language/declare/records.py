@@ -1,0 +1,238 @@
+"""Dataclasses and NamedTuples as records: the classes that qualify, and their bounds."""
+
+from __future__ import annotations
+
+import dataclasses
+import dis
+import functools
+import inspect
+import sys
+from types import FunctionType
+from typing import Any, is_typeddict
+
+from ..base.diagnostics import REDEFINE
+from ..base.patches import patch_class
+from ..ir import unions
+from ..ir.types import BoolType, EnumType, IntType, NodeType, RecordType
+from ..runtime import mutable
+from ..runtime.conversion import adopt, check
+from ..schema.recursive_records import class_name
+from ..values.tuples import field_names
+from .declarations import is_record, record_place
+from .members import own_code as own_code
+from .members import own_method as own_method
+from .plain_classes import admitted
+
+SPECIAL = "special"
+"""The feature of a spec with records that have special methods, or an `==` of their own."""
+ORDERS = "__lt__", "__le__", "__gt__", "__ge__"
+_FIXED = (
+    "__new__", "__eq__", "__ne__", "__hash__", "__getattr__", "__getattribute__", "__setattr__",
+    "__copy__", "__deepcopy__", "__reversed__",
+)  # fmt: skip
+"""Methods that Python calls implicitly, and that the translation would not see."""
+_OF_TUPLES = *ORDERS, "__bool__", "__len__", "__iter__", "__getitem__", "__contains__"
+
+
+def compares_fields(cls: Any) -> bool:
+    """True unless `==` of a record class compares objects, or leaves fields out."""
+    options = getattr(cls, "__dataclass_params__", None)
+    if options is None or options.frozen:
+        return True
+    return options.eq and all(one.compare for one in dataclasses.fields(cls))
+
+
+def has_identity(cls: Any) -> bool:
+    """True for a record class whose `==` compares objects."""
+    options = getattr(cls, "__dataclass_params__", None)
+    return options is not None and not (options.eq or options.frozen)
+
+
+def is_special(cls: type) -> bool:
+    """True for a class that needs the feature SPECIAL."""
+    names = (name for base in cls.__mro__[:-1] for name in vars(base) if name.startswith("__"))
+    return not compares_fields(cls) or any(own_method(cls, name) for name in names)
+
+
+def spelling(cls: Any) -> str:
+    """The `RecordType.spelled` of a class."""
+    if is_typeddict(cls):
+        return "TypedDict"
+    if issubclass(cls, tuple):
+        return "NamedTuple"
+    if is_record(cls):
+        return ""
+    return "dataclass" if cls.__dataclass_params__.frozen else "mutable"
+
+
+def objection(cls: Any) -> tuple[str, str] | None:
+    """The reason why a class cannot be a record, with advice; None if it can."""
+    name = cls.__name__
+    if is_record(cls):
+        return None
+    if is_typeddict(cls):
+        if cls.__optional_keys__:
+            return f"{name} has optional keys", "require each key, with a type `... | None`"
+        taken = [
+            key
+            for key in field_names(cls)
+            if hasattr(mutable.FrozenEntries, key) or not key.isidentifier()
+        ]
+        return (f"{name} cannot have the key {taken[0]!r}", "rename it") if taken else None
+    frozen = spelling(cls) != "mutable"
+    for method in (*_FIXED, *["__init__"] * frozen, *_OF_TUPLES * issubclass(cls, tuple)):
+        if own_method(cls, method):
+            advice = "give the method a name of your own, and call it"
+            if method in _OF_TUPLES:
+                advice = "declare the class with `@dataclass(frozen=True)`"
+            return f"{name} defines {method}, but a record is plain values", advice
+    if unseen := _unseen(cls):
+        return unseen
+    if own_method(cls, "__init__"):
+        return None
+    if not issubclass(cls, tuple):
+        options = cls.__dataclass_params__
+        plain = options.eq and all(one.init and one.compare for one in dataclasses.fields(cls))
+        if not options.init or (frozen and not plain):
+            advice = (
+                f"{REDEFINE}{name}: leave out `eq=`, `init=` and `compare=`; "
+                "to order by some fields, write `__lt__` or a `key=`"
+            )
+            return f"{name} has options, but all fields of a frozen record count in `==`", advice
+    if getattr(cls, "__match_args__", None) != positional(cls):
+        return f"the arguments of {name} are not its fields", "leave out InitVar and __match_args__"
+    return None
+
+
+def _unseen(cls: Any) -> tuple[str, str] | None:
+    """The objection to a member that Python uses in another way than the translation would."""
+    name = cls.__name__
+    for field in field_names(cls):
+        if isinstance(getattr(cls, field, None), property):
+            return f"{field} is both a field and a property of {name}", f"set `self._{field}`"
+        if not (cls.__dictoffset__ or hasattr(cls, field)):
+            return f"{name} has no slot for its field {field}", "add it to `__slots__`"
+    for maker in filter(None, (own_method(cls, one) for one in ("__init__", "__post_init__"))):
+        for hidden in sorted(_stored(maker) & {*dir(cls)} - {*field_names(cls)}):
+            if not isinstance(getattr(cls, hidden), property):
+                return f"{maker.__name__} sets {hidden}, which is no field of {name}", "annotate it"
+    for method in _OF_TUPLES:
+        found = getattr(cls, method, None)
+        if hasattr(found, "__wrapped__") and not isinstance(found, FunctionType):
+            return f"{method} of {name} has a decorator", "remove it"
+    code = getattr(inspect.unwrap(cls.__init__), "__code__", None)
+    if own_method(cls, "__post_init__") and code and "__post_init__" not in code.co_names:
+        advice = "write `@dataclass` above the class, and no `__init__`"
+        return f"Python never calls __post_init__ of {name}", advice
+    return None
+
+
+def _stored(function: FunctionType) -> set[str]:
+    return {one.argval for one in dis.get_instructions(function) if one.opname == "STORE_ATTR"}
+
+
+def positional(cls: Any) -> tuple[str, ...]:
+    """The fields that the constructor takes by position."""
+    if not dataclasses.is_dataclass(cls):
+        return field_names(cls)
+    return tuple(one.name for one in dataclasses.fields(cls) if one.init and not one.kw_only)
+
+
+def family(cls: type) -> list[type]:
+    """The record classes whose instances are instances of a class."""
+    if mutable.original(cls) is not cls:
+        return []
+    found = [cls] if admitted(cls) else []
+    if cls.__module__.partition(".")[0] in sys.stdlib_module_names and not found:
+        return []
+    below: list[type] = [] if is_record(cls) else type.__subclasses__(cls)
+    for derived in below:
+        # `slots=True` leaves a discarded class of the same name behind.
+        if getattr(sys.modules.get(derived.__module__), derived.__name__, derived) is derived:
+            found += family(derived)
+    return list(dict.fromkeys(found))
+
+
+def confusable(one: RecordType, other: RecordType) -> bool:
+    """True if instances of two classes may be equal, as NamedTuples are by their items."""
+    if one.name != other.name and class_name(one) == class_name(other):  # NOTE(chains)
+        return True
+    if "TypedDict" in (one.spelled, other.spelled):
+        return True
+    if "plain" in (one.spelled, other.spelled):  # True == 1, and such a union has no second names.
+        first, second = (
+            unions.SEQUENCES if k.spelled == "NamedTuple" else unions.family(unions.content(k))
+            for k in (one, other)
+        )
+        equal = first == second != "" or {one.name, other.name} == {"bool", "int"}
+        return equal or "mutable" in (one.spelled, other.spelled)
+    if not (one.spelled == other.spelled == "NamedTuple" and len(one.fields) == len(other.fields)):
+        return False
+    simple = NodeType | IntType | BoolType | EnumType
+    return not any(
+        isinstance(a, simple)
+        and isinstance(b, simple)
+        and NodeType in (type(a), type(b))
+        and a != b
+        for (_, a), (_, b) in zip(one.fields, other.fields, strict=True)
+    )
+
+
+def default_of(cls: Any, name: str) -> Any:
+    """The default value of a field, or `dataclasses.MISSING`."""
+    if issubclass(cls, tuple | dict):
+        return getattr(cls, "_field_defaults", {}).get(name, dataclasses.MISSING)
+    return field_default(cls.__dataclass_fields__[name])
+
+
+def field_default(field: dataclasses.Field[Any]) -> Any:
+    """The value that `field(...)` gives, or `dataclasses.MISSING`."""
+    return (
+        field.default if field.default_factory is dataclasses.MISSING else field.default_factory()
+    )
+
+
+def keep_to_bounds(cls: Any) -> None:
+    """Have a class check its fields as a @record does, but only under the interpreter."""
+    if is_record(cls) or is_typeddict(cls) or "__quorate_checked__" in vars(cls):
+        return
+    patch_class(cls, "__quorate_checked__", True)
+    if issubclass(cls, tuple):
+        _check_tuples(cls)
+        return
+    if spelling(cls) == "mutable":
+        _check_stores(cls)
+        return
+    init = cls.__init__
+
+    @functools.wraps(init)
+    def checking(self: Any, /, *args: Any, **fields: Any) -> None:
+        init(self, *args, **fields)
+        if (made := _checked(self)) is not self:
+            for name in field_names(self):
+                object.__setattr__(self, name, getattr(made, name))
+
+    patch_class(cls, "__init__", checking)
+
+
+def _check_stores(cls: Any) -> None:
+    def store(self: Any, name: str, value: Any) -> None:
+        if (place := record_place(type(self).__name__)) is None:
+            # Outside the spec, a subclass may mix in a `__setattr__` of its own.
+            super(cls, self).__setattr__(name, value)
+        else:
+            object.__setattr__(self, name, adopt(value, mutable.field_place(place, name)))
+
+    patch_class(cls, "__setattr__", store)
+
+
+def _check_tuples(cls: Any) -> None:
+    new, make = cls.__new__, cls._make.__func__
+    checking = functools.wraps(new)(lambda *args, **fields: _checked(new(*args, **fields)))
+    patch_class(cls, "__new__", staticmethod(checking))
+    patch_class(cls, "_make", classmethod(lambda own, items: _checked(make(own, items))))
+
+
+def _checked(value: Any) -> Any:
+    place = record_place(type(value).__name__)
+    return value if place is None else check(value, place)

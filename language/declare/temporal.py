@@ -1,0 +1,221 @@
+"""Declarations of fairness, and of claims about whole runs, also through refinements."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+from collections.abc import Callable, Iterable, Iterator
+from types import FunctionType
+from typing import Any, TypedDict, Unpack, overload
+
+from ..base.failures import UsageError
+from ..base.kinds import PropertyKind
+from .declarations import Condition, F, Mark, condition_of, mark_of, marker
+
+Steps = str | Callable[..., Any]
+"""An action, its name, or the decorator of a kind of step."""
+
+
+@dataclasses.dataclass(eq=False)
+class FairnessDeclaration:
+    """A fairness as it was written. The front end checks its arguments."""
+
+    strong: bool
+    steps: tuple[Steps, ...]
+    per: tuple[str, ...]
+    each: bool
+
+    def __bool__(self) -> bool:
+        """Refuse `and` and `or`, which would drop one side."""
+        raise UsageError("`and` and `or` do not combine fairness: give each its own name")
+
+    def __call__(self, *unused: object) -> None:
+        """Refuse to be a decorator."""
+        raise UsageError('a fairness is no decorator: write `moves = weak_fairness("step")`')
+
+
+def weak_fairness(*steps: Steps, per: str | Iterable[str] = (), each: bool = False) -> Any:
+    """WF: if some step of these stays possible, one is taken in the end.
+
+    Write `messages_arrive = weak_fairness(deliver)` in the class body. `steps` are actions, their
+    names or kinds of step. With `per="node"` it holds for each value of that parameter separately;
+    with `each=True`, for each action and all its parameters.
+    """
+    return FairnessDeclaration(False, sum(map(_several, steps), ()), _several(per), each)
+
+
+def strong_fairness(*steps: Steps, per: str | Iterable[str] = (), each: bool = False) -> Any:
+    """SF: if some step of these is possible again and again, one is taken in the end.
+
+    The arguments are those of `weak_fairness`.
+    """
+    return FairnessDeclaration(True, sum(map(_several, steps), ()), _several(per), each)
+
+
+def fairness_of(spec: type) -> dict[str, tuple[FairnessDeclaration, type]]:
+    """The fairness of a spec class by name, each with the class that declares it."""
+    last = _members(spec).items()
+    return {name: one for name, one in last if isinstance(one[0], FairnessDeclaration)}
+
+
+def _members(spec: type) -> dict[str, tuple[Any, type]]:
+    return {n: (v, owner) for owner in reversed(spec.__mro__) for n, v in vars(owner).items()}
+
+
+def _several(given: Any) -> tuple[Any, ...]:
+    return tuple(given) if isinstance(given, Iterable) and not isinstance(given, str) else (given,)
+
+
+class Runs(TypedDict, total=False):
+    """The runs that a claim is about.
+
+    `assuming` names the fairness that they satisfy; by default, all of the spec. With
+    `faults_stop` they have only finitely many crashes, losses, duplications and partitions.
+    `once` names a method that becomes true in them, and stays true.
+
+    `ranking` names the methods whose values fall while the claim waits, for `--engine prove`.
+    """
+
+    assuming: str | Iterable[str]
+    faults_stop: bool
+    once: Condition
+    ranking: Condition | Iterable[Condition]
+
+
+def _claim(kind: PropertyKind, runs: Runs, when: Condition | None = None) -> Callable[[F], F]:
+    for option in runs:
+        if option not in Runs.__annotations__:
+            advice = "its options are assuming, faults_stop, once and ranking"
+            advice = "write @leads_to(when=...)" if option == "when" else advice
+            raise UsageError(f"@{kind.value} has no option {option!r}: {advice}")
+    faults_stop = runs.get("faults_stop", False)
+    if type(faults_stop) is not bool:
+        raise UsageError('faults_stop is True or False: for a condition, write once="method"')
+    assuming = _several(runs["assuming"]) if "assuming" in runs else None
+    once = runs.get("once")
+    mark = Mark("property", kind, when=when, once=once, assuming=assuming, faults_stop=faults_stop)
+    return marker(dataclasses.replace(mark, ranking=_several(runs.get("ranking", ()))))
+
+
+class ClaimDecorator:
+    """A decorator that stands alone, or takes the options of `Runs`."""
+
+    def __init__(self, kind: PropertyKind, text: str) -> None:
+        self._kind = kind
+        self.__doc__ = text
+
+    @overload
+    def __call__(self, function: F, /) -> F: ...
+    @overload
+    def __call__(self, /, **runs: Unpack[Runs]) -> Callable[[F], F]: ...
+    def __call__(self, function: Any = None, /, **runs: Unpack[Runs]) -> Any:
+        """Mark a method, or return the decorator that does."""
+        if function is not None and not isinstance(function, FunctionType):
+            name = self._kind.value
+            raise UsageError(f"write @{name} right above a `def`, or @{name}(assuming=...)")
+        decorate = _claim(self._kind, runs)
+        return decorate if function is None else decorate(function)
+
+
+eventually = ClaimDecorator(
+    PropertyKind.EVENTUALLY, "`<>P`: a method that becomes true at least once in every fair run."
+)
+always_eventually = ClaimDecorator(
+    PropertyKind.ALWAYS_EVENTUALLY,
+    "`[]<>P`: a method that is true again and again in every fair run.",
+)
+eventually_always = ClaimDecorator(
+    PropertyKind.EVENTUALLY_ALWAYS,
+    "`<>[]P`: a method that becomes true, and then stays true, in every fair run.",
+)
+
+
+def leads_to(*unnamed: Any, when: Condition = "", **runs: Unpack[Runs]) -> Callable[[F], F]:
+    """`P ~> Q`: whenever the method `when` is true, the decorated one is true then or later.
+
+    `when` may take parameters of the claim, by their names.
+    """
+    if unnamed or not when:
+        raise UsageError('write @leads_to(when="waiting"), with the method that starts the wait')
+    return _claim(PropertyKind.LEADS_TO, runs, when)
+
+
+# Refinements
+
+
+def progress_of(spec: type) -> dict[str, tuple[Callable[..., Any], type]]:
+    """The claims of progress that a spec class declares, each with the class that does."""
+    return {
+        name: (function, owner)
+        for name, (function, owner) in _members(spec).items()
+        if isinstance(kind := _kind(function), PropertyKind) and kind.of_runs
+    }
+
+
+def refined_claims(spec: type) -> dict[str, Callable[..., Any]]:
+    """The claims of progress that a spec takes over from those it refines, as `refinement.claim`.
+
+    Each is a marked function of the spec, and assumes all its fairness. A spec without fairness
+    speaks of safety only, and takes over none.
+    """
+    return {
+        f"{name}.{claim}": _mapped_claim(mapping, abstract, function)
+        for name, mapping, abstract in (_refinements(spec) if fairness_of(spec) else ())
+        for claim, function in _offered(abstract).items()
+    }
+
+
+def left_out_of(spec: type, refinement: str) -> str:
+    """Name what a refinement does not check of its abstract spec's runs; empty if nothing."""
+    abstract = next((one for name, _, one in _refinements(spec) if name == refinement), object)
+    members, claims = _members(abstract).items(), () if fairness_of(spec) else _offered(abstract)
+    kinds = {
+        f"progress: {spec.__name__} declares no fairness": claims,
+        "always possible": [n for n, (f, _) in members if _kind(f) is PropertyKind.ALWAYS_POSSIBLE],
+        "fairness": fairness_of(abstract),
+    }
+    told = "; ".join(f"{', '.join(names)} ({kind})" for kind, names in kinds.items() if names)
+    return told and f"{refinement} leaves out of {abstract.__name__}: {told}"
+
+
+def _kind(function: object) -> object:
+    mark = mark_of(function)
+    return mark and mark.kind
+
+
+def _refinements(spec: type) -> Iterator[tuple[str, Callable[..., Any], type]]:
+    for name, (function, _) in _members(spec).items():
+        if (mark := mark_of(function)) and mark.role == "refinement":
+            yield name, function, mark.abstract
+
+
+def _offered(abstract: type) -> dict[str, Callable[..., Any]]:
+    own = {name: function for name, (function, _) in progress_of(abstract).items()}
+    return own | refined_claims(abstract)
+
+
+def _mapped_claim(
+    mapping: Callable[..., Any], abstract: type, claim: Callable[..., Any]
+) -> Callable[..., Any]:
+    def condition(given: Condition | None) -> Condition | None:
+        found = None if given is None else condition_of(abstract, given)
+        return given if found is None else _mapped(mapping, found[0])
+
+    mark = mark_of(claim)
+    assert mark is not None
+    when, once = condition(mark.when), condition(mark.once)
+    own = dataclasses.replace(mark, when=when, once=once, assuming=None, ranking=())
+    return marker(own)(_mapped(mapping, claim))
+
+
+def _mapped(mapping: Callable[..., Any], function: Any) -> Callable[..., Any]:
+    """A method of an abstract spec as a function of the refining one.
+
+    It has the method's own parameters and globals, by which engines read names and annotations.
+    """
+    code = function.__code__
+    first, *rest = code.co_varnames[: code.co_argcount] or ["spec"]
+    others = "".join(f", {name}" for name in rest)
+    source = f"lambda _call_, _map_: lambda {first}{others}: _call_(_map_({first}){others})"
+    made = eval(source, function.__globals__)(function, mapping)
+    return functools.update_wrapper(made, function, updated=())

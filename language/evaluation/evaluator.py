@@ -1,0 +1,396 @@
+"""The IR evaluator. Implements `language.semantics.Semantics` for a `SpecIR`.
+
+Statements run in continuation style: `run(body, frame, then)` runs the body and hands the frame to
+`then`, once for each way through the choices. A branch ends without a word where a `Require` is
+False, and with its trap where an expression has no value.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import islice
+from typing import assert_never
+
+from ..ir.analysis.guard_values import supply
+from ..ir.analysis.guarded_parameters import drawn_from
+from ..ir.capacity import MOST_STEPPED, RANGE, OutOfRoom, Room, exceeds, is_open
+from ..ir.nodes import (
+    Action,
+    Apply,
+    Assign,
+    Bind,
+    Choose,
+    Expr,
+    For,
+    If,
+    Key,
+    Mutate,
+    Op,
+    Property,
+    Require,
+    SpecIR,
+    Stmt,
+    TrapKind,
+)
+from ..ir.types import IntType, RecordType
+from ..ir.walk import has_choice
+from ..values.core import FrozenMap, State, Universe, Value, order_key
+from ..values.domains import is_value, values_of
+from ..values.labels import Label, Transition, Trap, Trapped
+from .expressions import Expressions, Frame
+from .traps import place_name, trap_at
+from .updates import ChangeRefusedError, changed
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """One path through a body: its choices, and the resulting variables or a trap."""
+
+    choices: tuple[Value, ...]
+    end: dict[str, Value] | Trap
+
+
+@dataclass
+class _Branch:
+    """A run of a body that has made these choices so far."""
+
+    frame: Frame
+    choices: tuple[Value, ...]
+
+
+_Then = Callable[[_Branch], Iterator[Outcome]]
+
+
+class Evaluator:
+    """The transition system of a spec; the meaning of each method is said in `Semantics`.
+
+    `left_out` counts the steps that ended at a bound of the model, by what lies beyond it.
+    """
+
+    def __init__(self, spec: SpecIR, universe: Universe | None = None) -> None:
+        self.spec = spec
+        self.universe = universe or Universe.of(spec)
+        self._names = tuple(variable.name for variable in spec.variables)
+        self._properties = {item.name: item for item in spec.properties}
+        self._refinements = {item.name: item for item in spec.refinements}
+        self._expressions = Expressions(self.universe)
+        self._value = self._expressions.value
+        self.left_out: Counter[str] = Counter()
+        self._sources: dict[tuple[str, int], Expr | None] = {}
+        self._choosing: dict[int, bool] = {}  # by the identity of statements, which the spec keeps
+
+    def initial_states(self) -> list[State | Trap]:
+        """The states after `start`, for each of its choices; a trap where one cannot be made."""
+        variables: dict[str, Value] = {}
+        try:
+            for variable in self.spec.variables:
+                frame = Frame({}, None, {})
+                variables[variable.name] = self._value(variable.initial, frame)
+        except Trapped as trapped:
+            return [trapped.trap]
+        return [self._target(outcome) for outcome in self._outcomes(self.spec.start, variables, {})]
+
+    def successors(self, state: State) -> list[Transition]:
+        """Every enabled transition, in canonical order."""
+        variables = self._variables(state)
+        return [
+            transition
+            for action in self.spec.actions
+            for transition in self._transitions(action, variables)
+        ]
+
+    def steps_of(self, action_name: str, state: State) -> tuple[list[Transition], bool]:
+        """The transitions of one action, and True if some step of it ends at a bound."""
+        action = next(action for action in self.spec.actions if action.name == action_name)
+        before = self.left_out.total()
+        return list(
+            self._transitions(action, self._variables(state))
+        ), self.left_out.total() > before
+
+    def bindings(self, action_name: str, state: State) -> list[tuple[Value, ...]]:
+        """The values of an action's parameters for which it may be enabled, in canonical order."""
+        action = next(action for action in self.spec.actions if action.name == action_name)
+        found = self._bindings(action, 0, {}, self._variables(state))
+        return [tuple(binding.values()) for binding in found]
+
+    def taken(self, state: State, label: Label) -> list[Transition]:
+        """The successors with the label's action and parameters."""
+        action = next((one for one in self.spec.actions if one.name == label.action), None)
+        binding = dict(label.parameters)
+        if action is None or [one.name for one in action.parameters] != list(binding):
+            return []
+        if not all(is_value(binding[p.name], p.type, self.universe) for p in action.parameters):
+            return []
+        return list(self._bound(action, binding, self._variables(state)))
+
+    def cut(self, state: State) -> list[Label]:
+        """The steps that end at a bound of the model."""
+        variables, found = self._variables(state), []
+        for action in self.spec.actions:
+            for binding in self._bindings(action, 0, {}, variables):
+                before = self.left_out.total()
+                list(self._outcomes(action.body, variables, binding))
+                if self.left_out.total() > before:
+                    found.append(Label(action.name, action.kind, tuple(binding.items())))
+        return found
+
+    def holds(
+        self,
+        property_name: str,
+        state: State,
+        after: State | None = None,
+        *,
+        arguments: tuple[Value, ...] = (),
+    ) -> bool:
+        """The predicate of a property; raises `Trapped`."""
+        item = self._properties[property_name]
+        later = None if after is None else self._variables(after)
+        frame = Frame(self._variables(state), later, _named(item, arguments))
+        return bool(self._value(item.predicate, frame))
+
+    def demands(
+        self, property_name: str, state: State, *, arguments: tuple[Value, ...] = ()
+    ) -> bool:
+        """The `when` of a property; raises `Trapped`."""
+        item = self._properties[property_name]
+        frame = Frame(self._variables(state), None, _named(item, arguments))
+        return item.when is None or bool(self._value(item.when, frame))
+
+    def settled(self, property_name: str, state: State) -> bool:
+        """The `once` of a claim of progress; raises `Trapped`."""
+        once = self._properties[property_name].once
+        return once is None or bool(self._value(once, Frame(self._variables(state), None, {})))
+
+    def allowed(self, state: State) -> bool:
+        """The state constraint; True without one; raises `Trapped`."""
+        if self.spec.constraint is None:
+            return True
+        return bool(self._value(self.spec.constraint, Frame(self._variables(state), None, {})))
+
+    def abstract(self, refinement_name: str, state: State) -> State:
+        """The abstract state that a refinement maps a state to; raises `Trapped`."""
+        frame = Frame(self._variables(state), None, {})
+        mapping = self._refinements[refinement_name].mapping
+        return tuple(self._value(expr, frame) for expr in mapping)
+
+    def _variables(self, state: State) -> dict[str, Value]:
+        return dict(zip(self._names, state, strict=True))
+
+    def _target(self, outcome: Outcome) -> State | Trap:
+        if isinstance(outcome.end, Trap):
+            return outcome.end
+        return tuple(outcome.end[name] for name in self._names)
+
+    def _transitions(self, action: Action, variables: dict[str, Value]) -> Iterator[Transition]:
+        for binding in self._bindings(action, 0, {}, variables):
+            yield from self._bound(action, binding, variables)
+
+    def _bound(
+        self, action: Action, binding: dict[str, Value], variables: dict[str, Value]
+    ) -> Iterator[Transition]:
+        """The steps of an action with these values of its parameters."""
+        for outcome in self._outcomes(action.body, variables, binding):
+            parameters = tuple(binding.items())
+            label = Label(action.name, action.kind, parameters, outcome.choices)
+            yield Transition(label, self._target(outcome))
+
+    def _bindings(
+        self, action: Action, depth: int, bound: dict[str, Value], variables: dict[str, Value]
+    ) -> Iterator[dict[str, Value]]:
+        """All bindings of the parameters from `depth` on, the first outermost."""
+        if depth == len(action.parameters):
+            yield bound
+            return
+        parameter = action.parameters[depth]
+        for value in self.candidates(action, depth, Frame(variables, None, bound)):
+            inner = {**bound, parameter.name: value}
+            yield from self._bindings(action, depth + 1, inner, variables)
+
+    def source(self, action: Action, depth: int) -> Expr | None:
+        """The collection that a guard draws a parameter from, if any."""
+        place = action.name, depth
+        if place not in self._sources:
+            self._sources[place] = drawn_from(action, depth)
+        return self._sources[place]
+
+    def candidates(self, action: Action, depth: int, frame: Frame) -> Iterator[Value]:
+        """The values of a parameter for which the action may be enabled.
+
+        All values of its type, in principle. Where a guard asks for an element of a set, or for one
+        value, only those: a type of messages may be too large to enumerate.
+        """
+        parameter = action.parameters[depth]
+        source = self.source(action, depth)
+        if source is None:
+            return values_of(parameter.type, self.universe)
+        try:
+            if isinstance(source, Apply) and source.op is Op.RANGE:
+                first, last = (self._value(end, frame) for end in source.args)
+                exceeds(last - first, Room(MOST_STEPPED, RANGE), f"{RANGE} of {parameter.name}")
+            elements = self._value(source, frame)
+        except Trapped:
+            supplied = supply(action, depth) if is_open(parameter.type) else None
+            with suppress(Trapped):
+                if supplied and supplied.probe:
+                    return iter([self._value(supplied.probe, frame)])
+            # The guard itself ends the run, or one before it: one binding is enough to say so.
+            return islice(values_of(parameter.type, self.universe), 1)
+        found = set(elements)
+        if isinstance(parameter.type, RecordType):
+            # Of a union's values, those of the one variant that the parameter stands for.
+            record = self.universe.records[parameter.type.name]
+            found = {element for element in found if isinstance(element, record)}
+        elif isinstance(parameter.type, IntType):
+            found = {number for number in found if is_value(number, parameter.type, self.universe)}
+        return iter(sorted(found, key=order_key))
+
+    def _outcomes(
+        self, body: tuple[Stmt, ...], variables: dict[str, Value], names: dict[str, Value]
+    ) -> Iterator[Outcome]:
+        start = _Branch(Frame(dict(variables), None, dict(names)), ())
+        try:  # most runs end at a guard before any choice, and need no generators
+            for position, stmt in enumerate(body):
+                if self._chooses(stmt):
+                    return self._guarded(body[position:], start, _ended)
+                if not self._done(stmt, start):
+                    return iter(())
+        except Trapped as trapped:
+            return iter([Outcome((), trapped.trap)])
+        return _ended(start)
+
+    def _guarded(self, body: tuple[Stmt, ...], branch: _Branch, then: _Then) -> Iterator[Outcome]:
+        """`_run`, with a trap in this branch turned into its outcome."""
+        try:
+            yield from self._run(body, branch, then)
+        except Trapped as trapped:
+            yield Outcome(branch.choices, trapped.trap)
+
+    def _run(self, body: tuple[Stmt, ...], branch: _Branch, then: _Then) -> Iterator[Outcome]:
+        """Run the statements, then `then`: once for each way through the choices."""
+        for position, stmt in enumerate(body):
+            if self._chooses(stmt):
+                yield from self._choice(stmt, body[position + 1 :], branch, then)
+                return
+            if not self._done(stmt, branch):
+                return
+        yield from then(branch)
+
+    def _meet(self, stmt: Stmt, branch: _Branch) -> None:
+        """Called before each statement runs, for subclasses that watch."""
+
+    def _choice(
+        self, stmt: Stmt, rest: tuple[Stmt, ...], branch: _Branch, then: _Then
+    ) -> Iterator[Outcome]:
+        """Run a statement with a choice in it, then the rest, for each way through."""
+        self._meet(stmt, branch)
+        frame = branch.frame
+        match stmt:
+            case If(condition, arm, orelse):
+                chosen = arm if self._value(condition, frame) else orelse
+                yield from self._run(chosen, branch, lambda b: self._run(rest, b, then))
+            case For(binder):
+                elements = tuple(self._expressions.elements(binder.source, frame))
+                yield from self._rounds(stmt, elements, branch, lambda b: self._run(rest, b, then))
+            case Choose(binder):
+                for element in self._expressions.bound(binder, frame):
+                    names = {**frame.locals, binder.name: element}
+                    inner = Frame(dict(frame.variables), frame.after, names)
+                    made = _Branch(inner, (*branch.choices, element))
+                    yield from self._guarded(rest, made, then)
+
+    def _chooses(self, stmt: Stmt) -> bool:
+        """True if a statement contains a choice, and so can end in several ways."""
+        if id(stmt) not in self._choosing:
+            self._choosing[id(stmt)] = has_choice((stmt,))
+        return self._choosing[id(stmt)]
+
+    def _done(self, stmt: Stmt, branch: _Branch) -> bool:
+        """Run a statement without a choice; False where the action is not enabled."""
+        self._meet(stmt, branch)
+        frame = branch.frame
+        match stmt:
+            case Require():
+                if self._value(stmt.condition, frame):
+                    return True
+                if stmt.beyond:
+                    self.left_out[stmt.beyond] += 1
+                return False
+            case If(condition, arm, orelse):
+                chosen = arm if self._value(condition, frame) else orelse
+                return all(self._done(inner, branch) for inner in chosen)
+            case For(binder, body):
+                for element in tuple(self._expressions.elements(binder.source, frame)):
+                    frame.locals[binder.name] = element
+                    admitted = binder.condition is None or self._value(binder.condition, frame)
+                    if admitted and not all(self._done(inner, branch) for inner in body):
+                        return False
+                frame.locals.pop(binder.name, None)
+            case Bind(name, _, value):
+                frame.locals[name] = self._value(value, frame)
+            case Assign() | Mutate():
+                self._store(stmt, frame)
+            case Choose():
+                raise AssertionError("a choice ends in several ways")
+            case _:
+                assert_never(stmt)
+        return True
+
+    def _rounds(
+        self, loop: For, elements: tuple[Value, ...], branch: _Branch, then: _Then
+    ) -> Iterator[Outcome]:
+        """The body of a loop for each of the elements left, then `then`."""
+        names = branch.frame.locals
+        if not elements:
+            names.pop(loop.binder.name, None)
+            yield from then(branch)
+            return
+        names[loop.binder.name] = elements[0]
+        condition = loop.binder.condition
+        runs = condition is None or self._value(condition, branch.frame)
+        body = loop.body if runs else ()
+        yield from self._run(body, branch, lambda b: self._rounds(loop, elements[1:], b, then))
+
+    def _store(self, stmt: Assign | Mutate, frame: Frame) -> None:
+        """Change a place: the assigned value first, then the place, then arguments, as Python."""
+        place = stmt.place
+        new = self._value(stmt.value, frame) if isinstance(stmt, Assign) else None
+        holders: list[tuple[Value, Value]] = []
+        current = frame.variables[place.var]
+        for step in place.steps:
+            where = self._value(step.key if isinstance(step, Key) else step.index, frame)
+            holders.append((current, where))
+            try:
+                current = current[where]
+            except IndexError:
+                raise Trapped(trap_at(TrapKind.INDEX, stmt)) from None
+        if isinstance(stmt, Mutate):
+            args = [self._value(arg, frame) for arg in stmt.args]
+            try:
+                new = changed(stmt.change, place.type, current, args)
+            except OutOfRoom as short:
+                raise OutOfRoom(short.room, short.needed, place_name(place)) from None
+            except ChangeRefusedError as refused:
+                raise Trapped(trap_at(refused.kind, stmt)) from None
+        for holder, where in reversed(holders):
+            new = _replaced(holder, where, new)
+        frame.variables[place.var] = new
+
+
+def _named(item: Property, arguments: tuple[Value, ...]) -> dict[str, Value]:
+    return {one.name: value for one, value in zip(item.parameters, arguments, strict=True)}
+
+
+def _ended(branch: _Branch) -> Iterator[Outcome]:
+    yield Outcome(branch.choices, branch.frame.variables)
+
+
+def _replaced(holder: Value, where: Value, new: Value) -> Value:
+    """A map or sequence with one value changed; `where` is there."""
+    if isinstance(holder, FrozenMap):
+        return holder.with_item(where, new)
+    items = list(holder)
+    items[where] = new
+    return tuple(items)

@@ -1,0 +1,358 @@
+"""Evaluates IR expressions over frozen values. Kept simple: every engine is tested against it."""
+
+from __future__ import annotations
+
+import operator
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
+from functools import partial
+from typing import assert_never
+
+from ..ir.capacity import OutOfRoom, admits, exceeds
+from ..ir.nodes import (
+    Apply,
+    Bind,
+    Binder,
+    Comprehension,
+    Const,
+    Do,
+    Expr,
+    Fold,
+    For,
+    If,
+    Local,
+    Op,
+    Stmt,
+    TrapKind,
+    Var,
+)
+from ..ir.types import (
+    BagType,
+    EnumType,
+    IntType,
+    MapType,
+    NodeType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+    is_tuple,
+    paired,
+)
+from ..values.core import FrozenBag, FrozenMap, Universe, Value, order_key
+from ..values.domains import values_of
+from ..values.labels import Trapped
+from ..values.tuples import Row
+from .traps import trap_at
+
+
+@dataclass(slots=True)
+class Frame:
+    """The environment of a running body. `variables` is shared with inner frames."""
+
+    variables: dict[str, Value]
+    after: dict[str, Value] | None
+    locals: dict[str, Value]
+
+    def inner(self) -> Frame:
+        """A nested scope, whose bindings are not visible outside."""
+        return Frame(self.variables, self.after, dict(self.locals))
+
+
+_Closure = Callable[[Frame], Value]
+
+
+class OutOfBoundError(Exception):
+    """A value does not fit a type; turned into a trap where the node is known."""
+
+
+class Expressions:
+    """Evaluates expressions; raises `Trapped` where one has no value."""
+
+    def __init__(self, universe: Universe) -> None:
+        self.universe = universe
+        self._closures: dict[int, _Closure] = {}
+        self._kept: list[Expr] = []  # so that no other expression gets their id
+
+    def value(self, expr: Expr, frame: Frame) -> Value:
+        """The value of an expression."""
+        if isinstance(expr, Apply):  # the two usual cases come first: class patterns are slow
+            closure = self._closures.get(id(expr))
+            if closure is None:
+                self._kept.append(expr)
+                closure = self._closures[id(expr)] = self._closure(expr)
+            return closure(frame)
+        if isinstance(expr, Local):
+            return frame.locals[expr.name]
+        match expr:
+            case Var():
+                if expr.after:
+                    assert frame.after is not None, "only step properties read the later state"
+                    return frame.after[expr.name]
+                return frame.variables[expr.name]
+            case Const():
+                if isinstance(expr.type, EnumType):
+                    return self.universe.member(expr.type.name, str(expr.value))
+                if isinstance(expr.type, NodeType):
+                    return self.universe.nodes[expr.type.sort.name][int(expr.value or 0)]
+                return expr.value
+            case Comprehension():
+                return self._comprehension(expr, frame)
+            case Do():
+                inner = frame.inner()
+                self._run(expr.body, inner)
+                return self.value(expr.result, inner)
+        assert_never(expr)
+
+    def elements(self, source: Expr, frame: Frame) -> Iterator[Value]:
+        """The elements of a collection in the order of iteration.
+
+        Sets and bags: the distinct elements in canonical order. Sequences: every position, first
+        to last, as Python's `for` does. DOMAIN is enumerated lazily, as it may be large.
+        """
+        if isinstance(source, Apply) and source.op is Op.DOMAIN:
+            assert isinstance(source.type, SetType)
+            return values_of(source.type.element, self.universe)
+        collection = self.value(source, frame)
+        if isinstance(collection, tuple):
+            return iter(collection)
+        return iter(sorted(collection, key=order_key))
+
+    def bound(self, binder: Binder, frame: Frame) -> Iterator[Value]:
+        """The values a binder takes: those elements of its source that its condition admits.
+
+        The source is evaluated once, the condition when its turn comes.
+        """
+        for element in self.elements(binder.source, frame):
+            if binder.condition is not None:
+                inner = frame.inner()
+                inner.locals[binder.name] = element
+                if not self.value(binder.condition, inner):
+                    continue
+            yield element
+
+    def _run(self, body: Iterable[Stmt], frame: Frame) -> None:
+        """The pure statements of a `Do`."""
+        for stmt in body:
+            match stmt:
+                case Bind(name, _, value):
+                    frame.locals[name] = self.value(value, frame)
+                case If(condition, then, orelse):
+                    self._run(then if self.value(condition, frame) else orelse, frame)
+                case For(binder, inner):
+                    for element in self.bound(binder, frame):
+                        frame.locals[binder.name] = element
+                        self._run(inner, frame)
+                    frame.locals.pop(binder.name, None)
+                case _:
+                    raise AssertionError(f"not a pure statement: {stmt!r}")
+
+    def _closure(self, expr: Expr) -> _Closure:
+        """An expression as a function, so that its operators are looked up only once."""
+        match expr:
+            case Apply():
+                return self._applied(expr, list(map(self._closure, expr.args)))
+            case Local(name=name):
+                return lambda frame: frame.locals[name]
+            case Var(name=name, after=False):
+                return lambda frame: frame.variables[name]
+            case Const():
+                constant = self.value(expr, Frame({}, None, {}))
+                return lambda _: constant
+        return partial(self.value, expr)
+
+    def _applied(self, expr: Apply, args: list[_Closure]) -> _Closure:
+        if simple := _SIMPLE.get(expr.op):
+            match args:
+                case [first]:
+                    return lambda frame: simple(first(frame))
+                case [first, second]:
+                    return lambda frame: simple(first(frame), second(frame))
+            return lambda frame: simple(*[arg(frame) for arg in args])
+        match expr.op:
+            case Op.FIELD:
+                return lambda frame: getattr(args[0](frame), expr.name)
+            case Op.IS:
+                return lambda frame: type(args[0](frame)) is self.universe.records[expr.name]
+            case Op.AND | Op.OR:
+                decisive = expr.op is Op.OR
+
+                def shortcut(frame: Frame) -> bool:
+                    for arg in args:
+                        if bool(arg(frame)) is decisive:
+                            return decisive
+                    return not decisive
+
+                return shortcut
+            case Op.IF:
+                condition, then, orelse = args
+                return lambda frame: then(frame) if condition(frame) else orelse(frame)
+            case Op.DOMAIN:
+                return lambda frame: frozenset(self.elements(expr, frame))
+        return lambda frame: self._typed(expr, [arg(frame) for arg in args])
+
+    def result(self, expr: Apply, args: list[Value]) -> Value:
+        """The value of an arithmetic or collection operator for given operands."""
+        simple = _SIMPLE.get(expr.op)
+        return simple(*args) if simple else self._typed(expr, args)
+
+    def _typed(self, expr: Apply, args: list[Value]) -> Value:
+        """The operators that need a name, a type or the universe, or that can trap."""
+        match expr.op:
+            case Op.FLOORDIV | Op.MOD:
+                if args[1] == 0:
+                    raise Trapped(trap_at(TrapKind.DIVISION, expr))
+                return args[0] // args[1] if expr.op is Op.FLOORDIV else args[0] % args[1]
+            case Op.CHECK:
+                if not args[0]:
+                    raise Trapped(trap_at(TrapKind(expr.name), expr))
+                return True
+            case Op.AT:
+                try:
+                    return args[0][args[1]]
+                except IndexError:
+                    raise Trapped(trap_at(TrapKind.INDEX, expr)) from None
+            case Op.NARROW:
+                if not self._narrows(args[0], expr):
+                    raise Trapped(trap_at(TrapKind.NARROW, expr))
+                return args[0]
+            case Op.COERCE:
+                try:
+                    return self.coerced(args[0], expr.args[0].type, expr.type)
+                except OutOfRoom as short:
+                    subject = trap_at(TrapKind.BOUND, expr).subject
+                    raise OutOfRoom(short.room, short.needed, subject) from None
+                except OutOfBoundError:
+                    raise Trapped(trap_at(TrapKind.BOUND, expr)) from None
+            case Op.RECORD:
+                assert isinstance(expr.type, RecordType)
+                return self.universe.maker(expr.type.name)(*args)
+            case Op.EACH:
+                assert isinstance(expr.type, MapType)
+                return FrozenMap((k, args[0]) for k in values_of(expr.type.key, self.universe))
+        raise AssertionError(f"not an operator with a value: {expr.op}")
+
+    def _narrows(self, value: Value, expr: Apply) -> bool:
+        source = expr.args[0].type
+        if isinstance(source, OptionType):
+            return value is not None
+        assert isinstance(expr.type, RecordType)
+        return type(value) is self.universe.records[expr.type.name]
+
+    def coerced(self, value: Value, source: Type, target: Type) -> Value:
+        """A value of type `source` as one of type `target`; raises OutOfBoundError."""
+        if isinstance(target, IntType):
+            return _fitting(value, target.low <= value and not exceeds(value, target.high))
+        if isinstance(source, RecordType) and not is_tuple(source):
+            return value  # its fields were checked when it was built
+        match source, target:
+            case (RecordType(), RecordType()):
+                pairs = zip(value, paired(source, target), strict=True)
+                return Row(*(self.coerced(item, *pair) for item, pair in pairs))
+            case (EnumType(), EnumType("str", members)):
+                return _fitting(value, admits(members, value))
+            case (OptionType(inner), OptionType(wanted)):
+                return None if value is None else self.coerced(value, inner, wanted)
+            case (_, OptionType(wanted)):
+                return self.coerced(value, source, wanted)
+            case (UnionType(), UnionType(variants)):
+                classes = [self.universe.records[variant.name] for variant in variants]
+                return _fitting(value, type(value) in classes)
+            case (SetType(inner), SetType(wanted, capacity)):
+                elements = frozenset(self.coerced(item, inner, wanted) for item in value)
+                return _fitting(elements, not exceeds(len(elements), capacity))
+            case (SeqType(inner), SeqType(wanted, limit)):
+                items = tuple(self.coerced(item, inner, wanted) for item in value)
+                return _fitting(items, not exceeds(len(items), limit))
+            case (MapType(_, inner), MapType(_, wanted)):
+                return FrozenMap((k, self.coerced(v, inner, wanted)) for k, v in value.items())
+            case (BagType(inner), BagType(wanted, copies, capacity)):
+                bag = FrozenBag((self.coerced(k, inner, wanted), n) for k, n in value.items())
+                few = all(count <= copies for count in bag.values())
+                return _fitting(bag, few and (capacity is None or len(bag) <= capacity))
+        return value  # equal types
+
+    def _comprehension(self, expr: Comprehension, frame: Frame) -> Value:
+        bodies = self._bodies(expr, 0, frame)
+        match expr.fold:
+            case Fold.ANY:
+                return any(bodies)
+            case Fold.ALL:
+                return all(bodies)
+            case Fold.SUM:
+                return sum(bodies)
+            case Fold.SET:
+                return frozenset(bodies)
+            case Fold.MIN | Fold.MAX:
+                values = list(bodies)
+                if values:
+                    return min(values) if expr.fold is Fold.MIN else max(values)
+                if expr.default is None:
+                    raise Trapped(trap_at(TrapKind.EMPTY, expr))
+                return self.value(expr.default, frame)
+            case Fold.MAP:
+                (binder,) = expr.binders
+                return FrozenMap(zip(self.elements(binder.source, frame), bodies, strict=True))
+        assert_never(expr.fold)
+
+    def _bodies(self, expr: Comprehension, depth: int, frame: Frame) -> Iterator[Value]:
+        """The body for each binding of the binders from `depth` on, one by one."""
+        binder, inner = expr.binders[depth], frame.inner()
+        for element in self.elements(binder.source, frame):
+            inner.locals[binder.name] = element
+            if binder.condition is None or self.value(binder.condition, inner):
+                if depth + 1 == len(expr.binders):
+                    yield self.value(expr.body, inner)
+                else:
+                    yield from self._bodies(expr, depth + 1, inner)
+
+
+def _fitting(value: Value, fits: bool) -> Value:
+    if not fits:
+        raise OutOfBoundError
+    return value
+
+
+def _size(collection: Value) -> int:
+    if isinstance(collection, FrozenBag):
+        return sum(collection.values())
+    return len(collection)
+
+
+def _with(mapping: FrozenMap[Value, Value], key: Value, value: Value) -> FrozenMap[Value, Value]:
+    return FrozenMap({**mapping, key: value})
+
+
+_SIMPLE: dict[Op, Callable[..., Value]] = {
+    Op.NOT: operator.not_,
+    Op.EQ: operator.eq,
+    Op.LT: lambda a, b: a < b if type(a) is type(b) is int else order_key(a) < order_key(b),
+    Op.LE: lambda a, b: a <= b if type(a) is type(b) is int else order_key(a) <= order_key(b),
+    Op.ADD: operator.add,
+    Op.SUB: operator.sub,
+    Op.MUL: operator.mul,
+    Op.NEG: operator.neg,
+    Op.MIN: min,
+    Op.MAX: max,
+    Op.IS_NONE: lambda a: a is None,
+    Op.SET: lambda *elements: frozenset(elements),
+    Op.RANGE: lambda first, last: frozenset(range(first, last)),
+    Op.UNION: operator.or_,
+    Op.INTERSECTION: operator.and_,
+    Op.DIFFERENCE: operator.sub,
+    Op.SUBSET: operator.le,
+    Op.QUORUM: lambda part, whole: 2 * _size(part) > _size(whole),
+    Op.CONTAINS: lambda collection, element: element in collection,
+    Op.SIZE: _size,
+    Op.GET: operator.getitem,
+    Op.WITH: _with,
+    Op.SEQ: lambda *elements: elements,
+    Op.TAKE: lambda sequence, count: sequence[:count],
+    Op.DROP: lambda sequence, count: sequence[count:],
+    Op.CONCAT: operator.add,
+    Op.BAG: lambda *elements: FrozenBag(Counter(elements)),
+    Op.COUNT: lambda bag, element: bag.get(element, 0),
+}

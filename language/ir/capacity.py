@@ -1,0 +1,267 @@
+"""Provisional room: the capacity of a collection that was declared without one.
+
+The IR is finite, so `list[Job]` is translated with room for a few jobs. Outgrowing it says nothing
+about the spec. The reference and the evaluator therefore raise `OutOfRoom` where a declared bound
+would trap. Compiled code and solvers cannot tell the two apart, but each trap that they find is
+confirmed by the reference. `language/retries.py` then translates again with more room.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from typing import Any, Self
+
+from .types import (
+    INT,
+    INT_MAX,
+    BagType,
+    DictType,
+    IntType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+    cardinality,
+)
+
+FIRST = 4
+"""Elements that a collection has room for at first."""
+
+MOST = 1024
+"""Elements that a collection gets room for, at most."""
+
+MOST_STEPPED = 2**20
+"""The same for what is never laid out in memory: ranges, and collections in a log's validation."""
+
+MOST_CELLS = 2**14
+"""Scalars in a variable with provisional room, at most. Compiled code has copies on its stack."""
+
+CHAIN, LONGEST_CHAIN = "chain of ", 32
+"""The beginning of the key of a record that contains itself, and its greatest depth."""
+
+RANGE = "the range"
+"""The key of the room of ranges."""
+
+ORDERED, BUILDS, STORED = "the order of ", "built strings", "the string "
+"""Keys, or their beginnings, of facts that a translation learns from earlier ones.
+
+The spec compares the nodes of a sort; it builds strings; it stores a string that it does not name.
+"""
+
+JOINS = "all joins of strings"
+"""The key of the fact that `+` gives a string which is no part of a known one."""
+MOST_STRINGS = 256
+"""Strings that a spec may store without naming them, at most."""
+
+
+class Room(int):
+    """A provisional capacity, or the provisional upper end of an `IntType`.
+
+    It is equal to the plain number, so a cache must not hand out one type for an equal one.
+    Collections with the same `key` grow together: equal annotations stay equal types.
+    """
+
+    key: str
+
+    def __new__(cls, size: int, key: str) -> Self:
+        """Room for `size` elements."""
+        room = super().__new__(cls, size)
+        room.key = key
+        return room
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Room, (int(self), self.key)
+
+
+class OutOfRoom(BaseException):
+    """`subject` needs more than its provisional room.
+
+    Not an `Exception`: it passes through the handlers that blame a failure on a spec or an adapter.
+    """
+
+    so_far: object = None
+    """An engine's inconclusive result, in case there is no more room."""
+
+    def __init__(self, room: Room, needed: int, subject: str = "") -> None:
+        super().__init__(room, needed, subject)
+        self.room = room
+        self.needed = needed
+        self.subject = subject
+
+    def __str__(self) -> str:
+        if self.room.key.startswith(STORED):
+            text = self.room.key.removeprefix(STORED)
+            return f"the spec builds a further string, {text[:40]!r}{'...' * (len(text) > 40)}"
+        if self.room.key == JOINS:
+            return "a `+` gives a new string that is not stored, which needs a table of all sums"
+        return f"{self.subject or 'a collection'} grows to {self.needed:,} elements"
+
+
+class LimitError(Exception):
+    """A limit of the engines leaves the answer inconclusive."""
+
+    so_far: object = None
+
+
+class RoomLimitError(LimitError):
+    """More room is needed than can be given: the answer is inconclusive."""
+
+    def __init__(self, short: OutOfRoom, why: str = "") -> None:
+        super().__init__(short, why)
+        self.so_far = short.so_far
+
+    def __str__(self) -> str:
+        advice = "there is no room for more: limit it with `within(...)` or a @constraint"
+        return f"{self.args[0]}; {self.args[1] or advice}"
+
+
+@dataclass(frozen=True)
+class Rooms:
+    """The room of one translation, by key; `least` is that of all other keys."""
+
+    sizes: Mapping[str, int] = field(default_factory=dict)
+    least: int = FIRST
+    used: set[str] = field(default_factory=set, compare=False)
+    # Strings that one expression builds. They are learnt together, which saves translations.
+    related: set[frozenset[str]] = field(default_factory=set, compare=False)
+
+    @property
+    def stored(self) -> set[str]:
+        """The strings that were learnt."""
+        return {key.removeprefix(STORED) for key in self.sizes if key.startswith(STORED)}
+
+    def learn(self, fact: str) -> None:
+        """Raise OutOfRoom unless a fact is known."""
+        if fact not in self.sizes:
+            raise OutOfRoom(Room(0, fact), 1)
+
+    def of(self, key: str) -> Room:
+        """The room for a key."""
+        self.used.add(key)
+        return Room(max(self.least, self.sizes.get(key, 0)), key)
+
+    def grown(self, short: OutOfRoom, *, followed: bool = False) -> Rooms:
+        """More room for the key that ran out of it. Raises RoomLimitError."""
+        key = short.room.key
+        if key.startswith(STORED):
+            if len(self.stored) >= MOST_STRINGS or len(key) > MOST or key in self.sizes:
+                raise RoomLimitError(short)
+            text = key.removeprefix(STORED)
+            texts = {text}.union(*(group for group in self.related if text in group))
+            return Rooms({**self.sizes, **{STORED + one: 1 for one in sorted(texts)}}, self.least)
+        now = self.of(key)
+        most = MOST_STEPPED if followed or key == RANGE else MOST
+        most = LONGEST_CHAIN if key.startswith(CHAIN) else most
+        if now >= most or short.needed > most:
+            raise RoomLimitError(short)
+        # Spare room costs memory in every state, and each attempt costs a compilation.
+        size = max(short.needed, now * (2 if now < 64 else 4))
+        return Rooms({**self.sizes, key: min(most, size)}, self.least)
+
+
+UNLIMITED = Rooms(least=INT_MAX)
+"""The room of a spec that only CPython runs."""
+
+
+class KnownStrings(tuple[str, ...]):
+    """The members of `str` so far, in a spec that builds strings."""
+
+    __slots__ = ()
+
+
+class AnyStrings(tuple[str, ...]):
+    """The named members of `str` in a spec that only CPython runs, which may store any other."""
+
+    __slots__ = ()
+
+
+surveyed: ContextVar[set[str] | None] = ContextVar("surveyed", default=None)
+"""Collects the new strings of `language/string_survey.py`, during which `str` admits any."""
+
+
+def admits(members: tuple[str, ...], text: str) -> bool:
+    """True if a string is of a type. Raises OutOfRoom if the type must grow for it."""
+    if isinstance(members, KnownStrings) and text not in members:
+        if (found := surveyed.get()) is not None:
+            found.add(str(text))
+            return True
+        raise OutOfRoom(Room(0, STORED + text), 1)
+    return text in members or isinstance(members, AnyStrings)
+
+
+def has_built_strings(kind: Type) -> bool:
+    """True if a type has a `str` in it that may grow."""
+    return any(isinstance(getattr(part, "members", ()), KnownStrings) for part in parts(kind))
+
+
+def exceeds(size: int, capacity: int | None, subject: str = "") -> bool:
+    """True if a size is beyond a declared capacity. Raises OutOfRoom beyond a provisional one."""
+    if capacity is None or size <= capacity:
+        return False
+    if isinstance(capacity, Room):
+        raise OutOfRoom(capacity, size, subject)
+    return True
+
+
+def parts(kind: Type) -> Iterator[Type]:
+    """A type and all types within it."""
+    yield kind
+    match kind:
+        case OptionType(inner) | SetType(inner) | SeqType(inner) | BagType(inner):
+            yield from parts(inner)
+        case MapType(key, value):
+            yield from parts(key)
+            yield from parts(value)
+        case RecordType(_, fields):
+            for _, inner in fields:
+                yield from parts(inner)
+        case UnionType(variants):
+            for variant in variants:
+                yield from parts(variant)
+
+
+def room_of(kind: Type) -> Room | None:
+    """The provisional room of the type itself, if it has one."""
+    limit = kind.high if isinstance(kind, IntType) else getattr(kind, "capacity", None)
+    return limit if isinstance(limit, Room) else None
+
+
+def is_open(kind: Type) -> bool:
+    """True if a type has a part without declared bounds. Its values must never be enumerated."""
+    return any(part == INT or room_of(part) is not None or _is_loose(part) for part in parts(kind))
+
+
+def _is_loose(kind: Type) -> bool:
+    """True for a dict whose encoding has values that are none of the dict."""
+    return isinstance(kind, DictType) and kind.capacity is not None
+
+
+def has_room(kind: Type) -> bool:
+    """True if any part of a type has provisional room."""
+    return any(room_of(part) is not None for part in parts(kind))
+
+
+def is_wide(kind: Type) -> bool:
+    """True for a bare `int`, and for most results of arithmetic on one."""
+    return isinstance(kind, IntType) and kind.high - kind.low > 2**32
+
+
+def cells(kind: Type) -> int:
+    """An estimate of the scalars in the largest value of a type."""
+    match kind:
+        case OptionType(inner):
+            return cells(inner)
+        case SetType() | SeqType() | BagType():
+            return (kind.capacity or 1) * cells(kind.element)
+        case MapType(key, value):
+            return cardinality(key) * cells(value)
+        case RecordType(_, fields):
+            return sum(cells(inner) for _, inner in fields)
+        case UnionType(variants):
+            return max(map(cells, variants))
+    return 1

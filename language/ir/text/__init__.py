@@ -1,0 +1,1 @@
+"""The IR as text: a canonical printer, and its parser."""

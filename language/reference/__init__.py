@@ -1,0 +1,1 @@
+"""The reference interpreter, which confirms the counterexamples of compiled specs."""

@@ -1,0 +1,84 @@
+"""Repeats work with more provisional room until that is enough (see `ir/capacity.py`)."""
+
+from __future__ import annotations
+
+import copy
+import functools
+import math
+import time
+from collections.abc import Callable
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar, cast
+
+from .base.diagnostics import Code, SpecErrors
+from .ir.capacity import OutOfRoom, RoomLimitError
+
+if TYPE_CHECKING:
+    from .instance import Instance
+    from .semantics import Semantics
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+_under_way: ContextVar[frozenset[int]] = ContextVar("under_way", default=frozenset())
+
+
+def with_room(instance: Instance, work: Callable[[], R], seconds: float | None = None) -> R:
+    """Run `work`, and again with a grown instance each time that it runs out of room.
+
+    No further attempt begins after `seconds`. Raises RoomLimitError.
+    """
+    if id(instance) in _under_way.get():
+        # The outermost work starts over: half a proof with less room proves nothing.
+        return work()
+    token = _under_way.set(_under_way.get() | {id(instance)})
+    deadline = time.monotonic() + (seconds or math.inf)
+    short: OutOfRoom | None = None
+    try:
+        while True:
+            try:
+                return work()
+            except OutOfRoom as error:
+                short = error.with_traceback(None)  # frees the states of this attempt
+            if time.monotonic() > deadline:
+                raise RoomLimitError(short, "the time limit was reached")
+            instance.grow(short)
+    except SpecErrors as errors:
+        first = errors.diagnostics[0]
+        if short is None or first.code not in (Code.SIZE, Code.RANGE):
+            raise
+        line = f" (line {first.span.line})" if first.span else ""
+        advice = f": {first.advice}" if first.advice else ""
+        raise RoomLimitError(short, f"with more room, {first.message}{line}{advice}") from None
+    finally:
+        _under_way.reset(token)
+
+
+def growing(work: Callable[Concatenate[Instance, P], R]) -> Callable[Concatenate[Instance, P], R]:
+    """Decorate a function of an instance so that it runs `with_room`."""
+
+    @functools.wraps(work)
+    def run(instance: Instance, *args: P.args, **kwargs: P.kwargs) -> R:
+        return with_room(instance, lambda: work(instance, *args, **kwargs))
+
+    return cast("Callable[Concatenate[Instance, P], R]", run)
+
+
+class Growing:
+    """An evaluator that grows by itself, for steps out of the states of the instance `like`."""
+
+    def __init__(self, instance: Instance, like: Instance) -> None:
+        self._instance = copy.copy(instance)  # compiled code may depend on the original
+        if like is not instance:
+            self._instance.grow_like(like)
+        self._made = self._instance.ir, self._instance.evaluator()
+
+    def __call__(self, work: Callable[[Semantics], R]) -> R:
+        """Do some work with the evaluator. Raises RoomLimitError."""
+        return with_room(self._instance, lambda: work(self.evaluator()))
+
+    def evaluator(self) -> Semantics:
+        """The evaluator as it is now. It raises OutOfRoom."""
+        if self._made[0] is not self._instance.ir:
+            self._made = self._instance.ir, self._instance.evaluator()
+        return self._made[1]

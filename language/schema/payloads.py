@@ -1,0 +1,174 @@
+"""Learns what mixed values hold beyond strings, ints and nodes. See NOTE(mixed).
+
+A fact is a path such as `tuple frozenset int`: some mixed value is a tuple with a set of ints in
+it. Each new fact starts the translation again. All unions of a spec share the facts, so equal
+collections are always of one variant. Words in angle brackets say more: `<2>` is a length, and
+`<at0>` leads to the first item.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from ..declare.strings import class_named
+from ..ir.capacity import UNLIMITED
+from ..ir.types import (
+    BOOL,
+    INT,
+    DictType,
+    IntType,
+    NodeType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+    is_tuple,
+    tuple_of,
+)
+from ..ir.unions import DICTS, SEQUENCES, SETS, UNCHECKED, content, family
+from ..runtime.frozen import FrozenSeq, FrozenSet
+from ..values.boxes import box_class
+from ..values.frozen_dicts import CLASSES
+from ..values.tuples import Row
+from . import annotations as resolving
+from . import dict_annotations, union_annotations
+
+Path = tuple[str, ...]
+
+ANY = "<any>"
+"""Begins the facts about the further variants of `Any`."""
+_FACT, _KEY, _LIST, _TUPLE = "mixed: ", "<key>", "<list>", "<tuple>"
+_DEEPEST = 10
+_FAMILIES = SETS, SEQUENCES, DICTS
+
+
+def learn(resolver: resolving.Resolver, *paths: Path) -> None:
+    """Note some facts. Raises OutOfRoom if one is new."""
+    if any(len(path) > _DEEPEST for path in paths):
+        raise resolving.AnnotationError("these tuples nest too deeply", union_annotations.ADVICE)
+    new = {" ".join(path) for path in paths} - all_facts(resolver)
+    if not new:
+        return
+    fact = _FACT + ",".join(sorted(new))
+    if resolver.rooms is UNLIMITED:  # Nothing is translated, so nothing starts again.
+        resolver.features.add(fact)
+    else:
+        resolver.rooms.learn(fact)
+
+
+def all_facts(resolver: resolving.Resolver) -> set[str]:
+    """The facts so far, as text."""
+    keys = (one for one in (*resolver.rooms.sizes, *resolver.features) if one.startswith(_FACT))
+    return {fact for key in keys for fact in key.removeprefix(_FACT).split(",")}
+
+
+def known(resolver: resolving.Resolver, path: Path) -> set[str]:
+    """The words that follow a path in some fact."""
+    if resolver.rooms is UNLIMITED:
+        resolver.records[UNCHECKED] = object
+    start = " ".join(path) + " "
+    facts = (one for one in all_facts(resolver) if one.startswith(start))
+    return {one.removeprefix(start).split()[0] for one in facts}
+
+
+def word(resolver: resolving.Resolver, kind: Type) -> str:
+    """The name of a type in a path."""
+    if isinstance(kind, NodeType):
+        return next(cls.__name__ for cls, sort in resolver.sorts.items() if sort == kind.sort)
+    plain = "int" if isinstance(kind, IntType) else "bool" if kind == BOOL else ""
+    return plain or family(kind) or getattr(kind, "name", type(kind).__name__)
+
+
+def _paths(resolver: resolving.Resolver, kind: Type) -> Iterator[Path]:
+    match kind:
+        case OptionType(inner):
+            yield ("None",)
+            yield from _paths(resolver, inner) if inner != BOOL else ()  # That is a bare None.
+        case UnionType(variants):  # With its collections, `(m[1],)` would nest without end.
+            yield from ((word(resolver, one),) for one in map(content, variants) if not family(one))
+        case _:
+            inside = list(_inside(resolver, kind)) or [()]
+            yield from ((word(resolver, kind), *path) for path in inside)
+
+
+def _inside(resolver: resolving.Resolver, kind: Type) -> Iterator[Path]:
+    if isinstance(kind, SeqType):
+        yield (_TUPLE if kind.spelled == "tuple" else _LIST,)
+    match kind:
+        case DictType() if kind.capacity != 0:
+            yield from ((_KEY, *path) for path in _paths(resolver, kind.key))
+            yield from _paths(resolver, kind.value)
+        case SeqType(element, capacity) | SetType(element, capacity) if capacity != 0:
+            yield from _paths(resolver, element)
+        case RecordType("tuple", fields):
+            yield (f"<{len(fields)}>",)
+            for at, (_, item) in enumerate(fields):
+                for path in _paths(resolver, item):
+                    yield from (path, (f"<at{at}>", *path))
+
+
+def admit(resolver: resolving.Resolver, path: Path, kind: Type) -> None:
+    """Have the variant at a path hold the collections of a type."""
+    learn(resolver, *((*path, *inner) for inner in _inside(resolver, kind)))
+
+
+def path_of(box: RecordType) -> Path:
+    """The path of the variant of a collection."""
+    return tuple(one if one in _FAMILIES else f"<{one}>" for one in box.name.split("_")[-2::-1])
+
+
+def variant(resolver: resolving.Resolver, path: Path) -> RecordType:
+    """The variant for the collections at a path."""
+    kind, name = _type(resolver, path), "".join(f"{one.strip('<>')}_" for one in path[::-1])
+    plain: type = FrozenSet if isinstance(kind, SetType) else Row if is_tuple(kind) else FrozenSeq
+    plain = CLASSES[kind.name] if isinstance(kind, DictType) else plain
+    resolver.records[name] = box_class(name, plain)
+    return RecordType(name, (("real", kind),), "plain")
+
+
+def member(resolver: resolving.Resolver, path: Path) -> Type:
+    """The type at a path, as a part of a union."""
+    return (variant if path[-1] in _FAMILIES else _type)(resolver, path)
+
+
+def _type(resolver: resolving.Resolver, path: Path) -> Type:
+    if path[-1] == SETS:
+        return replace(resolver.set_of(_item(resolver, path)), spelled="frozenset")
+    if path[-1] == DICTS:
+        return dict_annotations.growing(
+            resolver, _item(resolver, (*path, _KEY)), _item(resolver, path)
+        )
+    if path[-1] == SEQUENCES:
+        words = {
+            one for one in known(resolver, path) if one in (_LIST, _TUPLE) or one[1:-1].isdigit()
+        }
+        if len(words) == 1 and (length := min(words)[1:-1]).isdigit():
+            return tuple_of(_item(resolver, (*path, f"<at{at}>")) for at in range(int(length)))
+        if _LIST in words and len(words) > 1:
+            advice = "write `tuple(...)` for each list in a tuple of several shapes"
+            raise resolving.AnnotationError("mixed values cannot be both lists and tuples", advice)
+        return replace(
+            resolver.list_of(_item(resolver, path)), spelled="list" if _LIST in words else "tuple"
+        )
+    plain: list[type] = [int, bool, str, *resolver.sorts]
+    classes = {cls.__name__: cls for cls in plain}
+    if (cls := classes.get(path[-1]) or class_named(resolver.spec, path[-1])) is None:
+        message = f"a mixed value cannot hold a {path[-1]}"
+        raise resolving.AnnotationError(message, union_annotations.ADVICE)
+    return resolver.resolve(cls)
+
+
+def _item(resolver: resolving.Resolver, path: Path) -> Type:
+    words = {one for one in known(resolver, path) if not one.startswith("<")}
+    paths = [(*path, one) for one in sorted(words - {"None"})]
+    if len(paths) < 2:
+        kind: Type | None = _type(resolver, paths[0]) if paths else INT
+    else:
+        kind = union_annotations.of_items(resolver, [member(resolver, one) for one in paths])
+    if kind is None:
+        message = f"{' and '.join(sorted(words))} cannot be in one union"
+        raise resolving.AnnotationError(message, union_annotations.ADVICE)
+    return OptionType(kind) if "None" in words else kind

@@ -1,0 +1,280 @@
+"""The shape of a spec: its parameters bound, its variables typed, its methods sorted by role."""
+
+from __future__ import annotations
+
+import dataclasses
+import inspect
+import types
+import typing
+from collections.abc import Iterable, Mapping
+from enum import Enum
+from typing import TYPE_CHECKING, Any
+
+from ..declare.assumptions import Assumption, AssumptionError, require_assumptions
+from ..declare.binding import bind, integers_of, node_sets
+from ..declare.computed import Computed, holds_nodes, strings_in, uniform
+from ..declare.declarations import FlawDeclaration, InitialValue, between
+from ..declare.flaws import needs_flaws, with_flaws
+from ..declare.members import (
+    MISSING,
+    Attribute,
+    DeclarationError,
+    DeclarationErrors,
+    Method,
+    assumptions_among,
+    is_parameter,
+    methods_of,
+    overridden,
+    spec_classes,
+    type_variables,
+    value_of,
+)
+from ..declare.records import field_default
+from ..ir.capacity import ORDERED, UNLIMITED, Rooms
+from ..ir.nodes import Durability
+from ..ir.types import Type
+from ..runtime.collections import Nodes
+from ..runtime.conversion import Destination
+from ..values.core import Node, Universe
+from .annotations import AnnotationError, Resolver
+from .dict_annotations import as_initial
+from .placeholders import placeholder
+
+if TYPE_CHECKING:
+    from ..spec import Spec
+
+
+@dataclasses.dataclass(frozen=True)
+class VariableShape:
+    """A state variable: its type and the plain value it starts with."""
+
+    name: str
+    owner: type
+    type: Type
+    initial: Any
+    durability: Durability
+    unset: bool = False  # `initial` is a placeholder, which @start replaces before any read
+
+
+@dataclasses.dataclass(frozen=True)
+class Shape:
+    """A spec class with its parameters bound."""
+
+    spec: type[Spec]
+    parameters: Mapping[str, Any]  # node sets as `Nodes`, flaws as bools
+    variables: Mapping[str, VariableShape]
+    methods: tuple[Method, ...]
+    resolver: Resolver
+    universe: Universe
+    derived: Mapping[str, Any]  # the constants that the class body computes from parameters
+    unfolded: frozenset[str] = frozenset()  # sizes that translation computes nothing from
+    # The limit of each `while` by file and line, noted by the front end for the interpreter.
+    while_limits: dict[tuple[str, int], int] = dataclasses.field(
+        default_factory=dict, compare=False
+    )
+    # Sentences on objects that Python would share between steps, noted by the front end.
+    unshared: set[str] = dataclasses.field(default_factory=set, compare=False)
+    # The stores that give a list, tuple or deque the other class that a variable declares.
+    converted: set[str] = dataclasses.field(default_factory=set, compare=False)
+
+    @property
+    def assumptions(self) -> tuple[Assumption, ...]:
+        """The conditions that the parameters satisfy."""
+        return assumptions_among(self.methods)
+
+    def constant(self, name: str) -> Any:
+        """A class attribute that is neither variable nor parameter; None if there is none."""
+        return self.derived[name] if name in self.derived else getattr(self.spec, name, None)
+
+    @property
+    def unannotated(self) -> set[str]:
+        """The variables for which no class has an annotation."""
+        written = {name for cls in self.spec.__mro__ for name in inspect.get_annotations(cls)}
+        return self.variables.keys() - written
+
+    def place(self, name: str) -> Destination:
+        """Return the location of a variable."""
+        return Destination(self.variables[name].type, name, self.universe)
+
+    def record_place(self, name: str) -> Destination | None:
+        """The type of a record by the name of its class, where the spec uses it."""
+        kind = self.resolver.record_types.get(name)
+        return None if kind is None else Destination(kind, name, self.universe)
+
+
+def attributes_of(spec: type[Spec]) -> list[Attribute]:
+    """The parameters and variables of a class, those of its bases first, its flaws' included."""
+    from ..inference.variables import declarations
+
+    return list(declarations(typing.cast(Any, with_flaws(spec))))
+
+
+def parameter_attributes(spec: type[Spec]) -> list[Attribute]:
+    """The parameters a spec class declares, flaws included, in order."""
+    return [a for a in attributes_of(spec) if is_parameter(a)]
+
+
+def variable_attributes(spec: type[Spec]) -> list[Attribute]:
+    """The variables a spec class declares, in order."""
+    return [a for a in attributes_of(spec) if not is_parameter(a)]
+
+
+def computed_attributes(spec: type[Spec]) -> list[Attribute]:
+    """The variables and constants whose values a class body computes from parameters."""
+    spec = with_flaws(spec)
+    return [
+        Attribute(name, owner, MISSING, value)
+        for owner in spec_classes(spec)
+        for name, value in vars(owner).items()
+        if isinstance(value, Computed) and value is value_of(spec, name)
+    ]
+
+
+def flaws_of(spec: type[Spec]) -> dict[str, str]:
+    """The flaws a spec class declares, with what each does wrong."""
+    return {
+        a.name: a.value.text for a in attributes_of(spec) if isinstance(a.value, FlawDeclaration)
+    }
+
+
+def shape_of(spec: type[Spec], given: Mapping[str, Any], rooms: Rooms = UNLIMITED) -> Shape:
+    """Bind parameters (node sets by size) and type the variables.
+
+    Raises UsageError for a wrong parameter, DeclarationErrors for wrong declarations.
+    """
+    attributes = attributes_of(spec)
+    declared = [a for a in attributes if is_parameter(a)]
+    values = bind(spec, declared, given)
+    if needs_flaws(spec, values):
+        spec = with_flaws(spec)
+    errors = list(overridden(spec))
+    sorts, parameters = node_sets(declared, values, lambda name: ORDERED + name in rooms.sizes)
+    methods = tuple(methods_of(spec, errors))
+    try:
+        states = [a.name for a in attributes if not is_parameter(a)]
+        require_assumptions(spec, assumptions_among(methods), parameters, states)
+    except AssumptionError as error:
+        advice = "an assumption is a condition on parameters, and its docstring says what they are"
+        errors.append(DeclarationError(str(error), error.found.owner, error.found.name, advice))
+    resolver = Resolver(sorts, integers_of(parameters), type_variables(with_flaws(spec)), rooms)
+    resolver.spec = with_flaws(spec)
+    computed = computed_attributes(spec)
+    resolver.computed = strings_in([one.value for one in computed], parameters)
+    starts = any(method.mark.role == "start" for method in methods)
+    variables: dict[str, VariableShape] = {}
+    for attribute in attributes:
+        errors.extend(_clashes(attribute))
+        if not is_parameter(attribute):
+            try:
+                variables[attribute.name] = _computed(
+                    attribute, resolver.within(attribute.owner), starts, parameters
+                )
+            except DeclarationError as error:
+                errors.append(error)
+    if errors:
+        raise DeclarationErrors(errors)
+    derived = {a.name: _derived(a, parameters) for a in computed if a.name not in variables}
+    every = {node for one in parameters.values() if isinstance(one, Nodes) for node in one}
+    nodes = {s.name: tuple(sorted(n for n in every if n.sort == s)) for s in sorts.values()}
+    for value in parameters.values():
+        if isinstance(value, Enum):
+            resolver.resolve(type(value))
+    # The universe shares the resolver's tables: helpers' annotations may add to them later.
+    universe = Universe(resolver.enums, resolver.records, nodes)
+    return Shape(spec, parameters, variables, methods, resolver, universe, derived)
+
+
+def _clashes(attribute: Attribute) -> Iterable[DeclarationError]:
+    """A name that is a variable cannot be anything else."""
+    name = attribute.name
+    if name.startswith("_"):
+        message = f"the name {name} of a variable starts with an underscore"
+        yield DeclarationError(message, attribute.owner, name, f"write {name.lstrip('_')}")
+    elif isinstance(attribute.value, types.FunctionType | property | staticmethod | classmethod):
+        message = f"{name} is declared as a variable and as a method"
+        yield DeclarationError(message, attribute.owner, name, "give one of them another name")
+
+
+def _evaluated(attribute: Attribute, parameters: Mapping[str, Any]) -> Any:
+    try:
+        return attribute.value.value(parameters)
+    except Exception as error:  # noqa: BLE001 - whatever the author's expression raises
+        message = f"the initial value of {attribute.name} raises {type(error).__name__}: {error}"
+        raise DeclarationError(message, attribute.owner, attribute.name) from None
+
+
+def _derived(attribute: Attribute, parameters: Mapping[str, Any]) -> Any:
+    """The value of a constant that reads parameters."""
+    value, name = _evaluated(attribute, parameters), attribute.name
+    if holds_nodes(value):
+        message = f"no step changes {name}, and a constant cannot hold nodes"
+        raise DeclarationError(message, attribute.owner, name, attribute.value.as_property(name))
+    return value
+
+
+def _computed(
+    attribute: Attribute, resolver: Resolver, starts: bool, parameters: Mapping[str, Any]
+) -> VariableShape:
+    """A variable, whose initial value may read parameters."""
+    source, name = attribute.value, attribute.name
+    if not isinstance(source, Computed):
+        return _variable(attribute, resolver, starts)
+
+    def starting(value: Any) -> VariableShape:
+        return _variable(dataclasses.replace(attribute, value=value), resolver, starts)
+
+    made = starting(_evaluated(attribute, parameters))
+    try:
+        value = uniform(made.initial, made.type)
+    except ValueError as error:
+        message = f"the class body cannot give {name} this value: {error}"
+        raise DeclarationError(message, attribute.owner, name, source.advice(name)) from None
+    return made if value is made.initial else starting(InitialValue(value, made.durability))
+
+
+def _variable(attribute: Attribute, resolver: Resolver, starts: bool) -> VariableShape:
+    value, durability = attribute.value, Durability.PLAIN
+    if isinstance(value, InitialValue):
+        value, durability = value.value, value.durability
+    if isinstance(value, dataclasses.Field):
+        value = field_default(value)
+    unset = value is MISSING or value is dataclasses.MISSING
+    if unset and (not starts or durability is Durability.VOLATILE):
+        raise DeclarationError(
+            f"the variable {attribute.name} has no initial value",
+            attribute.owner,
+            attribute.name,
+            _initial_advice(attribute.annotation),
+        )
+    try:
+        kind = as_initial(resolver.resolve(_without_gaps(attribute.annotation)), value)
+    except AnnotationError as error:
+        if attribute.inferred:
+            from ..inference.variables import refusal
+
+            raise refusal(resolver.spec, attribute, error) from None
+        raise DeclarationError(
+            error.message, attribute.owner, attribute.name, error.advice
+        ) from None
+    kind = resolver.sliding(kind, value) or kind
+    value = placeholder(kind, resolver) if unset else value
+    return VariableShape(attribute.name, attribute.owner, kind, value, durability, unset)
+
+
+def _initial_advice(annotation: Any) -> str:
+    """Advice for a variable without an initial value."""
+    later = "or set it in a `@start` method"
+    match typing.get_args(annotation) if typing.get_origin(annotation) is dict else ():
+        case (type() as key, held) if issubclass(key, Node):
+            kind = typing.get_origin(held) or held
+            value = repr(kind()) if kind in (int, bool, set, list, dict) else "..."
+            return f"write `= each({value})` for an entry per node, `= {{}}` for none, {later}"
+    return f"write `= 0` or `= []`, say, {later}; a parameter is `= parameter(...)`"
+
+
+def _without_gaps(annotation: Any) -> Any:
+    """`Literal[-1, 1]` as a range. Nothing ranges over the type of a whole variable."""
+    values = typing.get_args(annotation)
+    if typing.get_origin(annotation) is typing.Literal and set(map(type, values)) == {int}:
+        return typing.Annotated[int, between(min(values), max(values))]
+    return annotation

@@ -1,0 +1,61 @@
+"""Finds the strings of a spec that edits text, in a short search under CPython.
+
+It only saves translations: an engine that meets a further string still asks for it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections import Counter
+from itertools import permutations
+
+from .ir.capacity import OutOfRoom, surveyed
+from .ir.nodes import PropertyKind, SpecIR
+from .semantics import Semantics
+from .values.labels import Trap, Trapped
+
+MOST_STEPS, LONGEST = 2000, 32
+
+ENDED = "the survey of strings"
+"""The key of the fact that a survey has used up its steps, so that another would find no more."""
+
+
+def new_strings(reference: Semantics, spec: SpecIR, most: int) -> tuple[set[str], bool]:
+    """About `most` strings that `str` lacks, from the levels down to the first violation.
+
+    Also whether the steps were used up.
+    """
+    found: set[str] = set()
+    claims = [one.name for one in spec.properties if one.kind is PropertyKind.ALWAYS]
+    token, steps = surveyed.set(found), 0
+    try:
+        # The guards that give the values of parameters are translated, and know no new string.
+        with contextlib.suppress(OutOfRoom, Trapped, LookupError, ValueError):
+            level = [one for one in reference.initial_states() if not isinstance(one, Trap)]
+            seen = set(level)
+            while level and all(reference.holds(name, one) for one in level for name in claims):
+                expanded, level = filter(reference.allowed, level), []
+                for step in (step for state in expanded for step in reference.successors(state)):
+                    if (
+                        (steps := steps + 1) > MOST_STEPS
+                        or len(found) >= most
+                        or any(len(one) > LONGEST for one in found)
+                    ):
+                        return found, steps > MOST_STEPS
+                    if not isinstance(step.target, Trap) and step.target not in seen:
+                        seen.add(step.target)
+                        level.append(step.target)
+    finally:
+        surveyed.reset(token)
+    return found, False
+
+
+def rearranged(text: str, known: set[str]) -> set[str]:
+    """A short string in every order, if most known ones have the characters of another.
+
+    That is the mark of edited text, as opposed to labels.
+    """
+    alike = Counter("".join(sorted(one)) for one in known)
+    if len(text) > 7 or 2 * sum(count for count in alike.values() if count > 1) <= len(known):
+        return set()
+    return set(map("".join, permutations(text)))

@@ -1,0 +1,1 @@
+"""Decides whether a spec treats interchangeable nodes alike."""

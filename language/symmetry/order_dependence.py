@@ -1,0 +1,383 @@
+"""Finds code whose meaning may depend on the order of interchangeable nodes.
+
+A renaming of interchangeable nodes turns each state into another one. Every operator of the IR
+gives the renamed value for renamed values, so a spec treats both states alike, unless it takes the
+elements of a set one after the other. `dependences` finds the places where that may show:
+
+1. loops whose rounds do not commute (`rounds.py`);
+2. `any` and `all` that may stop before an element for which their condition has no value: with the
+   nodes in another order, the run would end there.
+
+What it does not name is proved to be symmetric. What it names may be symmetric all the same. The
+start need not be: where a run begins makes no difference to whether two states are alike.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Container, Iterable, Iterator
+from dataclasses import dataclass, field, replace
+from functools import lru_cache, partial
+
+from ..evaluation.traps import TOO_MANY_ORDERS
+from ..ir.analysis.commutativity import Rounds, Trouble
+from ..ir.analysis.definedness import Known, binder_defined, defined
+from ..ir.analysis.order_conditions import Claim, claim_of
+from ..ir.dicts import unencoded
+from ..ir.nodes import (
+    Action,
+    Apply,
+    Assign,
+    Bind,
+    Binder,
+    Choose,
+    Comprehension,
+    Const,
+    Do,
+    Expr,
+    Fold,
+    For,
+    If,
+    Index,
+    Key,
+    Local,
+    Mutate,
+    Op,
+    PropertyKind,
+    Require,
+    Span,
+    SpecIR,
+    Stmt,
+    Var,
+)
+from ..ir.types import NodeType, SeqType, Type
+from ..ir.walk import children, locals_read, types_of
+from .total_dicts import assuming, full_keys
+
+_Later = Callable[[], frozenset[str]]
+"""The locals that are read later on, to be asked for: few statements want to know."""
+
+_LEAVES = (Const, Local, Var)
+_EITHER = frozenset({True, False})
+_TRUE = frozenset({True})
+
+
+@dataclass(frozen=True)
+class Dependence:
+    """A place that may depend on the order of the nodes of `sorts`.
+
+    `loop` is the loop whose rounds do not commute, for the reason in `trouble`; None where the
+    value of a condition may be missing. `of_step`: it is part of a step, in which one may choose.
+    `claim`: where it is true of the elements, there is no dependence.
+    """
+
+    sorts: frozenset[str]
+    span: Span | None
+    loop: For | None = None
+    trouble: Trouble | None = None
+    of_step: bool = False
+    claim: Claim | None = None
+
+
+@lru_cache(maxsize=1024)
+def permuted(kind: Type) -> frozenset[str]:
+    """The sorts of interchangeable nodes that values of a type have in them."""
+    found = (part.sort for part in types_of((kind,)) if isinstance(part, NodeType))
+    return frozenset(sort.name for sort in found if not sort.ordered and sort.size > 1)
+
+
+def dependences(spec: SpecIR) -> list[Dependence]:
+    """All places that may depend on the order of interchangeable nodes."""
+    search = _Search()
+    search.spec(spec)
+    return search.found
+
+
+@dataclass
+class _Search:
+    """Goes through all that is evaluated. `wanted`, of a condition: the answers that have to stay
+    the same under renaming. An invariant that is False ends the search anyway.
+    """
+
+    found: list[Dependence] = field(default_factory=list)
+    _matter: dict[int, bool] = field(default_factory=dict)
+    _full: dict[str, list[Type]] | None = None
+    of_step: bool = False
+
+    def spec(self, spec: SpecIR) -> None:
+        start = Known()
+        self.of_step = True
+        for action in spec.actions:
+            self.unit(spec, action)
+        self.of_step = False
+        if spec.constraint is not None:
+            self.unit(spec, spec.constraint)
+        for item in spec.properties:
+            claim = item.kind in (PropertyKind.ALWAYS, PropertyKind.STEP)
+            self.unit(spec, item.predicate, _TRUE if claim else _EITHER)
+            for condition in (item.when, item.once):
+                if condition is not None:
+                    self.unit(spec, condition)
+        for refinement in spec.refinements:
+            for value in refinement.mapping:
+                self.value(value, start)
+            # Only what is evaluated in states of this spec can be watched there.
+            self.found += [replace(one, claim=None) for one in dependences(refinement.abstract)]
+
+    def unit(self, spec: SpecIR, root: Action | Expr, wanted: frozenset[bool] = _EITHER) -> None:
+        """Search an action or a predicate, if possible as it was before its dicts were encoded."""
+
+        def within(tree: Action | Expr) -> list[Dependence]:
+            search = _Search(of_step=self.of_step)
+            if isinstance(tree, Action):
+                search.block(tree.body, Known(), frozenset)
+            else:
+                search.value(tree, Known(), wanted)
+            return search.found
+
+        plain = unencoded(root)
+        found = within(plain)
+        if found and plain is not root:
+            self._full = self._full or full_keys(spec)
+            found = [replace(one, claim=None) for one in within(assuming(plain, self._full))]
+            # Only loops that are compiled can be watched.
+            if found and all(one.claim for one in within(root)):
+                found = within(root)
+        self.found += found
+
+    # --- Statements ---
+
+    def block(self, body: tuple[Stmt, ...], known: Known, later: _Later) -> Known:
+        last = max((i for i, stmt in enumerate(body) if self._matters(stmt)), default=-1)
+        for position, stmt in enumerate(body[: last + 1]):
+            known = self.statement(stmt, known, partial(_after, body[position + 1 :], later))
+        return known
+
+    def statement(self, stmt: Stmt, known: Known, later: _Later) -> Known:
+        match stmt:
+            case Assign(place, value):
+                self.value(value, known)
+                self._steps(place.steps, known)
+                return known.changed(place.var)
+            case Mutate(_, place, args):
+                self._steps(place.steps, known)
+                for arg in args:
+                    self.value(arg, known)
+                return known.changed(place.var)
+            case Bind(name, _, value):
+                self.value(value, known)
+                return known.bound(name, value)
+            case Require(condition):
+                self.value(condition, known)
+                return known.after(condition, True)
+            case If(condition, then, orelse):
+                self.value(condition, known)
+                for arm, truth in ((then, True), (orelse, False)):
+                    self.block(arm, known.after(condition, truth), later)
+                return known.behind((*then, *orelse))
+            case For():
+                return self._loop(stmt, known, later)
+            case Choose(binder):
+                self._binder(binder, known)
+                return known.without([binder.name])
+
+    def _steps(self, steps: Iterable[Key | Index], known: Known) -> None:
+        for step in steps:
+            self.value(step.key if isinstance(step, Key) else step.index, known)
+
+    def _loop(self, loop: For, known: Known, later: _Later) -> Known:
+        binder = loop.binder
+        sorts = _unordered(binder)
+        again = partial(_after, loop.body, later)
+        if sorts and not _feeds_trials(loop):
+            carried = again()
+            trouble = Rounds(loop, carried, known).trouble()
+            if trouble is not None:
+                claim = None if trouble.surely else claim_of(loop, carried, known)
+                span = trouble.span or loop.span
+                self.found.append(Dependence(sorts, span, loop, trouble, self.of_step, claim))
+        return self._rounds(loop, known, again)
+
+    def _rounds(self, loop: For, known: Known, later: _Later) -> Known:
+        self._binder(loop.binder, known)
+        known = known.behind(loop.body)
+        self.block(loop.body, known.within(loop.binder), later)
+        return known
+
+    def _binder(self, binder: Binder, known: Known) -> None:
+        self.value(binder.source, known)
+        if binder.condition is not None:
+            self.value(binder.condition, known.without([binder.name]))
+
+    # --- Expressions ---
+
+    def _is_subject(self, node: object) -> bool:
+        """True for a loop or a quantifier over interchangeable nodes."""
+        return (isinstance(node, For) and bool(_unordered(node.binder))) or (
+            isinstance(node, Comprehension)
+            and node.fold in (Fold.ANY, Fold.ALL)
+            and any(map(_unordered, node.binders))
+        )
+
+    def _matters(self, node: object) -> bool:
+        if isinstance(node, _LEAVES):
+            return False
+        if id(node) not in self._matter:
+            here = self._is_subject(node)
+            self._matter[id(node)] = here or any(map(self._matters, children(node)))
+        return self._matter[id(node)]
+
+    def value(self, expr: Expr, known: Known, wanted: frozenset[bool] = _EITHER) -> None:
+        if not self._matters(expr):
+            return
+        match expr:
+            case Apply(op=Op.NOT, args=(inner,)):
+                self.value(inner, known, frozenset(not answer for answer in wanted))
+            case Apply(op=Op.AND | Op.OR as op, args=args):
+                plain = op is Op.AND
+                # Where only this answer counts, every operand has given it.
+                each = wanted if wanted == frozenset({plain}) else _EITHER
+                for arg in args:
+                    self.value(arg, known, each)
+                    known = known.after(arg, plain)
+            case Apply(op=Op.IF, args=(test, then, orelse)):
+                self.value(test, known)
+                self.value(then, known.after(test, True), wanted)
+                self.value(orelse, known.after(test, False), wanted)
+            case Apply(op=Op.CHECK, args=(claim,)):
+                self.value(claim, known, _TRUE)
+            case Apply(args=args):
+                for arg in args:
+                    self.value(arg, known)
+            case Comprehension():
+                self._fold(expr, known, wanted)
+            case Do(_, body, result):
+                before, self.of_step = self.of_step, False
+                known = self.block(body, known, partial(locals_read, result))
+                self.value(result, known, wanted)
+                self.of_step = before
+
+    def _fold(self, expr: Comprehension, known: Known, wanted: frozenset[bool]) -> None:
+        stops = {Fold.ANY: True, Fold.ALL: False}.get(expr.fold)
+        each = _EITHER
+        if stops is not None and stops not in wanted:
+            each = wanted
+        elif stops is not None:
+            self._may_stop(expr, known)
+        if expr.default is not None:
+            self.value(expr.default, known)
+        for binder in expr.binders:
+            self._binder(binder, known)
+            known = known.within(binder)
+        self.value(expr.body, known, each)
+
+    def _may_stop(self, expr: Comprehension, known: Known) -> None:
+        sorts = frozenset().union(*map(_unordered, expr.binders))
+        if sorts and not _each_defined(expr, known):
+            self.found.append(Dependence(sorts, expr.span, of_step=self.of_step))
+
+
+@dataclass
+class _Loops(_Search):
+    """Collects every loop with its context, and judges none."""
+
+    loops: list[tuple[For, frozenset[str], Known]] = field(default_factory=list)
+
+    def _is_subject(self, node: object) -> bool:
+        return isinstance(node, For)
+
+    def _loop(self, loop: For, known: Known, later: _Later) -> Known:
+        again = partial(_after, loop.body, later)
+        self.loops.append((loop, again(), known))
+        return self._rounds(loop, known, again)
+
+
+def loops_in(root: tuple[Stmt, ...] | Expr) -> list[tuple[For, frozenset[str], Known]]:
+    """Each loop, with the locals that its rounds carry and the facts before it."""
+    search = _Loops()
+    if isinstance(root, tuple):
+        search.block(root, Known(), frozenset)
+    else:
+        search.value(root, Known())
+    return search.loops
+
+
+@dataclass
+class _Stops(_Search):
+    """Collects the quantifiers for `doubtful_stops`."""
+
+    binders: Container[str] = ()
+    doubtful: list[Comprehension] = field(default_factory=list)
+
+    def _is_subject(self, node: object) -> bool:
+        return isinstance(node, Comprehension) and any(b.name in self.binders for b in node.binders)
+
+    def _loop(self, loop: For, known: Known, later: _Later) -> Known:
+        return self._rounds(loop, known, later)
+
+    def _may_stop(self, expr: Comprehension, known: Known) -> None:
+        if self._is_subject(expr) and not _each_defined(expr, known):
+            self.doubtful.append(expr)
+
+
+def doubtful_stops(
+    root: tuple[Stmt, ...] | Expr, binders: Container[str], is_claim: bool
+) -> list[Comprehension]:
+    """Each `any` and `all` with one of some binders that may stop before an element that traps."""
+    search = _Stops(binders=binders)
+    if isinstance(root, tuple):
+        search.block(root, Known(), frozenset)
+    else:
+        search.value(root, Known(), _TRUE if is_claim else _EITHER)
+    return search.doubtful
+
+
+def _unordered(binder: Binder) -> frozenset[str]:
+    """The sorts that decide in which order a binder takes its elements, though they have none."""
+    return frozenset() if isinstance(binder.source.type, SeqType) else permuted(binder.type)
+
+
+def _feeds_trials(loop: For) -> bool:
+    """True for a loop that lists its elements only to try all their orders."""
+    match loop.body:
+        case (Bind(value=Apply() as check), _) | (If(then=(Bind(value=Apply() as check), _)),):
+            return check.label == TOO_MANY_ORDERS
+    return False
+
+
+def _each_defined(expr: Comprehension, known: Known) -> bool:
+    """True if the conditions and the body cannot trap for any element."""
+    first, *others = expr.binders
+    bare = known.within(replace(first, condition=None))
+    if first.condition is not None and not defined(first.condition, bare):
+        return False
+    known = known.within(first)
+    for binder in others:
+        if not binder_defined(binder, known):
+            return False
+        known = known.within(binder)
+    return defined(expr.body, known)
+
+
+def _after(body: tuple[Stmt, ...], later: _Later) -> frozenset[str]:
+    """The locals that statements may read before they have set them, or that are read later."""
+    return later() | frozenset(_exposed(body, set()))
+
+
+def _exposed(body: Iterable[Stmt], bound: set[str]) -> Iterator[str]:
+    """`bound` gains what is certainly set."""
+    for stmt in body:
+        match stmt:
+            case If(condition, then, orelse):
+                yield from locals_read(condition) - bound
+                arms = set(bound), set(bound)
+                yield from _exposed(then, arms[0])
+                yield from _exposed(orelse, arms[1])
+                bound |= arms[0] & arms[1]
+            case For(binder, inner):
+                yield from locals_read(binder) - bound
+                yield from _exposed(inner, {*bound, binder.name})
+            case _:
+                yield from locals_read(stmt) - bound
+                match stmt:
+                    case Bind(name) | Choose(Binder(name)):
+                        bound.add(name)

@@ -1,0 +1,308 @@
+"""Values of states: the user's own enumeration members and records, and frozen collections.
+
+Every engine speaks these values: the reference interpreter freezes into them, the IR evaluator
+computes with them, the explorer packs them, traces print and store them. They are immutable and
+hashable, and `order_key` orders them canonically, the same way in every engine.
+
+| type | value |
+| --- | --- |
+| bool, int | as is |
+| enumeration | a member of the user's `Enum` |
+| node | `Node` |
+| string | `Text` |
+| option | None, or the inner value |
+| record, union | an instance of the user's frozen dataclass |
+| tuple of fixed length | `rows.Row` |
+| set | frozenset |
+| sequence | tuple |
+| map | `FrozenMap` |
+| dict | `frozen_dicts.FrozenDict` |
+| bag | `FrozenBag` (element -> copies, at least 1) |
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+from collections.abc import Callable, ItemsView, Iterable, Iterator, Mapping
+from enum import Enum, Flag
+from typing import Any, Self, TypeVar
+
+from ..base.kinds import Sort
+from ..ir.nodes import SpecIR
+from ..ir.types import EnumType, RecordType
+from ..ir.walk import types_of
+from .enums import members_of
+from .tuples import Row, is_row, maker
+
+Value = Any
+State = tuple[Value, ...]
+"""A state: the values of the variables, in the order of `SpecIR.variables`."""
+
+K = TypeVar("K")
+V = TypeVar("V", covariant=True)
+
+
+class Node:
+    """A node of a sort. Equal by sort and index; ordered by index.
+
+    Subclass it to name a second kind of node: `class Acceptor(Node): ...`.
+    """
+
+    __slots__ = ("_hash", "index", "sort")
+
+    def __init__(self, sort: Sort | Node, index: int = 0) -> None:
+        if isinstance(sort, Node):  # NOTE(mixed)
+            index, sort = sort.index, sort.sort
+        self.sort: Sort = sort
+        self.index: int = index
+        self._hash = hash((sort.name, index))
+
+    @property
+    def name(self) -> str:
+        """The name shown: the parameter's in the singular, numbered from 1 (`rms` -> `rm1`)."""
+        index = self.index
+        for group, size in self.sort.groups:
+            if index < size:
+                return f"{singular(group)}{index + 1}"
+            index -= size
+        return f"{singular(self.sort.name)}{index + 1}"
+
+    @property
+    def real(self) -> Node:
+        """The node itself; see NOTE(mixed)."""
+        return self
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, Node):
+            return NotImplemented
+        return self.index == other.index and self.sort.name == other.sort.name
+
+    def __hash__(self) -> int:
+        return self._hash
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self.sort, self.index)  # the hash is another in each process
+
+    def __lt__(self, other: Node) -> bool:
+        return self._ordered(other).index < other.index
+
+    def __le__(self, other: Node) -> bool:
+        return self._ordered(other).index <= other.index
+
+    def __gt__(self, other: Node) -> bool:
+        return self._ordered(other).index > other.index
+
+    def __ge__(self, other: Node) -> bool:
+        return self._ordered(other).index >= other.index
+
+    def _ordered(self, other: Node) -> Node:
+        if self.sort.name != other.sort.name:
+            raise TypeError(f"nodes of {self.sort.name!r} and {other.sort.name!r} have no order")
+        return self
+
+    def __repr__(self) -> str:
+        return self.name
+
+
+@functools.lru_cache(maxsize=1024)  # every diagram, and every replayed step, asks for names
+def singular(name: str) -> str:
+    """The singular of a name: `rms` -> `rm`, `processes` -> `process`."""
+    if name.endswith(("sses", "shes", "ches", "xes")):
+        return name[:-2]
+    return name[:-1] if len(name) > 1 and name.endswith("s") else name
+
+
+class Text(str):
+    """A string of a spec. Engines treat it as a member of the enumeration "str"."""
+
+    __slots__ = ()
+
+    @property
+    def name(self) -> str:
+        """The member's name: the string itself."""
+        return str(self)
+
+    @property
+    def real(self) -> Text:
+        """The string itself; see NOTE(mixed)."""
+        return self
+
+
+@dataclasses.dataclass(frozen=True, eq=False, repr=False)
+class PlusInfinity(float):
+    """`math.inf` in a state. To engines it is a record without fields."""
+
+    def __new__(cls) -> Self:
+        """The only value."""
+        return super().__new__(cls, "inf")
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return PlusInfinity, ()
+
+
+class FrozenMap(Mapping[K, V]):
+    """An immutable, hashable mapping; equal to any mapping with the same items."""
+
+    __slots__ = ("_hash", "_items")
+
+    def __init__(self, items: Mapping[K, V] | Iterable[tuple[K, V]] = ()) -> None:
+        self._items = dict(items)
+        self._hash: int | None = None
+
+    def __getitem__(self, key: K) -> V:
+        return self._items[key]
+
+    def with_item(self, key: K, value: Any) -> FrozenMap[K, V]:
+        """A copy with one key set."""
+        return type(self)({**self._items, key: value})
+
+    def rank(self) -> tuple[Any, ...]:
+        """The `order_key` of the map."""
+        keys = sorted(self, key=order_key)
+        return (1, *((order_key(key), order_key(self[key])) for key in keys))
+
+    def copy(self) -> dict[K, V]:
+        """The items in a dict of Python's own."""
+        return dict(self._items)
+
+    def __or__(self, other: Mapping[K, Any]) -> dict[K, V]:
+        return {**self._items, **other}
+
+    def __ror__(self, other: Mapping[K, Any]) -> dict[K, V]:
+        return {**other, **self._items}
+
+    def items(self) -> ItemsView[K, V]:
+        """The dict's own view, which is much faster than that of `Mapping`."""
+        return self._items.items()
+
+    def __iter__(self) -> Iterator[K]:
+        return iter(self._items)
+
+    def __len__(self) -> int:
+        return len(self._items)
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, FrozenMap):
+            return self._items == other._items
+        return isinstance(other, Mapping) and self._items == dict(other)
+
+    def __hash__(self) -> int:
+        if self._hash is None:
+            self._hash = hash(frozenset(self._items.items()))
+        return self._hash
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self._items,)  # as for nodes
+
+    def __repr__(self) -> str:
+        inner = ", ".join(f"{key!r}: {self._items[key]!r}" for key in self._items)
+        return f"{{{inner}}}"
+
+
+class FrozenBag(FrozenMap[K, int]):
+    """An immutable multiset: each element with its number of copies, at least 1."""
+
+    __slots__ = ()
+
+
+def variant_name(value: Value) -> str:
+    """The name of the variant that a value of a union is of."""
+    return type(value).__name__ + "_" * isinstance(value, Enum)
+
+
+def order_key(value: Value) -> tuple[Any, ...]:
+    """The canonical order of values of one type, as a sort key.
+
+    - False before True, None before any value, enumeration members and nodes by position;
+    - records by field, the first field most significant; variants of a union by name;
+    - maps by their values, the first key most significant;
+    - sequences by length, then by element, the first most significant;
+    - sets as bit masks: the smallest element is the least significant bit, masks compare as
+      integers ({}, {a}, {b}, {a, b}, {c}, ...). A set with a capacity has the same order;
+    - bags likewise, as numbers whose digits are the copies, the smallest element's the lowest.
+
+    So a packed dense set or bag is its own sort key, and counting up enumerates all subsets.
+    """
+    if type(value) is int:
+        return (1, "int", value)
+    match value:
+        case Node():
+            return (1, type(value).__name__, value.index)
+        case None:
+            return (0,)
+        case Flag():
+            return (1, variant_name(value), value.value)
+        case Enum():  # before int: an IntEnum is ordered by position too
+            return (1, variant_name(value), type(value)._member_names_.index(value._name_))
+        case bool() | int():
+            return (1, "bool" if type(value) is bool else "int", int(value))
+        case str():
+            return (1, "Text", value)
+        case float():
+            return (1, PlusInfinity.__name__, value)
+        case frozenset():
+            # Comparing masks is comparing the largest elements first.
+            return (
+                1,
+                "frozenset_",
+                *sorted((order_key(element) for element in value), reverse=True),
+            )
+        case tuple():
+            named = (
+                type(value).__name__ if is_row(value) and not isinstance(value, Row) else "tuple_"
+            )
+            return (1, named, len(value), *(order_key(element) for element in value))
+        case FrozenBag():
+            digits = ((order_key(element), copies) for element, copies in value.items())
+            return (1, *sorted(digits, reverse=True))
+        case FrozenMap():
+            return (1, "dict_", value.rank())
+    if dataclasses.is_dataclass(value):
+        fields = dataclasses.fields(value)
+        return (1, type(value).__name__, *(order_key(getattr(value, f.name)) for f in fields))
+    if hasattr(value, "as_plain"):  # a large collection of the validator
+        return order_key(value.as_plain())
+    raise TypeError(f"not a value of a spec: {value!r}")
+
+
+@dataclasses.dataclass(frozen=True)
+class Universe:
+    """The Python classes behind the names in an IR, and the nodes of its sorts."""
+
+    enums: Mapping[str, type[Enum]]
+    records: Mapping[str, type]
+    nodes: Mapping[str, tuple[Node, ...]]
+    # The keys of the variables that keep their declared order, noted by the front end.
+    key_orders: dict[str, list[Value]] = dataclasses.field(default_factory=dict, compare=False)
+    of_python: bool = False  # of a spec that runs under CPython
+
+    def maker(self, record: str) -> Callable[..., Value]:
+        """The function that makes a record of the values of its fields."""
+        return maker(self.records[record])
+
+    def member(self, enumeration: str, name: str) -> Value:
+        """A member of an enumeration, or a string."""
+        return Text(name) if enumeration == "str" else members_of(self.enums[enumeration])[name]
+
+    @classmethod
+    def of(cls, spec: SpecIR) -> Universe:
+        """Classes made up for an IR that came from text."""
+        from .frozen_dicts import CLASSES
+
+        enums: dict[str, type[Enum]] = {}
+        records: dict[str, type] = {"tuple": Row, **CLASSES}
+        for kind in types_of(spec):
+            if isinstance(kind, EnumType) and kind.name != "str":
+                enums.setdefault(kind.name, _enum(kind))
+            elif isinstance(kind, RecordType) and kind.name not in records:
+                names = [name for name, _ in kind.fields]
+                records[kind.name] = dataclasses.make_dataclass(kind.name, names, frozen=True)
+        nodes = {s.name: tuple(Node(s, i) for i in range(s.size)) for s in spec.sorts}
+        return cls(enums, records, nodes)
+
+
+def _enum(kind: EnumType) -> type[Enum]:
+    make: Any = Enum  # The functional form, which type checkers read for literal names only.
+    made: type[Enum] = make(kind.name, list(kind.members))
+    return made
