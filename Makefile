@@ -20,7 +20,7 @@ $(STAMP): pyproject.toml constraints.txt
 	@sh .ci/make-venv "$(VENV)" "$(PYTHON)"
 
 demo: install
-	@$(BIN)/python -m quorate.cli.demo out/demo
+	@$(BIN)/python -m quorate.cli.tools.demo out/demo
 
 # With --jobs=2, as in CI, the tests use the core that mypy leaves idle.
 test: lint types pytest
@@ -47,7 +47,7 @@ types: install
 
 # After a change of checkers/explorer/kernels/ or control.py: the bitcode that the package carries.
 kernels: install
-	$(BIN)/python -c "from quorate.checkers.explorer.carried import renew; renew()"
+	$(BIN)/python -c "from quorate.checkers.explorer.jit.bitcode import renew; renew()"
 
 # The page of `quorate report` in Chromium, which the system has to have (apt-get install chromium).
 browser-test: install

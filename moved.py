@@ -18,8 +18,13 @@ from typing import Any
 #                                    `other:A,B` limits `import *` to A and B
 #   old.module:Name = module:Name    a single name has moved or changed
 TABLE = """
-checkers.explorer.carried > checkers.explorer.control
-checkers.explorer.codegen:Code = checkers.explorer.codegen:LinkedCode
+checkers.explorer.* = checkers.explorer.bfs.* expansion memory paths search workers
+checkers.explorer.* = checkers.explorer.jit.* apart=background cache carried=bitcode codegen fingerprint functions machine=kernel_code native
+checkers.explorer.* = checkers.explorer.queries.* graph labelled meaning=structure reached rivals=variants visited
+checkers.explorer.* = checkers.explorer.states.* codec layout
+checkers.explorer.bfs.search:Finding = checkers.explorer.bfs.search:SearchHit
+checkers.explorer.jit.bitcode > checkers.explorer.control
+checkers.explorer.jit.codegen:Code = checkers.explorer.jit.codegen:LinkedCode
 checkers.explorer.lowering.access:Place = checkers.explorer.lowering.access:Location
 checkers.explorer.lowering.functions:chooses = language.ir.walk:has_choice
 checkers.explorer.lowering.rewriting > language.ir.walk
@@ -28,7 +33,7 @@ checkers.explorer.lowering.rewriting:bound_names = language.ir.walk:locals_bound
 checkers.explorer.lowering.rewriting:free_names = language.ir.walk:locals_read
 checkers.explorer.lowering.rewriting:parts = language.ir.walk:children
 checkers.explorer.lowering.statements:changed_variables = language.ir.walk:state_written
-checkers.explorer.search:Finding = checkers.explorer.search:SearchHit
+checkers.explorer.possible = checkers.explorer.cycles.possible
 checkers.mutation.places:Place = checkers.mutation.places:MutationSite
 checkers.mutation.sharing > checkers.processes
 checkers.mutation.trials:Code = checkers.mutation.trials:MutationTarget
@@ -44,13 +49,26 @@ checkers.validation.kinds:always_fits = language.ir.types:is_subtype
 checkers.validation.kinds:bound = language.ir.walk:locals_bound
 checkers.validation.kinds:reads = language.ir.walk:reads_names
 checkers.validation.search > checkers.validation.moves
+cli.* = cli.cache.* identity=digests outside=purity verdicts
+cli.* = cli.catalog.* bounds built_in configuration expectations layers loading manifest named_code packages projects registry remote serving settings
+cli.* = cli.catalog.* survivors
+cli.* = cli.commands.* bisect check ci export importing infer listing mutate report validate
+cli.* = cli.judging.* code_judging=implementations code_lines code_mutation judges=parallel places=locations showing=report_data
+cli.* = cli.running.* conform engines instances lifts opinions present replay result_json results saving seeds simulate
+cli.* = cli.terminal.* doing=stages interrupts options outputs progress status suggest
+cli.* = cli.tools.* corpus demo flaw_table mutation_table robustness
 cli.apart > checkers.processes
-cli.check > cli.results cli.result_json cli.settings
-cli.check:Report = cli.results:CheckReport
-cli.commands > cli.options cli.check
-cli.conform:Report = cli.conform:ConformanceReport
-cli.saving > cli.outputs
-cli.validate:Report = cli.validate:ValidationReport
+cli.commands > cli.terminal.options cli.commands.check cli.commands.app
+cli.commands.check > cli.running.results cli.running.result_json cli.catalog.settings cli.running.check
+cli.commands.check:Report = cli.running.results:CheckReport
+cli.commands.validate:Report = cli.commands.validate:ValidationReport
+cli.judging > cli.judging.specs
+cli.running.conform > cli.commands.conform
+cli.running.conform:Report = cli.running.conform:ConformanceReport
+cli.running.replay > cli.commands.replay
+cli.running.saving > cli.terminal.outputs
+cli.tools.flaw_table > cli.catalog.flaws
+cli.tools.robustness > cli.judging.scripted_runs
 implementations.adapters.* = implementations.multi_paxos.adapters.* multi_paxos_cluster=cluster multi_paxos_disk_loss=disk_loss
 implementations.adapters.* = implementations.multi_paxos.adapters.* multi_paxos_system=system
 implementations.adapters.* = implementations.pysyncobj.* pysyncobj=adapter pysyncobj_wire=wire
@@ -68,50 +86,52 @@ implementations.multi_paxos.persistence > implementations.multi_paxos.records:lo
 implementations.paxos.effects > implementations.contract:Persist,Send
 implementations.paxos.errors = implementations.contract.errors
 implementations.paxos.persistence > implementations.paxos.records:load,persist implementations.contract:RecordLog
-implementations.raft.checks:check = implementations.raft.rules:Rules.check_message
-implementations.raft.commitment:advance = implementations.raft.rules:Rules.advance_commit_index
-implementations.raft.commitment:apply_all = implementations.raft.rules:Rules.apply_all
-implementations.raft.commitment:apply_next = implementations.raft.rules:Rules.apply_next
-implementations.raft.commitment:can_apply = implementations.raft.rules:Rules.can_apply
-implementations.raft.commitment:follow_commit = implementations.raft.rules:Rules.follow_commit
-implementations.raft.commitment:is_repetition = implementations.raft.rules:Rules.is_duplicate
-implementations.raft.election:campaign = implementations.raft.rules:Rules.start_election
-implementations.raft.election:check_quorum = implementations.raft.rules:Rules.check_quorum
-implementations.raft.election:on_request_vote = implementations.raft.rules:Rules.on_request_vote
-implementations.raft.election:on_request_vote_reply = implementations.raft.rules:Rules.on_request_vote_reply
-implementations.raft.election:on_timeout_now = implementations.raft.rules:Rules.on_timeout_now
-implementations.raft.election:time_out = implementations.raft.rules:Rules.on_election_timeout
+implementations.raft.* = implementations.raft.handlers.* checks commitment election following membership reads replication snapshot_sending snapshots
+implementations.raft.* = implementations.raft.handlers.* transfer
 implementations.raft.errors > implementations.contract:DamagedRecordError,LocalError,ProtocolError,RemoteError
-implementations.raft.following:confirmed_round = implementations.raft.rules:Rules.confirmed_round
-implementations.raft.following:follow = implementations.raft.rules:Rules.follow
-implementations.raft.following:on_append_entries = implementations.raft.rules:Rules.on_append_entries
-implementations.raft.following:overwrites_committed = implementations.raft.rules:Rules.overwrites_committed
-implementations.raft.membership:changed = implementations.raft.rules:Rules.requested_configuration
-implementations.raft.membership:follow_up = implementations.raft.rules:Rules.final_configuration
-implementations.raft.membership:has_to_retire = implementations.raft.rules:Rules.has_to_retire
-implementations.raft.membership:known_committed = implementations.raft.rules:Rules.known_committed
-implementations.raft.reads:acknowledge = implementations.raft.rules:Rules.confirm_round
-implementations.raft.reads:begin_round = implementations.raft.rules:Rules.begin_round
-implementations.raft.reads:number_of_round = implementations.raft.rules:Rules.round_to_send
-implementations.raft.reads:read = implementations.raft.rules:Rules.read
-implementations.raft.reads:release = implementations.raft.rules:Rules.answer_reads
-implementations.raft.replication:append = implementations.raft.rules:Rules.append
-implementations.raft.replication:call = implementations.raft.rules:Rules.send_heartbeats
-implementations.raft.replication:on_append_entries_reply = implementations.raft.rules:Rules.on_append_entries_reply
-implementations.raft.replication:on_heartbeat_time_out = implementations.raft.rules:Rules.on_heartbeat_timeout
-implementations.raft.replication:on_install_snapshot_reply = implementations.raft.rules:Rules.on_install_snapshot_reply
-implementations.raft.replication:on_request = implementations.raft.rules:Rules.send_on_request
-implementations.raft.replication:replicate = implementations.raft.rules:Rules.replicate
-implementations.raft.replication:send_append = implementations.raft.rules:Rules.send_append_entries
-implementations.raft.replication:send_timeout_now = implementations.raft.rules:Rules.send_timeout_now
-implementations.raft.replication:send_what_is_missing = implementations.raft.rules:Rules.replicate_to
-implementations.raft.snapshot_sending:needs_snapshot = implementations.raft.rules:Rules.needs_snapshot
-implementations.raft.snapshot_sending:note_snapshot_reply = implementations.raft.rules:Rules.note_snapshot_reply
-implementations.raft.snapshot_sending:send_snapshot = implementations.raft.rules:Rules.send_snapshot
-implementations.raft.snapshots:compact = implementations.raft.rules:Rules.compact
-implementations.raft.snapshots:on_install_snapshot = implementations.raft.rules:Rules.on_install_snapshot
-implementations.raft.transfer:begin = implementations.raft.rules:Rules.transfer_leadership
-implementations.raft.transfer:refuse_while_transferring = implementations.raft.rules:Rules.refuse_while_transferring
+implementations.raft.handlers.checks:check = implementations.raft.rules:Rules.check_message
+implementations.raft.handlers.commitment:advance = implementations.raft.rules:Rules.advance_commit_index
+implementations.raft.handlers.commitment:apply_all = implementations.raft.rules:Rules.apply_all
+implementations.raft.handlers.commitment:apply_next = implementations.raft.rules:Rules.apply_next
+implementations.raft.handlers.commitment:can_apply = implementations.raft.rules:Rules.can_apply
+implementations.raft.handlers.commitment:follow_commit = implementations.raft.rules:Rules.follow_commit
+implementations.raft.handlers.commitment:is_repetition = implementations.raft.rules:Rules.is_duplicate
+implementations.raft.handlers.election:campaign = implementations.raft.rules:Rules.start_election
+implementations.raft.handlers.election:check_quorum = implementations.raft.rules:Rules.check_quorum
+implementations.raft.handlers.election:on_request_vote = implementations.raft.rules:Rules.on_request_vote
+implementations.raft.handlers.election:on_request_vote_reply = implementations.raft.rules:Rules.on_request_vote_reply
+implementations.raft.handlers.election:on_timeout_now = implementations.raft.rules:Rules.on_timeout_now
+implementations.raft.handlers.election:time_out = implementations.raft.rules:Rules.on_election_timeout
+implementations.raft.handlers.following:confirmed_round = implementations.raft.rules:Rules.confirmed_round
+implementations.raft.handlers.following:follow = implementations.raft.rules:Rules.follow
+implementations.raft.handlers.following:on_append_entries = implementations.raft.rules:Rules.on_append_entries
+implementations.raft.handlers.following:overwrites_committed = implementations.raft.rules:Rules.overwrites_committed
+implementations.raft.handlers.membership:changed = implementations.raft.rules:Rules.requested_configuration
+implementations.raft.handlers.membership:follow_up = implementations.raft.rules:Rules.final_configuration
+implementations.raft.handlers.membership:has_to_retire = implementations.raft.rules:Rules.has_to_retire
+implementations.raft.handlers.membership:known_committed = implementations.raft.rules:Rules.known_committed
+implementations.raft.handlers.reads:acknowledge = implementations.raft.rules:Rules.confirm_round
+implementations.raft.handlers.reads:begin_round = implementations.raft.rules:Rules.begin_round
+implementations.raft.handlers.reads:number_of_round = implementations.raft.rules:Rules.round_to_send
+implementations.raft.handlers.reads:read = implementations.raft.rules:Rules.read
+implementations.raft.handlers.reads:release = implementations.raft.rules:Rules.answer_reads
+implementations.raft.handlers.replication:append = implementations.raft.rules:Rules.append
+implementations.raft.handlers.replication:call = implementations.raft.rules:Rules.send_heartbeats
+implementations.raft.handlers.replication:on_append_entries_reply = implementations.raft.rules:Rules.on_append_entries_reply
+implementations.raft.handlers.replication:on_heartbeat_time_out = implementations.raft.rules:Rules.on_heartbeat_timeout
+implementations.raft.handlers.replication:on_install_snapshot_reply = implementations.raft.rules:Rules.on_install_snapshot_reply
+implementations.raft.handlers.replication:on_request = implementations.raft.rules:Rules.send_on_request
+implementations.raft.handlers.replication:replicate = implementations.raft.rules:Rules.replicate
+implementations.raft.handlers.replication:send_append = implementations.raft.rules:Rules.send_append_entries
+implementations.raft.handlers.replication:send_timeout_now = implementations.raft.rules:Rules.send_timeout_now
+implementations.raft.handlers.replication:send_what_is_missing = implementations.raft.rules:Rules.replicate_to
+implementations.raft.handlers.snapshot_sending:needs_snapshot = implementations.raft.rules:Rules.needs_snapshot
+implementations.raft.handlers.snapshot_sending:note_snapshot_reply = implementations.raft.rules:Rules.note_snapshot_reply
+implementations.raft.handlers.snapshot_sending:send_snapshot = implementations.raft.rules:Rules.send_snapshot
+implementations.raft.handlers.snapshots:compact = implementations.raft.rules:Rules.compact
+implementations.raft.handlers.snapshots:on_install_snapshot = implementations.raft.rules:Rules.on_install_snapshot
+implementations.raft.handlers.transfer:begin = implementations.raft.rules:Rules.transfer_leadership
+implementations.raft.handlers.transfer:refuse_while_transferring = implementations.raft.rules:Rules.refuse_while_transferring
 implementations.three_phase_commit.messages > implementations.three_phase_commit:CommitError,RemoteError
 implementations.three_phase_commit.quorum:plain_rule = implementations.three_phase_commit.flaws:plain_rule
 implementations.three_phase_commit.quorum_messages:QuorumPersist = implementations.three_phase_commit:Persist
@@ -189,6 +209,12 @@ models.two_phase_commit_system.spec = models.atomic_commit.two_phase_system
 models.voting.spec = models.paxos.voting
 reports.findings:Finding = reports.findings:ReportedFinding
 reports.judged:Place = reports.judged:SourceLine
+traces.* = traces.* raised=exceptions reading=judgement show=formatting
+traces.* = traces.claims.* continuation lassos lifted shows=verification truths=properties unseen=hidden_values why_not=disabled
+traces.* = traces.display.* code events mermaid printing render
+traces.* = traces.itf.* document generic=untyped itf_values=values var_types
+traces.* = traces.replaying.* compare compared=coverage laps=fair_runs run tears=torn_steps
+traces.itf > traces.itf.files
 """
 
 

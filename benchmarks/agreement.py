@@ -20,11 +20,11 @@ from ..checkers.errors import InternalDisagreement, UsageError
 from ..checkers.explorer import explore
 from ..checkers.result import CheckResult, PropertyVerdict, Verdict
 from ..checkers.symbolic.bmc import search
-from ..cli.instances import build
-from ..cli.manifest import InstanceEntry
-from ..cli.registry import Model, from_manifest, manifests
-from ..cli.settings import settle
-from ..cli.status import Status, outcome, quit_with
+from ..cli.catalog.manifest import InstanceEntry
+from ..cli.catalog.registry import Model, from_manifest, manifests
+from ..cli.catalog.settings import settle
+from ..cli.running.instances import build
+from ..cli.terminal.status import Status, outcome, quit_with
 from ..language import Instance
 from ..language.tla.module import Checked, write_module
 from . import tlc

@@ -16,9 +16,9 @@ from collections.abc import Sequence
 from ..checkers.conformance import Agreement, conform
 from ..checkers.conformance.moves import single
 from ..checkers.conformance.planning import Tree, least, plan
-from ..checkers.explorer.graph import graph_of
-from ..cli.instances import build
-from ..cli.registry import find
+from ..checkers.explorer.queries.graph import graph_of
+from ..cli.catalog.registry import find
+from ..cli.running.instances import build
 
 TASKS = (
     ("two-phase-commit-system", "two-participants", "two-phase-commit"),

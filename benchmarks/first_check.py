@@ -20,9 +20,9 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from ..cli.export import module_of
-from ..cli.registry import find
-from ..cli.settings import settle
+from ..cli.catalog.registry import find
+from ..cli.catalog.settings import settle
+from ..cli.commands.export import module_of
 from ..tests.cli.documents import block
 from .tlc import counted_by_tlc, tlc_command
 

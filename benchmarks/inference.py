@@ -13,8 +13,8 @@ from typing import Any
 from ..checkers.result import Verdict
 from ..checkers.symbolic.infer.clauses import Template
 from ..checkers.symbolic.infer.engine import Inference, infer
-from ..cli.instances import build
-from ..cli.registry import find
+from ..cli.catalog.registry import find
+from ..cli.running.instances import build
 from ..language.instance import Instance
 
 TASKS = (

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from ..checkers.explorer import explore
 from ..checkers.explorer.compiled import chosen
-from ..checkers.explorer.machine import FasterKernels
-from ..checkers.explorer.native import compile_instance
+from ..checkers.explorer.jit.kernel_code import FasterKernels
+from ..checkers.explorer.jit.native import compile_instance
 from ..checkers.result import CheckResult, Verdict
 from ..language import Instance
 

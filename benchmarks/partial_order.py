@@ -17,9 +17,9 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.explorer.compiled import chosen
 from quorate.checkers.explorer.stubborn.search import PRESERVED
 from quorate.checkers.result import CheckResult
-from quorate.cli import registry
-from quorate.cli.instances import build
-from quorate.cli.settings import settle
+from quorate.cli.catalog import registry
+from quorate.cli.catalog.settings import settle
+from quorate.cli.running.instances import build
 from quorate.language import Node, Nodes, Spec, action, each, instantiate, invariant, require
 
 Run = Callable[..., CheckResult]

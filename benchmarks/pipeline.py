@@ -12,11 +12,11 @@ import tempfile
 import time
 from pathlib import Path
 
-from ..checkers.explorer.cache import cache_directory
-from ..checkers.explorer.machine import load_kernels
-from ..cli.judges import judge_all
-from ..cli.judging import Case, cases_of
-from ..cli.registry import manifests
+from ..checkers.explorer.jit.cache import cache_directory
+from ..checkers.explorer.jit.kernel_code import load_kernels
+from ..cli.catalog.registry import manifests
+from ..cli.judging.parallel import judge_all
+from ..cli.judging.specs import Case, cases_of
 from ..reports.judged import Standing
 
 MODELS = ("two-phase-commit", "paxos", "lock-service", "raft-election")

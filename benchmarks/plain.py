@@ -7,8 +7,8 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.opinion import verdict
 from quorate.checkers.opinion.second import Asking
 from quorate.checkers.result import CheckResult
-from quorate.cli.instances import build, under_python
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
+from quorate.cli.running.instances import build, under_python
 
 ROUNDS = 3
 

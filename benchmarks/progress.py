@@ -14,14 +14,14 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing
 from typing import Annotated
 
-from ..checkers.explorer.codegen import FAST
+from ..checkers.explorer.bfs.search import Goals, Reason, Search
 from ..checkers.explorer.compiled import Compiled
 from ..checkers.explorer.cycles.verdicts import answers
 from ..checkers.explorer.evidence import Witness
-from ..checkers.explorer.machine import kernels_of
-from ..checkers.explorer.search import Goals, Reason, Search
-from ..cli.instances import build
-from ..cli.registry import from_manifest, manifests
+from ..checkers.explorer.jit.codegen import FAST
+from ..checkers.explorer.jit.kernel_code import kernels_of
+from ..cli.catalog.registry import from_manifest, manifests
+from ..cli.running.instances import build
 from ..invariants.zab import quorum_delivers_all
 from ..language import (
     Instance,

@@ -12,8 +12,8 @@ from typing import Any
 
 from ..checkers.result import CheckResult, Verdict
 from ..checkers.symbolic.prove.engine import prove
-from ..cli.instances import build
-from ..cli.registry import Model, from_manifest, manifests
+from ..cli.catalog.registry import Model, from_manifest, manifests
+from ..cli.running.instances import build
 from ..language.instance import Instance
 
 

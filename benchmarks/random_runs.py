@@ -16,8 +16,8 @@ from statistics import median
 
 from ..checkers.stateful import atlas
 from ..checkers.stateful.search import Budget, search
-from ..cli.manifest import InstanceEntry
-from ..cli.registry import Model, find
+from ..cli.catalog.manifest import InstanceEntry
+from ..cli.catalog.registry import Model, find
 from ..language.base.failures import UsageError
 from .agreement import instance_of
 

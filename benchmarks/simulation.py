@@ -23,10 +23,10 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 
 from ..checkers.simulation import Judge
-from ..cli.instances import build
-from ..cli.registry import find
-from ..cli.seeds import in_processes
-from ..cli.settings import settle
+from ..cli.catalog.registry import find
+from ..cli.catalog.settings import settle
+from ..cli.running.instances import build
+from ..cli.running.seeds import in_processes
 from ..implementations.simulation import NO_FAULTS, Faults, simulate
 from ..language.instance import Instance
 from ..traces.adapter import Adapter

@@ -22,10 +22,10 @@ from typing import NamedTuple
 
 from ..checkers.explorer import explore
 from ..checkers.result import Verdict
-from ..cli.export import module_of
-from ..cli.instances import build
-from ..cli.registry import Model, find, manifests
-from ..cli.settings import Settings, settle
+from ..cli.catalog.registry import Model, find, manifests
+from ..cli.catalog.settings import Settings, settle
+from ..cli.commands.export import module_of
+from ..cli.running.instances import build
 from ..language.base.failures import UsageError
 from ..language.ir.nodes import PropertyKind
 from ..language.tla.module import Module

@@ -15,8 +15,8 @@ from collections import Counter
 from collections.abc import Sequence
 
 from ..checkers.validation import Order, Verdict, read_log, validate
-from ..cli.instances import build
-from ..cli.registry import find
+from ..cli.catalog.registry import find
+from ..cli.running.instances import build
 from ..tests.implementations.raft.logged import event_log
 
 LENGTHS = (1_000, 3_000, 10_000, 30_000)

@@ -20,6 +20,7 @@ from typing import Any
 
 from numba import cfunc, int64, njit, types, uint64
 
+from ..checkers.explorer.bfs.memory import Region
 from ..checkers.explorer.kernels.hashing import mix, unmix
 from ..checkers.explorer.kernels.intrinsics import (
     count_ones,
@@ -32,7 +33,6 @@ from ..checkers.explorer.kernels.intrinsics import (
     signed,
     store,
 )
-from ..checkers.explorer.memory import Region
 
 _BATCH = 1024
 _AHEAD = 24

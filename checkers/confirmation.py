@@ -18,8 +18,8 @@ from ..language.ir.nodes import Property, PropertyKind, Refinement, TrapKind
 from ..language.semantics import Semantics
 from ..language.values.core import State
 from ..language.values.labels import Label, Transition, Trap, Trapped
-from ..traces import lassos
-from ..traces.shows import shows, valueless
+from ..traces.claims import lassos
+from ..traces.claims.verification import shows, valueless
 from ..traces.trace import Trace, TraceMeta, TrapStep, stored
 from .errors import InternalDisagreement
 from .result import Violation

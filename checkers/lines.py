@@ -17,10 +17,10 @@ from ..language.instance import Instance
 from ..language.ir.nodes import Assign, Const, Do, For, If, Path, SpecIR, Stmt, Variable
 from ..language.ir.types import BOOL
 from ..language.ir.walk import children, find
-from .explorer.graph import Graph, graph_of
-from .explorer.layout import StateLayout
-from .explorer.native import compile_quickly
-from .explorer.search import Reason
+from .explorer.bfs.search import Reason
+from .explorer.jit.native import compile_quickly
+from .explorer.queries.graph import Graph, graph_of
+from .explorer.states.layout import StateLayout
 
 Line = tuple[str, int]
 """A file and a line of it."""

@@ -10,7 +10,7 @@ import sys
 from collections.abc import Iterator
 from typing import NoReturn
 
-from .interrupts import hold
+from .terminal.interrupts import hold
 
 _NO_MEMORY = 3, b"out of memory: inconclusive\n"
 _M_ARENA_MAX = -8  # of mallopt
@@ -27,7 +27,7 @@ def main() -> None:
 
         limited = free_addresses() is not None
         with _native_code(limited=limited):
-            from .commands import run
+            from .commands.app import run
 
             on_large_stack(run)
     except Exception as error:  # noqa: BLE001 - `status` failed to load, or to report an error

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from ..language.spec import Spec
     from ..reports.judged import Judged
     from ..traces.trace import Setting
-    from .judging import Case
+    from .judging.specs import Case
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -58,8 +58,8 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 def _cases(config: pytest.Config, *places: str | Path, slow: bool = False) -> list[Case]:
     """The instances that a marker's arguments select. Raises UsageError."""
-    from .judging import cases_of
-    from .manifest import load
+    from .catalog.manifest import load
+    from .judging.specs import cases_of
 
     return cases_of([load(_from_root(config, place)) for place in places], slow=slow)
 
@@ -70,7 +70,7 @@ def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[.
 
     Cached verdicts are reused if their inputs are unchanged.
     """
-    from .engines import Limits
+    from .running.engines import Limits
     from .testing import judged_as_expected
 
     def check(*, time_limit: float | None = None) -> Judged:

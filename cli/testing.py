@@ -13,22 +13,22 @@ from ..language.base.failures import UsageError
 from ..language.spec import Spec
 from ..reports.findings import findings
 from ..reports.judged import Judged
-from ..traces.compared import unshown_lines
-from ..traces.reading import Mark
-from ..traces.render import diagram_text
+from ..traces.display.render import diagram_text
+from ..traces.judgement import Mark
+from ..traces.replaying.coverage import unshown_lines
 from ..traces.trace import Setting
-from . import conform, replay
-from .check import run
-from .code_judging import differs
-from .engines import Limits
-from .instances import CORRECT
-from .judging import Case, judge
-from .layers import counterpart, select
-from .named_code import replay_command
-from .registry import find, from_class
-from .results import CheckReport
-from .settings import assignments
-from .status import Status
+from .catalog.layers import counterpart, select
+from .catalog.named_code import replay_command
+from .catalog.registry import find, from_class
+from .catalog.settings import assignments
+from .judging.implementations import differs
+from .judging.specs import Case, judge
+from .running import conform, replay
+from .running.check import run
+from .running.engines import Limits
+from .running.instances import CORRECT
+from .running.results import CheckReport
+from .terminal.status import Status
 
 
 class NotAsExpected(AssertionError):

@@ -11,13 +11,13 @@ from ..language.values.core import FrozenBag, Node, Universe, Value
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
 from ..traces.adapter import Named
-from ..traces.compare import Difference
-from ..traces.events import SYSTEM, Event, events_of, lanes, sent_in
-from ..traces.reading import Reading
+from ..traces.claims.properties import Truth, truths
+from ..traces.display.events import SYSTEM, Event, events_of, lanes, sent_in
+from ..traces.formatting import show, sorted_values, step_text
+from ..traces.judgement import Reading
 from ..traces.replay import IMPLEMENTATION, PARTED, ReplayResult
-from ..traces.show import show, sorted_values, step_text
+from ..traces.replaying.compare import Difference
 from ..traces.trace import Outcome, Trace
-from ..traces.truths import Truth, truths
 
 TRUE, FALSE, NONE = "+", "-", "."
 """Characters that encode a property's value in a row."""

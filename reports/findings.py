@@ -8,8 +8,8 @@ from pathlib import Path
 
 from ..checkers.growth import keeps_growing
 from ..language.base.plurals import counted
-from ..traces.document import Document, read_document
-from ..traces.generic import as_trace
+from ..traces.itf.document import Document, read_document
+from ..traces.itf.untyped import as_trace
 from ..traces.trace import Trace, TraceError
 from .judged import Judged, SourceLine, Standing
 

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
 
-from ..traces.compare import Difference
+from ..traces.replaying.compare import Difference
 from .charts import Chart, by_depth, by_size
 from .contents import Case, Contents, Protocol, states
 from .counterexample import FALSE, Counterexample, Step

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ..traces.reading import Mark
+from ..traces.judgement import Mark
 from .judged import Judged, Standing
 
 DIFFERENT = ("diverged", "differs")

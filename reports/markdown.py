@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 
 from ..language.base.escaping import plain
 from ..language.base.plurals import counted
-from ..traces.mermaid import mermaid
+from ..traces.display.mermaid import mermaid
 from .findings import ReportedFinding, findings
 from .implementations import implementations, instances
 from .judged import Judged, Standing

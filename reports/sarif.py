@@ -17,8 +17,8 @@ from typing import Any
 from urllib.parse import quote
 
 from ..language.version import VERSION
-from ..traces.events import events, lanes
-from ..traces.show import show
+from ..traces.display.events import events, lanes
+from ..traces.formatting import show
 from ..traces.trace import Trace
 from .findings import ReportedFinding, findings
 from .judged import Judged, SourceLine, Standing

@@ -11,7 +11,7 @@ from pathlib import Path
 import networkx
 import pytest
 
-from quorate.cli import registry
+from quorate.cli.catalog import registry
 from quorate.tests.meta.repository import imports_of, module_name, python_files
 
 ROOT = Path(__file__).parents[1]

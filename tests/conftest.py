@@ -66,7 +66,7 @@ def shared_instances(monkeypatch):
             _INSTANCES[key] = instantiate(spec, parameters, flaws, properties, **options)
         return _INSTANCES[key]
 
-    monkeypatch.setattr("quorate.cli.instances.instantiate", shared)
+    monkeypatch.setattr("quorate.cli.running.instances.instantiate", shared)
 
 
 def pytest_make_collect_report(collector):

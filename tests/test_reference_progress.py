@@ -7,7 +7,7 @@ from itertools import combinations
 import networkx
 import pytest
 
-from quorate.tests.generated.progress import progress_instance
+from quorate.tests.generated.ir.progress import progress_instance
 from quorate.tests.reference_progress import Judge, Runs
 
 

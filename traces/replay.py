@@ -18,17 +18,17 @@ from ..language.values.core import State, Universe
 from ..language.values.labels import Label, Transition, Trap
 from .adapter import IGNORE, AnyAdapter, Control, Named, Trusts
 from .awaiting import strict_awaiting
-from .compare import Difference, state_differences, unified
-from .compared import Compared, pending_lines, shows_anything, unshown_lines
-from .laps import Lap
-from .lassos import Loop
-from .lifted import Lifted
-from .run import LONG_WAIT, UNAIMED, Apart, Run, Stopped, is_passive, with_strings
-from .show import step_text
-from .shows import Shown, shows, variables_read
-from .tears import crashed, steps_from
+from .claims.disabled import WhyNot, why_not
+from .claims.lassos import Loop
+from .claims.lifted import Lifted
+from .claims.verification import Shown, shows, variables_read
+from .formatting import step_text
+from .replaying.compare import Difference, state_differences, unified
+from .replaying.coverage import Compared, pending_lines, shows_anything, unshown_lines
+from .replaying.fair_runs import Lap
+from .replaying.run import LONG_WAIT, UNAIMED, Apart, Run, Stopped, is_passive, with_strings
+from .replaying.torn_steps import crashed, steps_from
 from .trace import OF_RUNS, Outcome, Trace, TraceError
-from .why_not import WhyNot, why_not
 
 SPEC = "spec"
 IMPLEMENTATION = "implementation"

@@ -12,10 +12,10 @@ import numpy as np
 from ...language.base.plurals import counted
 from ...language.values.labels import Label
 from ...traces.adapter import Adapter, Named
-from ...traces.compare import Difference, state_differences
-from ...traces.compared import Compared
-from ...traces.run import SHORT_WAIT, Here, Run, Stopped, is_passive
-from ...traces.show import step_text
+from ...traces.formatting import step_text
+from ...traces.replaying.compare import Difference, state_differences
+from ...traces.replaying.coverage import Compared
+from ...traces.replaying.run import SHORT_WAIT, Here, Run, Stopped, is_passive
 from ...traces.trace import Outcome, Setting
 from .ground import Ground
 from .moves import Mask

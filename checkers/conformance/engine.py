@@ -14,12 +14,12 @@ from ...language.instance import Instance
 from ...language.ir.bounds import bounds
 from ...traces.adapter import Adapter, Trusts
 from ...traces.awaiting import strict_awaiting
-from ...traces.lassos import unjudged
-from ...traces.run import LONG_WAIT
-from ...traces.shows import variables_read
+from ...traces.claims.lassos import unjudged
+from ...traces.claims.verification import variables_read
+from ...traces.replaying.run import LONG_WAIT
 from ...traces.trace import stored
-from ..explorer.graph import Graph, graph_of
-from ..explorer.search import Reason
+from ..explorer.bfs.search import Reason
+from ..explorer.queries.graph import Graph, graph_of
 from ..opinion.graph import python_graph
 from ..result import BEYOND_CONSTRAINT
 from .crew import Wire, together

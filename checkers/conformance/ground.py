@@ -13,10 +13,10 @@ from ...language.semantics import Semantics
 from ...language.values.core import State
 from ...language.values.labels import Label, Trap, Trapped
 from ...traces.adapter import Named
-from ...traces.run import BY_ENVIRONMENT, UNAIMED, with_strings
-from ...traces.tears import crashed
-from ...traces.why_not import FalseGuard, false_guards
-from ..explorer.graph import Graph
+from ...traces.claims.disabled import FalseGuard, false_guards
+from ...traces.replaying.run import BY_ENVIRONMENT, UNAIMED, with_strings
+from ...traces.replaying.torn_steps import crashed
+from ..explorer.queries.graph import Graph
 from .moves import Moves
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory

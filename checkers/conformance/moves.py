@@ -12,8 +12,8 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import NDArray
 
-from ..explorer.expansion import Numbers
-from ..explorer.graph import Graph
+from ..explorer.bfs.expansion import Numbers
+from ..explorer.queries.graph import Graph
 
 Mask = NDArray[np.bool_]
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from ..explorer.expansion import Numbers
+from ..explorer.bfs.expansion import Numbers
 from .moves import Mask, Moves, out_of
 
 _LONG = 100  # moves of a run, at most, unless the way to its first new one is long

@@ -10,8 +10,8 @@ from enum import Enum
 from ...language.values.core import State
 from ...language.values.labels import Label
 from ...traces.adapter import Control
-from ...traces.compare import Difference, unified
 from ...traces.replay import IMPLEMENTATION, SPEC
+from ...traces.replaying.compare import Difference, unified
 from ...traces.trace import Outcome, Trace
 
 

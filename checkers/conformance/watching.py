@@ -10,7 +10,7 @@ from contextlib import closing
 from enum import Enum
 
 from ...language.base.stack import on_large_stack
-from ...traces.run import Here
+from ...traces.replaying.run import Here
 
 _EVERY = 0.1  # polling interval in seconds
 

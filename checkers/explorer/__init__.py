@@ -10,7 +10,7 @@ from ..capacity import roomy
 if TYPE_CHECKING:
     from ...language.instance import Instance
     from ..result import CheckResult
-    from .search import Progress
+    from .bfs.search import Progress
 
 __all__ = ["Progress", "explore"]
 
@@ -18,7 +18,7 @@ __all__ = ["Progress", "explore"]
 def __getattr__(name: str) -> object:
     """`Progress`, when it is asked for: processes that only compile import this package, too."""
     if name == "Progress":
-        from .search import Progress
+        from .bfs.search import Progress
 
         return Progress
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
@@ -65,8 +65,8 @@ def explore(
     always depends on the order of such nodes, InternalDisagreement where the engine contradicts
     the reference.
     """
+    from .bfs.search import Limits
     from .check import Options, check
-    from .search import Limits
 
     limits = Limits(max_states, max_depth, time_limit, max_memory)
     options = Options(workers, limits, deadlock, witness_traces, once, progress, partial_order)

@@ -37,16 +37,16 @@ from ..result import (
     Violation,
 )
 from ..strings import untried_strings
+from .bfs.paths import path_to
+from .bfs.search import TRAPS, Found, Goals, Limits, Progress, Reason, Search, SearchHit
+from .bfs.workers import Words
 from .compiled import Compiled, chosen, names_of
 from .evidence import Witness
+from .jit.native import compile_quickly
 from .lowering.context import NO_ROOM
-from .native import compile_quickly
-from .paths import path_to
 from .reduction import Doubt
-from .search import TRAPS, Found, Goals, Limits, Progress, Reason, Search, SearchHit
 from .symmetry import require_held, require_symmetry
 from .tiers import Upgrade
-from .workers import Words
 
 ENGINE = "explore"
 

@@ -11,11 +11,11 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Fairness, For, Property, PropertyKind, Refinement, SpecIR
 from ...language.values.core import State
 from ..errors import UsageError
-from .functions import AbstractFunctions, Functions
-from .layout import LayoutError
-from .native import NativeSpec, compile_quickly
+from .bfs.workers import Words
+from .jit.functions import AbstractFunctions, Functions
+from .jit.native import NativeSpec, compile_quickly
 from .reduction import Reduction
-from .workers import Words
+from .states.layout import LayoutError
 
 
 @dataclass(frozen=True)

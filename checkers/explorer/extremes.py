@@ -16,11 +16,11 @@ from ...language.schema.bound_proposals import Seen
 from ...language.values.core import State
 from ..growth import growing, is_far
 from . import control as c
+from .bfs.expansion import Expansion, Rows
+from .bfs.search import Search
+from .bfs.workers import Words, Worker
 from .compiled import Compiled
-from .expansion import Expansion, Rows
-from .layout import TAG, Array, Bits, Nullable, Part, Scalar, Struct
-from .search import Search
-from .workers import Words, Worker
+from .states.layout import TAG, Array, Bits, Nullable, Part, Scalar, Struct
 
 _PART = 1 << 13  # states that are scanned at once
 

@@ -15,10 +15,10 @@ from collections.abc import Iterable, Iterator
 
 from ...language.values.labels import Trap
 from ..errors import InternalDisagreement
+from .bfs.search import TRAPS, Search
+from .bfs.workers import EXPAND, Crew, Words, Worker
 from .compiled import Compiled
-from .native import NativeSpec
-from .search import TRAPS, Search
-from .workers import EXPAND, Crew, Words, Worker
+from .jit.native import NativeSpec
 
 _STATES = 256  # looked at in any search, or all that there are
 _ONE_OF = 1 << 13  # states of a long search

@@ -10,11 +10,11 @@ from __future__ import annotations
 import time
 from dataclasses import replace
 
-from .codegen import FAST
 from .compiled import Compiled
-from .functions import Functions
-from .machine import FasterKernels
-from .native import Faster, NativeSpec
+from .jit.codegen import FAST
+from .jit.functions import Functions
+from .jit.kernel_code import FasterKernels
+from .jit.native import Faster, NativeSpec
 
 PATIENCE = 1.0
 """Seconds of the processor on quickly made code before fast code is worth making: about what it

@@ -18,7 +18,7 @@ from ...language.schema.shape import Shape
 from ...language.spec import sizes
 from ...language.values.core import State, Universe, Value
 from ...language.values.labels import Trapped
-from ...traces.itf_values import Json, ValueCodec
+from ...traces.itf.values import Json, ValueCodec
 from ...traces.trace import stored
 
 

@@ -10,11 +10,11 @@ from ...language.ir.walk import state_read
 from ...language.retries import with_room
 from ...language.values.core import State
 from ...traces.adapter import IGNORE
-from ...traces.compared import hidden_parts
-from ...traces.lifted import Lifted
+from ...traces.claims.lifted import Lifted
+from ...traces.claims.verification import shows, variables_read
+from ...traces.formatting import step_text
 from ...traces.replay import ReplayResult, replay
-from ...traces.show import step_text
-from ...traces.shows import shows, variables_read
+from ...traces.replaying.coverage import hidden_parts
 from ...traces.trace import Outcome, Trace, TraceMeta
 from ..errors import InternalDisagreement
 from .chain import Chain

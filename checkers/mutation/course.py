@@ -16,14 +16,14 @@ from ...language.ir.nodes import Span
 from ...traces.adapter import Adapter
 from ...traces.awaiting import strict_awaiting
 from ...traces.replay import follow
-from ...traces.run import Here, Run, Stopped
+from ...traces.replaying.run import Here, Run, Stopped
 from ...traces.trace import Outcome, Setting, Trace, stored
 from ..conformance.driving import Drive, Driven, Failure, Walk
 from ..conformance.ground import Ground
 from ..conformance.moves import Moves, single
 from ..conformance.planning import Tree, plan
 from ..conformance.watching import Ended, watched
-from ..explorer.graph import graph_of
+from ..explorer.queries.graph import graph_of
 
 STATES = 10_000
 """The maximum number of states explored per instance."""

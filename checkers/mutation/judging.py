@@ -13,7 +13,7 @@ from ...language.instance import Instance
 from ...language.ir.analysis.guarded_parameters import to_try
 from ..errors import InternalDisagreement, SpecProblem, UsageError
 from ..explorer import explore
-from ..explorer.rivals import Ground
+from ..explorer.queries.variants import Ground
 from ..processes import Overdue, Pool
 from ..result import CheckResult, Verdict
 from .places import MutationSite, place_of

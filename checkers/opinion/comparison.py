@@ -20,7 +20,7 @@ from ...language.ir.nodes import Refinement
 from ...language.retries import Growing
 from ...language.values.core import State
 from ...language.values.labels import Label, Trap, Trapped
-from ...traces.show import show_briefly, step_text
+from ...traces.formatting import show_briefly, step_text
 from ...traces.trace import Trace
 from ..result import SecondOpinion
 from .compiled import Compiled, Numbers

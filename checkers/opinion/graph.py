@@ -12,8 +12,8 @@ from ...language.outline import Outline
 from ...language.values.core import State
 from ...language.values.labels import Label
 from ..cpython.search import NO_MEMORY, OUTSIDE, Limits, Search
-from ..explorer.graph import Graph, no_next_state
-from ..explorer.search import Reason
+from ..explorer.bfs.search import Reason
+from ..explorer.queries.graph import Graph, no_next_state
 from ..result import INTERRUPTED
 
 

@@ -13,8 +13,8 @@ from ...language.cpython.snapshots import Frozen, Snapshot
 from ...language.evaluation.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit
 from ...language.values.core import State
 from ...language.values.labels import Label, Trap
-from ...traces.compare import state_differences
-from ...traces.show import show_briefly, step_text
+from ...traces.formatting import show_briefly, step_text
+from ...traces.replaying.compare import state_differences
 from .compiled import Compiled, Numbers
 
 _LIBRARY_VALUES = "'FrozenSeq'", "'FrozenSet'", "'FrozenMap'", "'Empty'", "'Each'", "are fixed"

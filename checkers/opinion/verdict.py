@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from ...language.instance import Instance
 from ...language.outline import Outline
-from ...traces import lassos
+from ...traces.claims import lassos
 from ...traces.trace import TraceMeta, stored
 from ..cpython.check import check
 from ..cpython.search import Limits

@@ -12,9 +12,9 @@ from ...language.retries import growing
 from ...language.values.core import State, Value
 from ...language.values.labels import Label, Trap
 from ...traces.adapter import Named
-from ...traces.compare import Difference, state_differences
+from ...traces.claims.disabled import false_guards
 from ...traces.observed import Observed
-from ...traces.why_not import false_guards
+from ...traces.replaying.compare import Difference, state_differences
 from ..confirmation import Run
 
 MOST_RUNS = 8

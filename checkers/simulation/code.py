@@ -35,7 +35,7 @@ from ...language.ir.types import (
 from ...language.ir.walk import find, locals_read, types_of
 from ...language.values.core import Universe, Value
 from ...language.values.domains import values_of
-from ...traces.unseen import known
+from ...traces.claims.hidden_values import known
 from .sequences import Agreements, Kept, same
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ctypes
 from collections.abc import Callable
 
-from ..explorer.native import NativeSpec
+from ..explorer.jit.native import NativeSpec
 
 _WORD = 8
 _ROOM = 1 << 10

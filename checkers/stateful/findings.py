@@ -11,8 +11,8 @@ from ...language.semantics import Semantics
 from ...language.values.core import State
 from ...language.values.labels import Label
 from ...traces.adapter import AnyAdapter
-from ...traces.compared import Compared, pending_lines, unshown_lines
 from ...traces.replay import ReplayResult, follow
+from ...traces.replaying.coverage import Compared, pending_lines, unshown_lines
 from ...traces.trace import Outcome
 from ..assertions import failure
 from ..confirmation import Confirmation, Run

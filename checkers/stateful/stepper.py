@@ -16,9 +16,9 @@ from ...language.ir.nodes import Property, PropertyKind, SpecIR
 from ...language.ir.walk import has_choice
 from ...language.values.core import State, Universe
 from ...language.values.labels import Label
-from ..explorer.codec import Codec
-from ..explorer.layout import LayoutError, Part
-from ..explorer.native import compile_quickly
+from ..explorer.jit.native import compile_quickly
+from ..explorer.states.codec import Codec
+from ..explorer.states.layout import LayoutError, Part
 from .code import NativeCalls
 from .notes import Branch, noted
 from .projection import projection

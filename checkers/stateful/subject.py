@@ -10,8 +10,8 @@ from pathlib import Path
 
 from ...language.instance import Instance
 from ...traces import itf
-from ...traces.code import as_code
-from ...traces.lassos import unjudged
+from ...traces.claims.lassos import unjudged
+from ...traces.display.code import as_code
 from ...traces.trace import Outcome, Trace
 from ..result import Reach, Violation
 from .atlas import Atlas

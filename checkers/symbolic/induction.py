@@ -15,7 +15,7 @@ from ...language.evaluation.traps import ASSERTIONS
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind
 from ...language.values.core import State
-from ...traces.show import show
+from ...traces.formatting import show
 from .. import assertions
 from ..capacity import roomy
 from ..confirmation import Confirmation

@@ -20,7 +20,7 @@ from ...language.base.plurals import counted
 from ...language.ir.nodes import Property, PropertyKind
 from ...language.progress import Duty, assumed, cases, duties
 from ...language.values.core import State
-from ...traces.lassos import judge
+from ...traces.claims.lassos import judge
 from ..confirmation import Confirmation
 from ..result import Query, Violation
 from . import bits, compare

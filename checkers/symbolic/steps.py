@@ -205,7 +205,7 @@ def judged(found: Sequence[Broken], confirmed: Confirmation, clock: Clock) -> li
     """
     if not found:
         return []
-    from ..explorer.reached import reached
+    from ..explorer.queries.reached import reached
 
     firsts = [one.run.states[0] for one in found]
     try:

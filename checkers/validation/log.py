@@ -38,7 +38,7 @@ from ...language.ir.types import (
 from ...language.retries import with_room
 from ...language.values.core import Value
 from ...language.values.frozen_dicts import FrozenDict
-from ...traces.itf_values import fail
+from ...traces.itf.values import fail
 from ...traces.log_map import Line, LogMap, Numbered
 from ...traces.trace import Setting, TraceError
 from ..memory import free_memory, without_collector

@@ -54,7 +54,7 @@ from ...language.schema.recursive_records import require_room
 from ...language.values.core import FrozenBag, FrozenMap, Text, Universe, Value
 from ...language.values.enums import members_of
 from ...language.values.frozen_dicts import CLASSES
-from ...traces.itf_values import Json, fail, integer, pairs, without_payload
+from ...traces.itf.values import Json, fail, integer, pairs, without_payload
 from ...traces.trace import TraceError
 from .sharing import LargeBag, record, settled
 

@@ -10,9 +10,9 @@ from itertools import islice
 from ...language.base.plurals import counted
 from ...language.values.core import State, Value
 from ...language.values.labels import Label, Trap
-from ...traces.compare import differences
-from ...traces.show import show, show_briefly
-from ...traces.why_not import FalseGuard, false_guards
+from ...traces.claims.disabled import FalseGuard, false_guards
+from ...traces.formatting import show, show_briefly
+from ...traces.replaying.compare import differences
 from .log import Candidate, Event, Told
 from .patterns import Ends, Exact, Fields, Includes, OneOf, Pattern, Present
 from .search import Search

@@ -6,9 +6,7 @@ from collections.abc import Iterable
 from typing import assert_never
 
 from ..contract import Clock, DamagedRecordError, LocalError, Received, TimedOut
-from .checks import MessageChecks
 from .effects import Accepted, AlreadyApplied, Effect
-from .election import Election
 from .errors import NotLeaderError
 from .events import (
     AddServer,
@@ -24,8 +22,11 @@ from .events import (
     Timer,
     TransferLeadership,
 )
+from .handlers.checks import MessageChecks
+from .handlers.election import Election
+from .handlers.membership import MembershipChanges
+from .handlers.snapshots import Compaction
 from .log import RaftLog
-from .membership import MembershipChanges
 from .messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -40,7 +41,6 @@ from .messages import (
 from .options import Reads
 from .records import CheckpointRecord, EntriesRecord, Record, TermRecord, completed
 from .server import Role
-from .snapshots import Compaction
 
 
 class Rules(Election, Compaction, MembershipChanges, MessageChecks):

@@ -11,7 +11,7 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...language.values.labels import Label
 from ...traces.adapter import Adapter, StepRefused, foreign
-from ...traces.raised import told
+from ...traces.exceptions import told
 from ...traces.trace import Setting, stored
 from ..sessions import CoreSession, InProcess, Site
 from ..sessions.taking import detached, effects_of

@@ -11,8 +11,8 @@ from ...language.base.failures import UsageError
 from ...language.ir.types import BoolType, IntType, MapType, NodeType, Type
 from ...language.values.core import Universe, Value
 from ...traces.adapter import IGNORE
-from ...traces.raised import told
-from ...traces.unseen import UNSEEN, UnseenError, seen
+from ...traces.claims.hidden_values import UNSEEN, UnseenError, seen
+from ...traces.exceptions import told
 from ..sessions import Translation, Written
 from ..sessions.taking import is_fixed
 from .hosted import Hosted
@@ -53,7 +53,7 @@ class Watch(Protocol):
         """The state in which a run begins: the property that it violates, if any.
 
         Both are kept up: `before` is the state before the last step. Values are as
-        `traces.unseen.seen` has them, of the nodes of `universe`.
+        `traces.claims.hidden_values.seen` has them, of the nodes of `universe`.
         """
 
     def judge(self, changes: list[Change]) -> str | None:

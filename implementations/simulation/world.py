@@ -17,7 +17,7 @@ from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...traces.adapter import Adapter
-from ...traces.raised import told
+from ...traces.exceptions import told
 from ..sessions.taking import require_run
 from .asking import Asking, struck
 from .faults import ALL_FAULTS, NO_FAULTS, Faults

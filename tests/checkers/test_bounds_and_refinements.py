@@ -10,8 +10,8 @@ import pytest
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.symbolic import bmc
-from quorate.cli.registry import find
-from quorate.cli.settings import settle
+from quorate.cli.catalog.registry import find
+from quorate.cli.catalog.settings import settle
 from quorate.language import (
     Node,
     Nodes,

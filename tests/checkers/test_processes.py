@@ -37,7 +37,7 @@ from quorate.checkers import lifeline
 subprocess.run(lifeline.command("busy"), pass_fds=lifeline.passed())
 """,
     "an errand": """
-from quorate.checkers.explorer.apart import Errand
+from quorate.checkers.explorer.jit.background import Errand
 Errand("busy:busy", b"").answer()
 """,
 }

@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli import demo, registry
-from quorate.cli.status import Status
+from quorate.cli.catalog import registry
+from quorate.cli.terminal.status import Status
+from quorate.cli.tools import demo
 
 
 def test_the_models_shown_are_there() -> None:

@@ -6,7 +6,7 @@ import pytest
 
 # What an inner run imports it forgets, and each would import all this again.
 from quorate.checkers.explorer import check  # noqa: F401
-from quorate.cli import code_lines, testing  # noqa: F401
+from quorate.cli import testing  # noqa: F401
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST
 
 pytest_plugins = "pytester"

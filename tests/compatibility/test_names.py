@@ -5,7 +5,7 @@ import inspect
 import pickle
 from pathlib import Path
 
-from quorate.cli import registry
+from quorate.cli.catalog import registry
 from quorate.language import Spec
 from quorate.language.declare.flaws import with_flaws
 

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.cli.corpus import CORPUS, expected_traces
-from quorate.cli.replay import CORRECT, Loaded, load, run
+from quorate.cli.catalog.built_in import CORPUS
+from quorate.cli.running.replay import CORRECT, Loaded, load, run
+from quorate.cli.tools.corpus import expected_traces
 from quorate.traces.replay import ReplayResult
 from quorate.traces.trace import Outcome
 
@@ -18,7 +19,7 @@ ON_CODE = {name: entry for name, entry in EXPECTED.items() if entry.implementati
 
 
 def test_the_corpus_is_what_the_manifests_expect() -> None:
-    """`python -m quorate.cli.corpus` records it."""
+    """`python -m quorate.cli.tools.corpus` records it."""
     kept = {str(path.relative_to(CORPUS)) for path in CORPUS.rglob("*.itf.json")}
     assert kept == set(EXPECTED)
     assert len(kept) > 10

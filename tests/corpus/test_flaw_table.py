@@ -1,4 +1,4 @@
-"""`docs/flaws.md` is what `python -m quorate.cli.flaw_table` would write now.
+"""`docs/flaws.md` is what `python -m quorate.cli.tools.flaw_table` would write now.
 
 Nothing is replayed here: `test_corpus.py` replays everything, and holds the manifests' outcomes and
 `parting.txt` against what comes of it. The table is made from those two.
@@ -14,24 +14,23 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli import corpus, flaw_table
-from quorate.cli.check import run
-from quorate.cli.engines import Limits
-from quorate.cli.flaw_table import (
+from quorate.cli.catalog.flaws import corpus_file, source_of
+from quorate.cli.catalog.manifest import InstanceEntry, Manifest, load
+from quorate.cli.catalog.registry import Model, from_manifest, manifests
+from quorate.cli.catalog.settings import settle
+from quorate.cli.running.check import run
+from quorate.cli.running.engines import Limits
+from quorate.cli.terminal.status import Status
+from quorate.cli.tools import corpus, flaw_table
+from quorate.cli.tools.flaw_table import (
     TABLE,
     Replayed,
     clean_instances,
-    corpus_file,
     flawed_instances,
     render,
     replayed,
-    source_of,
 )
-from quorate.cli.manifest import InstanceEntry, Manifest, load
-from quorate.cli.registry import Model, from_manifest, manifests
-from quorate.cli.settings import settle
-from quorate.cli.status import Status
-from quorate.traces.document import read_document
+from quorate.traces.itf.document import read_document
 from quorate.traces.trace import Outcome
 
 # A new protocol joins the table when it is next generated; from then on it must be current.
@@ -39,7 +38,7 @@ LISTED = set(re.findall(r"`quorate check (\S+)", TABLE.read_text(encoding="utf-8
 FOLDERS = {one.path.parent for one in manifests().values() if one.name in LISTED}
 MANIFESTS = [one for one in manifests().values() if one.path.parent in FOLDERS]
 MODELS = [from_manifest(manifest) for manifest in MANIFESTS]
-AGAIN = "run `python -m quorate.cli.flaw_table` after the corpus and parting.txt are renewed"
+AGAIN = "run `python -m quorate.cli.tools.flaw_table` after the corpus and parting.txt are renewed"
 
 
 def told(entry: InstanceEntry, name: Path) -> Replayed:

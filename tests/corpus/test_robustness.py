@@ -8,15 +8,16 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli import robustness
-from quorate.cli.corpus import CORPUS
-from quorate.cli.flaw_table import RELEASES
-from quorate.cli.manifest import DefectEntry, Manifest, ManifestError, load
-from quorate.cli.packages import versions
-from quorate.cli.registry import from_manifest, manifests
-from quorate.cli.replay import load as load_trace
-from quorate.cli.replay import run
-from quorate.cli.robustness import DOCUMENT, RUNS, follow, render, trace_file
+from quorate.cli.catalog.built_in import CORPUS
+from quorate.cli.catalog.manifest import DefectEntry, Manifest, ManifestError, load
+from quorate.cli.catalog.packages import versions
+from quorate.cli.catalog.registry import from_manifest, manifests
+from quorate.cli.judging.scripted_runs import follow
+from quorate.cli.running.replay import load as load_trace
+from quorate.cli.running.replay import run
+from quorate.cli.tools import robustness
+from quorate.cli.tools.flaw_table import RELEASES
+from quorate.cli.tools.robustness import DOCUMENT, RUNS, render, trace_file
 from quorate.traces.trace import Outcome, TraceError
 
 pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
@@ -24,7 +25,7 @@ pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptio
 MANIFESTS = manifests()
 DEFECTS = [(m, defect) for m in MANIFESTS.values() for defect in m.defects]
 NAMES = [defect.name for _, defect in DEFECTS]
-AGAIN = "run `python -m quorate.cli.robustness`"
+AGAIN = "run `python -m quorate.cli.tools.robustness`"
 
 
 @pytest.fixture(autouse=True)

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli import registry
-from quorate.cli.commands import load_command
-from quorate.cli.engines import ENGINES
-from quorate.cli.instances import build
-from quorate.cli.layers import select
-from quorate.cli.lifts import lift_of
+from quorate.cli.catalog import registry
+from quorate.cli.catalog.layers import select
+from quorate.cli.commands.app import load_command
+from quorate.cli.running.engines import ENGINES
+from quorate.cli.running.instances import build
+from quorate.cli.running.lifts import lift_of
 
 ROOT = Path(__file__).parents[2]
 PAGES = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/*.md")]

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.checkers.validation import Limits, read_log, validate
-from quorate.cli import manifest
+from quorate.cli.catalog import manifest
 from quorate.language import instantiate
 from quorate.language.base.failures import UsageError
 from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
@@ -25,9 +25,9 @@ from quorate.language.ir.verifier import verify
 from quorate.language.values.labels import Label, Trap
 from quorate.tests.fuzz.everything import Everything
 from quorate.traces import Trace, TraceMeta, itf
-from quorate.traces.document import parse_document
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.interchange.recognising import recognised
+from quorate.traces.itf.document import parse_document
 
 ROOT = Path(__file__).parents[2]
 INSTANCE = instantiate(Everything, {"nodes": 2})

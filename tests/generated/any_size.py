@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 
 HEADER = '''"""A generated spec."""
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 
 _BLOCKS = (
     "Block(b, {0})",

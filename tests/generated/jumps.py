@@ -9,7 +9,7 @@ import re
 from collections.abc import Callable, Mapping
 from textwrap import indent
 
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 
 PRELUDE = """\
 acc = held = 0

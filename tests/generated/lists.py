@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 from quorate.tests.generated.wild import Wild, wild_source
 
 HEADER = """import copy

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 from quorate.tests.generated.plain_lists import HEAD
 
 SEQUENCES = (

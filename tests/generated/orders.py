@@ -13,7 +13,7 @@ from quorate.language.ir.nodes import TrapKind
 from quorate.language.ir.verifier import verify
 from quorate.language.runtime.conversion import freeze
 from quorate.language.values.labels import Trap
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 from quorate.tests.generated.plain_lists import HEAD, instance
 
 ERROR, VIOLATED = frozenset({"error"}), frozenset({"violated"})

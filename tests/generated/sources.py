@@ -14,7 +14,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from quorate.language import Instance, Spec, instantiate
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 
 HEADER = '''"""A generated spec."""
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 
 _PLAIN = (("int", "len(self.nodes)"), ("bool", "not b"), ("Node", "n"), ("str", "'a'"))
 _STORES = (

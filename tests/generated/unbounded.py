@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from functools import partial
 
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 from quorate.tests.generated.wild import Wild, wild_source
 
 _UNBOUNDED = {

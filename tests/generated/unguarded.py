@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 from quorate.tests.generated.python_types import completed
 from quorate.tests.generated.wild import Wild, wild_source
 

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import partial
 
 from quorate.tests.generated import jumps, library, python_types
-from quorate.tests.generated.names import Below
+from quorate.tests.generated.ir.names import Below
 from quorate.tests.generated.sources import Source
 
 NAMES = (

@@ -8,8 +8,8 @@ import pytest
 
 from quorate.checkers.conformance import Agreement, Conformance, conform
 from quorate.checkers.simulation import Judge
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 from quorate.implementations.simulation import simulate
 from quorate.language import Instance
 from quorate.traces import check_adapter

@@ -9,7 +9,7 @@ import pytest
 
 from quorate.checkers.conformance import conform
 from quorate.checkers.simulation.judge import Judge
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
 from quorate.implementations.sessions import InProcess
 from quorate.implementations.simulation import simulate
 from quorate.implementations.three_phase_commit.messages import FLAWS

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 from quorate.invariants import consensus, paxos
 from quorate.language import Set, action, deliver, instantiate, require
 from quorate.language.declare.declarations import mark_of

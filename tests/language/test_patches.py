@@ -9,8 +9,8 @@ from types import ModuleType
 
 import pytest
 
-from quorate.cli import registry
-from quorate.cli.identity import identity
+from quorate.cli.cache.digests import identity
+from quorate.cli.catalog import registry
 from quorate.language import instantiate
 from quorate.language.declare.declarations import Run, record_place, running
 

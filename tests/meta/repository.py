@@ -17,7 +17,7 @@ from typing import NamedTuple
 
 import networkx
 
-from quorate.cli.built_in import adapter_of
+from quorate.cli.catalog.built_in import adapter_of
 
 MAX_FILE_LINES = 800
 MAX_FUNCTION_LINES = 70

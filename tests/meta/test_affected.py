@@ -18,10 +18,10 @@ def test_a_change_reaches_its_dependents_only():
     assert "paxos-system" in models("implementations/paxos/acceptor.py")
     assert ROOT / "tests/cli/test_readme.py" in reached("README.md")
     assert ROOT / "tests/reports/test_html.py" in reached("reports/page/page.css")
-    assert ROOT / "tests/language/test_tla.py" not in reached("models/raft/README.md")
+    assert ROOT / "tests/language/tla/test_tla.py" not in reached("models/raft/README.md")
     assert ROOT / "tests/cli/test_attaching.py" in reached("docs/implementations.md")
     assert ROOT / "tests/corpus/test_flaw_table.py" in reached("docs/flaws.md")
     assert ANY_MODEL in reached("models/raft/survivors.toml")
-    assert reached("cli/conform.py")[ROOT / "tests/cli/test_conform.py"] == 0
+    assert reached("cli/commands/conform.py")[ROOT / "tests/cli/commands/test_conform.py"] == 0
     assert set(reached("models/new/__init__.py")) == {ROOT / "tests/meta/test_repository.py"}
     assert reached() == {}

@@ -2,8 +2,8 @@
 
 import pytest
 
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 from quorate.tests.reference_search import reference_search
 
 PAXOS = [name for name, one in registry.manifests().items() if one.path.parent.name == "paxos"]

@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import registry
-from quorate.cli.corpus import CORPUS
-from quorate.cli.instances import build
-from quorate.cli.replay import load
+from quorate.cli.catalog import registry
+from quorate.cli.catalog.built_in import CORPUS
+from quorate.cli.running.instances import build
+from quorate.cli.running.replay import load
 from quorate.language import instantiate
 from quorate.models.locks.service import LockService
 from quorate.tests.implementations.conforming import check_walks, listed, pair

@@ -5,18 +5,18 @@ from __future__ import annotations
 from html.parser import HTMLParser
 from pathlib import Path
 
-from quorate.cli import replay
-from quorate.cli.code_judging import code_cases, judge_code
-from quorate.cli.corpus import CORPUS
-from quorate.cli.engines import Limits
-from quorate.cli.judging import cases_of, judge
-from quorate.cli.manifest import load
-from quorate.cli.showing import CORRECT, FLAWED, Effort, protocol_of
+from quorate.cli.catalog.built_in import CORPUS
+from quorate.cli.catalog.manifest import load
+from quorate.cli.judging.implementations import code_cases, judge_code
+from quorate.cli.judging.report_data import CORRECT, FLAWED, Effort, protocol_of
+from quorate.cli.judging.specs import cases_of, judge
+from quorate.cli.running import replay
+from quorate.cli.running.engines import Limits
 from quorate.reports.contents import Case, Contents, Flaw, Protocol
 from quorate.reports.counterexample import counterexample
 from quorate.reports.judged import Judged
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
-from quorate.traces.reading import of_correct, reading
+from quorate.traces.judgement import of_correct, reading
 
 IMPLEMENTED = """
 implementation = "real"

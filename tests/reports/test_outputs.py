@@ -11,9 +11,9 @@ from xml.etree import ElementTree
 
 import pytest
 
-from quorate.cli.engines import Limits
-from quorate.cli.judging import cases_of, judge
-from quorate.cli.manifest import load
+from quorate.cli.catalog.manifest import load
+from quorate.cli.judging.specs import cases_of, judge
+from quorate.cli.running.engines import Limits
 from quorate.reports.annotations import workflow_commands
 from quorate.reports.findings import findings
 from quorate.reports.judged import Claim, Judged, SourceLine, Standing

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.configuration import Configuration
-from quorate.cli.registry import manifests
-from quorate.cli.report import contents_of
+from quorate.cli.catalog.configuration import Configuration
+from quorate.cli.catalog.registry import manifests
+from quorate.cli.commands.report import contents_of
 from quorate.reports.html import render
 from quorate.tests.reports.pages import contents
 

@@ -8,15 +8,15 @@ import pytest
 
 from quorate.benchmarks.agreement import instance_of
 from quorate.checkers.explorer import explore
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
 from quorate.language import Instance, UsageError, choose, choosing, instantiate
 from quorate.language.schema.shape import flaws_of
 from quorate.language.values.labels import Trap
 from quorate.tests.language.feature_specs import SPECS
 from quorate.tests.traces.support import VOTE, disagreement
 from quorate.traces import TraceMeta
-from quorate.traces.code import as_code
 from quorate.traces.conformance import walk
+from quorate.traces.display.code import as_code
 
 STEPS = 12
 

@@ -6,8 +6,8 @@ import pytest
 
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
-from quorate.traces.events import SYSTEM, derive
-from quorate.traces.show import GenericRecord
+from quorate.traces.display.events import SYSTEM, derive
+from quorate.traces.formatting import GenericRecord
 
 ASK = GenericRecord("Ask", (("sender", "a"), ("to", "b")))
 

@@ -5,8 +5,8 @@ from itertools import product
 
 from quorate.language import record
 from quorate.traces.adapter import IGNORE, any_of
-from quorate.traces.compare import differences
-from quorate.traces.compared import hidden_parts, shows_anything
+from quorate.traces.replaying.compare import differences
+from quorate.traces.replaying.coverage import hidden_parts, shows_anything
 
 
 @record

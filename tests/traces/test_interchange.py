@@ -39,7 +39,7 @@ from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.interchange.text import parsed
 from quorate.traces.interchange.tlc import Writer, tlc_json
 from quorate.traces.interchange.values import Reader
-from quorate.traces.itf_values import ValueCodec
+from quorate.traces.itf.values import ValueCodec
 
 FOREIGN = Path(__file__).parent / "foreign"
 

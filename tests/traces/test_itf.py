@@ -14,7 +14,7 @@ import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
-from quorate.cli.replay import load
+from quorate.cli.running.replay import load
 from quorate.language import instantiate
 from quorate.language.ir.nodes import Const, Kind, SpecIR, TrapKind, Variable
 from quorate.language.ir.types import (
@@ -40,11 +40,11 @@ from quorate.tests.traces.support import (
     values,
 )
 from quorate.traces import Outcome, Trace, TraceError, TraceMeta, TrapStep, itf
-from quorate.traces.document import Document, parse_document, read_document
-from quorate.traces.generic import as_trace
-from quorate.traces.itf_values import ValueCodec
-from quorate.traces.show import step_text
-from quorate.traces.var_types import apalache_type
+from quorate.traces.formatting import step_text
+from quorate.traces.itf.document import Document, parse_document, read_document
+from quorate.traces.itf.untyped import as_trace
+from quorate.traces.itf.values import ValueCodec
+from quorate.traces.itf.var_types import apalache_type
 
 
 def written(trace: Trace) -> dict[str, Any]:

@@ -11,15 +11,15 @@ from quorate.checkers.errors import InternalDisagreement
 from quorate.language import instantiate
 from quorate.tests.traces.courier import Code, Courier, Unforked, lasso
 from quorate.traces.adapter import Control
-from quorate.traces.code import as_code
-from quorate.traces.continuation import way_out
+from quorate.traces.claims.continuation import way_out
+from quorate.traces.claims.lassos import judge
+from quorate.traces.display.code import as_code
+from quorate.traces.display.mermaid import mermaid
+from quorate.traces.display.render import render_text
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.interchange.recognising import recognised
 from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.interchange.tlc import tlc_json
-from quorate.traces.lassos import judge
-from quorate.traces.mermaid import mermaid
-from quorate.traces.render import render_text
 from quorate.traces.replay import replay
 from quorate.traces.trace import TraceMeta
 

@@ -18,13 +18,13 @@ from quorate.language.values.core import Node, Text
 from quorate.language.values.labels import Label
 from quorate.tests.traces.support import UNIVERSE, VOTE, disagreement, run
 from quorate.traces import Trace, TraceMeta, itf
-from quorate.traces.document import parse_document
-from quorate.traces.events import Event, derive, events, events_of, lanes
-from quorate.traces.generic import as_trace
+from quorate.traces.display.events import Event, derive, events, events_of, lanes
+from quorate.traces.display.mermaid import escape, mermaid
+from quorate.traces.display.render import console_for, render, render_text
+from quorate.traces.formatting import GenericRecord
 from quorate.traces.interchange.shiviz import shiviz
-from quorate.traces.mermaid import escape, mermaid
-from quorate.traces.render import console_for, render, render_text
-from quorate.traces.show import GenericRecord
+from quorate.traces.itf.document import parse_document
+from quorate.traces.itf.untyped import as_trace
 
 RM1, RM2 = UNIVERSE.nodes["rms"]
 

@@ -42,8 +42,8 @@ from quorate.traces import (
     check_adapter,
     replay,
 )
-from quorate.traces.compare import differences, state_differences, unified
 from quorate.traces.replay import ReplayResult, follow
+from quorate.traces.replaying.compare import differences, state_differences, unified
 
 SPEC = Evaluator(VOTE, UNIVERSE)
 PHASE = UNIVERSE.enums["Phase"]

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from quorate.cli import replay
-from quorate.cli.corpus import CORPUS
-from quorate.traces.truths import truths
+from quorate.cli.catalog.built_in import CORPUS
+from quorate.cli.running import replay
+from quorate.traces.claims.properties import truths
 
 
 def test_properties_are_told_for_each_state_and_step() -> None:

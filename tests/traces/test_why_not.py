@@ -10,8 +10,8 @@ from quorate.language import Map, Node, Nodes, Set, Spec, action, choose, each, 
 from quorate.language.instance import Instance, instantiate
 from quorate.language.values.labels import Label
 from quorate.traces import Trace, TraceMeta
+from quorate.traces.claims.disabled import WhyNot, why_not
 from quorate.traces.conformance import walk
-from quorate.traces.why_not import WhyNot, why_not
 
 
 class Phase(Enum):

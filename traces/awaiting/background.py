@@ -18,7 +18,7 @@ from functools import partial, wraps
 from types import FrameType
 from typing import Any
 
-from ..raised import is_users, place, told
+from ..exceptions import is_users, place, told
 
 _current: Background | None = None
 _left: weakref.WeakSet[Any] = weakref.WeakSet()

@@ -9,9 +9,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ..document import document_of, is_index, object_at, read_json
-from ..generic import QUINT_ACTION, QUINT_PICKS
-from ..itf_values import Json, fail
+from ..itf.document import document_of, is_index, object_at, read_json
+from ..itf.untyped import QUINT_ACTION, QUINT_PICKS
+from ..itf.values import Json, fail
 
 _IN_LOOP = "__InLoop"
 """One of the variables, all beginning with `__`, that Apalache adds for a temporal property."""

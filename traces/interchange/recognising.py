@@ -15,10 +15,10 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Action, Property, PropertyKind
 from ...language.values.core import State
 from ...language.values.labels import Label, Transition, Trap, Trapped
-from ..lassos import refuting
-from ..show import show, step_text
+from ..claims.disabled import false_guards
+from ..claims.lassos import refuting
+from ..formatting import show, step_text
 from ..trace import Trace, TraceError, TraceMeta
-from ..why_not import false_guards
 from .reading import Arrival, Foreign
 from .values import Reader, qualified
 

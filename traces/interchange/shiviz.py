@@ -10,8 +10,8 @@ import json
 from ...language.base.escaping import plain
 from ...language.values.core import FrozenMap, State, Value
 from ...language.values.labels import Label
-from ..events import Participants, events
-from ..show import is_record, record_fields
+from ..display.events import Participants, events
+from ..formatting import is_record, record_fields
 from ..trace import Trace
 
 Clock = dict[str, int]

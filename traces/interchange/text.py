@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from ..itf_values import Json
+from ..itf.values import Json
 
 _TOKEN = re.compile(r'\s*(<<|>>|\|->|:>|@@|[\[\]{}(),]|-?[0-9]+|"(?:[^"\\]|\\.)*"|[A-Za-z_0-9]+)')
 

@@ -26,7 +26,7 @@ from ...language.tla.literals import Literals, variant_of
 from ...language.tla.vocabulary import NONE, Vocabulary
 from ...language.values.core import Value, order_key
 from ...language.values.enums import name_of
-from ..itf_values import Json
+from ..itf.values import Json
 from ..trace import Trace
 
 

@@ -47,8 +47,8 @@ from ...language.values.core import FrozenBag, FrozenMap, Node, Universe, Value,
 from ...language.values.domains import values_of
 from ...language.values.frozen_dicts import CLASSES
 from ...language.values.tuples import Row
-from ..itf_values import Json, fail, integer, pairs, without_payload
-from ..show import show
+from ..formatting import show
+from ..itf.values import Json, fail, integer, pairs, without_payload
 from ..trace import TraceError
 from .text import parsed
 

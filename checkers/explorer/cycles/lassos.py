@@ -13,10 +13,10 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 
 from ...errors import InternalDisagreement
+from ..bfs.workers import Words
 from ..compiled import Compiled
 from ..control import NONE
 from ..kernels.graph import fields as f
-from ..workers import Words
 from .stored import StoredGraph, words_at
 
 _UNMET = 0  # owed like a duty, whose numbers begin with 1: a state in which the goal is false

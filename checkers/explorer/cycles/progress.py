@@ -20,13 +20,13 @@ from ....language.ir.bounds import bounds_of, lifted
 from ....language.ir.nodes import Property, PropertyKind
 from ....language.progress import assumed, is_budget
 from ....language.symmetry.order_dependence import permuted
+from ..bfs.search import initial_states
+from ..bfs.workers import Words
 from ..compiled import Compiled
+from ..jit.native import compile_quickly
 from ..kernels.graph import fields as f
 from ..lowering.claims import Batch, Role, roles
-from ..native import compile_quickly
 from ..reduction import Doubt
-from ..search import initial_states
-from ..workers import Words
 from .lassos import Ways
 from .stored import StoredGraph, evaluated
 

@@ -15,13 +15,13 @@ from itertools import accumulate, pairwise
 from operator import or_
 
 from .. import control as c
-from ..codegen import FAST, QUICK
+from ..bfs.memory import Region, affordable
+from ..bfs.search import Found, Search, SearchHit
+from ..bfs.workers import Words
+from ..jit.codegen import FAST, QUICK
+from ..jit.kernel_code import kernels_of
 from ..kernels.graph import fields as f
 from ..lowering.claims import Role, key_words
-from ..machine import kernels_of
-from ..memory import Region, affordable
-from ..search import Found, Search, SearchHit
-from ..workers import Words
 
 LARGE = 500_000
 """The number of states from which optimised kernels are worth compiling."""

@@ -9,12 +9,12 @@ from typing import NamedTuple
 
 from ....language.ir.nodes import Property, PropertyKind
 from ...result import INTERRUPTED, Violation
+from ..bfs.paths import path_to
+from ..bfs.search import Search
 from ..compiled import Compiled
 from ..evidence import Witness
 from ..lowering.claims import batches, roles
-from ..paths import path_to
-from ..possible import out_of_reach
-from ..search import Search
+from .possible import out_of_reach
 from .progress import Finding, Trial
 from .stored import StoredGraph
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from ..layout import Array, Layout, Part, Scalar, Struct
+from ..states.layout import Array, Layout, Part, Scalar, Struct
 from .text import Function, Pointer, Word, mask_of, signed
 
 

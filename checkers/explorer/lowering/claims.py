@@ -12,7 +12,7 @@ from ....language.ir.nodes import Action, Expr, Fairness, Parameter, Property, P
 from ....language.progress import Case, cases
 from ....language.values.core import Universe
 from ..kernels.graph import fields as f
-from ..layout import layout_of
+from ..states.layout import layout_of
 from .access import Value, code
 from .context import Context
 from .expressions import adapted

@@ -13,7 +13,7 @@ from ....language.ir.types import (
     SetType,
     UnionType,
 )
-from ..layout import Array, Bits, Layout, layout_of
+from ..states.layout import Array, Bits, Layout, layout_of
 from . import collections, shapes
 from .access import (
     Value,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from ....language.ir.types import BagType, IntType, SeqType, SetType
-from ..layout import COUNT, KEY, WORD, Array, Bits, Layout, Struct, layout_of
+from ..states.layout import COUNT, KEY, WORD, Array, Bits, Layout, Struct, layout_of
 from .access import (
     Location,
     Value,

@@ -23,7 +23,7 @@ from ....language.ir.nodes import (
 from ....language.ir.type_text import shown
 from ....language.ir.types import BagType, SeqType, SetType, Type, cardinality
 from ....language.values.labels import Trap
-from ..layout import DENSE_LIMIT, Layout, LayoutError, StateLayout, layout_of
+from ..states.layout import DENSE_LIMIT, Layout, LayoutError, StateLayout, layout_of
 from .access import Location, Value
 from .collections import Refuse
 from .masks import Tables

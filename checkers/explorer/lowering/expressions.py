@@ -38,7 +38,7 @@ from ....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ..layout import Array, Bits, Layout, LayoutError, Scalar, enumerable, layout_of
+from ..states.layout import Array, Bits, Layout, LayoutError, Scalar, enumerable, layout_of
 from . import collections, numbers, sequences, shapes
 from .access import (
     Location,

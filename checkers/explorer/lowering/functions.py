@@ -47,7 +47,7 @@ from ....language.ir.types import (
 from ....language.ir.walk import has_choice, locals_read, state_written
 from ....language.values.labels import Trap
 from ..kernels.graph.fields import LOGGED
-from ..layout import DENSE_LIMIT, Bits, LayoutError, StateLayout, layout_of
+from ..states.layout import DENSE_LIMIT, Bits, LayoutError, StateLayout, layout_of
 from . import collections, marks, shapes
 from .access import Value, write
 from .claims import Role, StepLog, batches, conditions, roles

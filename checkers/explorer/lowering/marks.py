@@ -12,7 +12,7 @@ from math import prod
 
 from ....language.ir.nodes import Action, SpecIR
 from ....language.ir.types import NodeType, RecordType, Type, cardinality
-from ..layout import enumerable
+from ..states.layout import enumerable
 from .access import Location, Value, part_named
 from .order import ordinal
 from .text import Function, Pointer, Word

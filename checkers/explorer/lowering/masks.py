@@ -20,8 +20,8 @@ from ....language.ir.walk import locals_bound, locals_read, mapped, reads_names,
 from ....language.values.core import Universe, Value
 from ....language.values.domains import values_of
 from ....language.values.labels import Trapped
-from ..codec import Values
-from ..layout import WORD, Layout, enumerable
+from ..states.codec import Values
+from ..states.layout import WORD, Layout, enumerable
 from .safety import safe
 
 MOST_ROWS = 1024

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ....language.evaluation.traps import may_overflow
 from ....language.ir.nodes import Apply, Comprehension, Op, TrapKind
 from ....language.ir.types import INT, IntType
-from ..layout import layout_of
+from ..states.layout import layout_of
 from .access import Value
 from .context import Context
 from .text import Pointer, Word

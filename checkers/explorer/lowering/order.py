@@ -14,7 +14,7 @@ from ....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ..layout import TAG, VALUE, Array, Bits, Layout, Nullable, Part, Scalar, Struct
+from ..states.layout import TAG, VALUE, Array, Bits, Layout, Nullable, Part, Scalar, Struct
 from .access import (
     Value,
     argument,

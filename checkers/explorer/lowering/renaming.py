@@ -18,7 +18,7 @@ from ....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ..layout import Array, Bits, Nullable, Scalar, Struct, layout_of
+from ..states.layout import Array, Bits, Nullable, Scalar, Struct, layout_of
 from . import collections, shapes
 from .access import (
     Value,

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from ....language.ir.nodes import Apply, Expr, Local, Op
 from ....language.ir.types import RecordType, UnionType, cardinality
-from ..layout import WORD, Bits
+from ..states.layout import WORD, Bits
 from .access import Location, Value, decoded, read
 from .context import Context
 from .masks import Mask

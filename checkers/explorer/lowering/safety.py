@@ -31,7 +31,7 @@ from ....language.ir.types import (
     UnionType,
     is_subtype,
 )
-from ..layout import Array, Bits, LayoutError, layout_of
+from ..states.layout import Array, Bits, LayoutError, layout_of
 
 Fact = tuple[Expr, str]
 """A union and the name of the record that it is; an option and '': it is not None."""

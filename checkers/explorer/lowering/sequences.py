@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..layout import Array, Layout
+from ..states.layout import Array, Layout
 from .access import (
     Location,
     Value,

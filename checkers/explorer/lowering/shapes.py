@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....language.ir.types import RecordType, UnionType
-from ..layout import TAG, VALUE, WORD, Array, Layout, Nullable
+from ..states.layout import TAG, VALUE, WORD, Array, Layout, Nullable
 from .access import (
     Location,
     Value,

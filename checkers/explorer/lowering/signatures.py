@@ -22,7 +22,7 @@ from ....language.ir.types import (
     Type,
     UnionType,
 )
-from ..layout import Array, Bits, Layout, Nullable, Scalar, StateLayout, Struct, layout_of
+from ..states.layout import Array, Bits, Layout, Nullable, Scalar, StateLayout, Struct, layout_of
 from . import collections, shapes
 from .access import (
     Value,

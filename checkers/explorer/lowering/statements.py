@@ -29,7 +29,7 @@ from ....language.ir.nodes import (
 )
 from ....language.ir.types import BagType, MapType, SetType
 from ....language.ir.walk import has_choice
-from ..layout import Bits, LayoutError, StateLayout, layout_of
+from ..states.layout import Bits, LayoutError, StateLayout, layout_of
 from . import collections, sequences
 from .access import Location, Value, clear, item_place, length_of, put, read, write
 from .context import Context, most_elements

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from ....language.ir.types import Sort
-from ..layout import StateLayout
+from ..states.layout import StateLayout
 from .access import read, write
 from .context import state_places
 from .renaming import Renaming, mentions

@@ -11,16 +11,16 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from ....language.ir.types import MapType
-from ..codec import Values
-from ..codegen import QUICK, linked, object_code
-from ..functions import Functions
-from ..layout import Layout, layout_of
+from ..jit.codegen import QUICK, linked, object_code
+from ..jit.functions import Functions
+from ..jit.native import NativeSpec
 from ..lowering import collections, marks, shapes
 from ..lowering.access import Value, decoded, item_of, length_of, part_named, read
 from ..lowering.context import state_places
 from ..lowering.functions import EXPAND_PARAMETERS
 from ..lowering.text import Bit, Function, Module, Pointer, Word, signed
-from ..native import NativeSpec
+from ..states.codec import Values
+from ..states.layout import Layout, layout_of
 from .places import Place, Step, Via
 from .rules import Rules
 from .selection import Tables, selector

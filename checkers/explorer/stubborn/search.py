@@ -8,11 +8,11 @@ from typing import Any
 
 from ....language.ir.nodes import PropertyKind, SpecIR
 from ...memory import without_collector
+from ..bfs.search import Goals, Limits, Reason, Search, initial_states
 from ..compiled import Compiled
 from ..control import EXPAND
-from ..functions import Functions
-from ..native import NativeSpec
-from ..search import Goals, Limits, Reason, Search, initial_states
+from ..jit.functions import Functions
+from ..jit.native import NativeSpec
 from ..symmetry import orbits
 from .expansion import ReducedExpansion
 from .formulas import TooLargeError

@@ -10,7 +10,7 @@ import functools
 from array import array
 from itertools import accumulate, chain
 
-from ..codegen import FAST, LinkedCode, linked, object_code
+from ..jit.codegen import FAST, LinkedCode, linked, object_code
 from ..lowering import marks
 from ..lowering.text import Bit, Function, Module, Pointer, Word
 from .circuit import OFF, ON

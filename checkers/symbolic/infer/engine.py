@@ -24,7 +24,7 @@ from ....language.instance import Instance
 from ....language.ir.nodes import PropertyKind
 from ...errors import UsageError
 from ...explorer import explore
-from ...explorer.visited import visited
+from ...explorer.queries.visited import visited
 from ...result import INTERRUPTED, CheckResult, Query, Verdict
 from .. import induction
 from ..interrupts import at_once, held

@@ -13,7 +13,7 @@ from quorate.checkers.conformance import Agreement, conform
 from quorate.language import Node, Nodes, Set, Spec, empty, instantiate, request, require, timeout
 from quorate.traces import Control, Outcome, StepRefused, check_adapter, replay
 from quorate.traces.conformance import walk
-from quorate.traces.reading import Mark, of_correct
+from quorate.traces.judgement import Mark, of_correct
 from quorate.traces.trace import TraceMeta
 
 
@@ -97,7 +97,7 @@ def replayed(trace, adapter):
 @pytest.fixture
 def patient(monkeypatch):
     """A slow machine changes no outcome. Waits still end when the work does."""
-    monkeypatch.setattr("quorate.traces.run.SHORT_WAIT", 5)
+    monkeypatch.setattr("quorate.traces.replaying.run.SHORT_WAIT", 5)
 
 
 RAISING = {

@@ -38,8 +38,8 @@ from quorate.traces import (
     replay,
 )
 from quorate.traces.conformance import walk
-from quorate.traces.document import document_of
-from quorate.traces.run import ALL_EFFECTS
+from quorate.traces.itf.document import document_of
+from quorate.traces.replaying.run import ALL_EFFECTS
 from quorate.traces.trace import TraceMeta
 
 

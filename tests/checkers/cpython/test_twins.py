@@ -9,17 +9,17 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.opinion.comparison import Comparison
 from quorate.checkers.opinion.sharing import may_differ
 from quorate.checkers.opinion.verdict import under_python
-from quorate.cli import instances
-from quorate.cli.registry import find, manifests
-from quorate.cli.settings import settle
+from quorate.cli.catalog.registry import find, manifests
+from quorate.cli.catalog.settings import settle
+from quorate.cli.running import instances
 from quorate.language import SpecErrors, instantiate
 from quorate.language.handover import under_cpython
 from quorate.tests import reference_python
 from quorate.tests.checkers.cpython.specs import checked, outcome
 from quorate.tests.checkers.explorer.test_progress_twin import differences
 from quorate.tests.generated.dicts import dict_source
+from quorate.tests.generated.ir.progress import progress_source
 from quorate.tests.generated.lists import list_source
-from quorate.tests.generated.progress import progress_source
 from quorate.tests.generated.sharing import sharing_source
 from quorate.tests.generated.sources import loaded, spec_source
 from quorate.tests.reference_progress import Runs

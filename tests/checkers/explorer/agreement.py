@@ -9,11 +9,11 @@ from itertools import permutations, product
 from pathlib import Path
 from typing import Any, TypeVar
 
-from quorate.checkers.explorer import layout as layouts
-from quorate.checkers.explorer.codec import Codec
 from quorate.checkers.explorer.control import LEAVE_OUT
-from quorate.checkers.explorer.layout import StateLayout
-from quorate.checkers.explorer.native import NativeSpec, compile_instance
+from quorate.checkers.explorer.jit.native import NativeSpec, compile_instance
+from quorate.checkers.explorer.states import layout as layouts
+from quorate.checkers.explorer.states.codec import Codec
+from quorate.checkers.explorer.states.layout import StateLayout
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import PropertyKind, SpecIR
 from quorate.language.values.core import FrozenMap, Node, State, Universe, Value

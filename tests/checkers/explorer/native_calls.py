@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from quorate.checkers.explorer.native import NativeSpec
+from quorate.checkers.explorer.jit.native import NativeSpec
 from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.explorer import cache
+from quorate.checkers.explorer.jit import cache
 
 SIZE = 1000
 

@@ -8,9 +8,10 @@ import networkx
 import pytest
 
 from quorate.benchmarks.progress import Dials, FairCommit
-from quorate.checkers.explorer import explore, search
+from quorate.checkers.explorer import explore
+from quorate.checkers.explorer.bfs import search
 from quorate.checkers.explorer.cycles import stored
-from quorate.checkers.explorer.meaning import meaning
+from quorate.checkers.explorer.queries.structure import meaning
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.language import (
     Node,
@@ -35,7 +36,7 @@ from quorate.language import (
 )
 from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
-from quorate.tests.generated.progress import progress_instance
+from quorate.tests.generated.ir.progress import progress_instance
 
 
 class Token(Spec):

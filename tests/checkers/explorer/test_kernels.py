@@ -12,14 +12,15 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.explorer import carried, machine
+from quorate.checkers.explorer.jit import bitcode as carried
+from quorate.checkers.explorer.jit import kernel_code
 
 WIDTHS = carried.FAMILIES
 
 
 def test_it_is_there_for_the_sources_as_they_are() -> None:
     wanted = {carried.path_of(width) for width in WIDTHS}
-    found = set(Path(carried.__file__).with_name("kernels").glob("*.bc"))
+    found = set((Path(carried.__file__).parents[1] / "kernels").glob("*.bc"))
     assert found == wanted, "a kernel was changed: make kernels"
 
 
@@ -34,7 +35,7 @@ def test_it_is_what_the_sources_give() -> None:
 
 
 def test_it_is_made_with_the_pinned_versions() -> None:
-    pins = Path(carried.__file__).parents[2].joinpath("constraints.txt").read_text()
+    pins = Path(carried.__file__).parents[3].joinpath("constraints.txt").read_text()
     for width in WIDTHS:
         known = carried.made_with(width)
         assert isinstance(known, dict)
@@ -89,9 +90,9 @@ def test_where_it_does_not_fit_the_sources_are_compiled_once(
     monkeypatch.setenv("QUORATE_CACHE", str(tmp_path / "cache"))
     monkeypatch.setattr(carried, "path_of", lambda width: copy)
     monkeypatch.setattr(carried, "made", compiled)
-    monkeypatch.setattr(machine, "_ready", {})
-    assert machine._bitcode("narrow") == bitcode
-    assert machine._bitcode("narrow") == bitcode
+    monkeypatch.setattr(kernel_code, "_ready", {})
+    assert kernel_code._bitcode("narrow") == bitcode
+    assert kernel_code._bitcode("narrow") == bitcode
     assert made == ["narrow"]
     assert len(caplog.messages) == 1
-    assert set(machine.load_kernels(wide=False)) == set(machine.NAMES)
+    assert set(kernel_code.load_kernels(wide=False)) == set(kernel_code.NAMES)

@@ -12,9 +12,9 @@ import pytest
 from quorate.benchmarks.agreement import claims_of, instance_of
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import CheckResult, PropertyVerdict
-from quorate.cli.registry import find, manifests
+from quorate.cli.catalog.registry import find, manifests
 from quorate.language.ir.nodes import Property, PropertyKind
-from quorate.tests.generated.progress import nameless_instance, progress_instance
+from quorate.tests.generated.ir.progress import nameless_instance, progress_instance
 from quorate.tests.reference_progress import Answer, Judge, Runs
 
 SEEDS = (5, 18, 19, 24)

@@ -10,7 +10,7 @@ import pytest
 
 from quorate.checkers.errors import AsymmetricSpec
 from quorate.checkers.explorer import explore
-from quorate.checkers.explorer.search import Reason, Search
+from quorate.checkers.explorer.bfs.search import Reason, Search
 from quorate.checkers.result import CheckResult
 from quorate.language import Spec, instantiate
 from quorate.language.base.diagnostics import SpecErrors

@@ -8,9 +8,9 @@ from quorate.benchmarks.partial_order import findings
 from quorate.checkers.explorer import explore
 from quorate.checkers.explorer.stubborn import formulas
 from quorate.checkers.result import BEYOND_CONSTRAINT, EVERY_STATE, Verdict
-from quorate.cli import registry
-from quorate.cli.instances import build
-from quorate.tests.generated.processes import HEADER
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
+from quorate.tests.generated.ir.processes import HEADER
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_stubborn import Twin
 

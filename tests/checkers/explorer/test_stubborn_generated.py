@@ -15,11 +15,11 @@ from quorate.checkers.result import Verdict
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.tests.generated.dicts import dict_source
+from quorate.tests.generated.ir.processes import process_source
+from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.generated.jumps import jumping_source
 from quorate.tests.generated.lists import list_source
-from quorate.tests.generated.processes import process_source
 from quorate.tests.generated.sources import instance_of
-from quorate.tests.generated.specs import random_spec
 from quorate.tests.generated.unbounded import unbounded_source
 from quorate.tests.generated.wild import wild_source
 from quorate.tests.reference_stubborn import Twin

@@ -14,23 +14,24 @@ from typing import Any
 
 import pytest
 
-from quorate.checkers.explorer import Progress, explore, machine, tiers
-from quorate.checkers.explorer.apart import Errand
-from quorate.checkers.explorer.codegen import FAST, QUICK
+from quorate.checkers.explorer import Progress, explore, tiers
 from quorate.checkers.explorer.compiled import Compiled
-from quorate.checkers.explorer.functions import Functions
-from quorate.checkers.explorer.native import compile_instance, compile_quickly
+from quorate.checkers.explorer.jit import kernel_code
+from quorate.checkers.explorer.jit.background import Errand
+from quorate.checkers.explorer.jit.codegen import FAST, QUICK
+from quorate.checkers.explorer.jit.functions import Functions
+from quorate.checkers.explorer.jit.native import compile_instance, compile_quickly
 from quorate.checkers.explorer.tiers import Upgrade
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.language.instance import Instance
-from quorate.tests.checkers.explorer.test_search import instance
-from quorate.tests.generated.specs import random_spec
+from quorate.tests.checkers.explorer.bfs.test_search import instance
+from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
 # The package has functions of these names, too.
 check_module = importlib.import_module("quorate.checkers.explorer.check")
-native_module = importlib.import_module("quorate.checkers.explorer.native")
-search_module = importlib.import_module("quorate.checkers.explorer.search")
+native_module = importlib.import_module("quorate.checkers.explorer.jit.native")
+search_module = importlib.import_module("quorate.checkers.explorer.bfs.search")
 
 
 def facts(result: CheckResult) -> CheckResult:
@@ -38,10 +39,12 @@ def facts(result: CheckResult) -> CheckResult:
     return dataclasses.replace(result, seconds=0.0, peak_memory_bytes=0, engine_bytes=0)
 
 
-def kernels_of(level: int) -> dict[str, machine._Kernels]:
+def kernels_of(level: int) -> dict[str, kernel_code._Kernels]:
     """Kernels made now, at a level."""
     return {
-        width: machine._new(width, level, machine._object_code(level, machine._bitcode(width)))
+        width: kernel_code._new(
+            width, level, kernel_code._object_code(level, kernel_code._bitcode(width))
+        )
         for width in ("narrow", "wide")
     }
 
@@ -59,7 +62,7 @@ class Switch(Upgrade):
     def __call__(self) -> Functions | None:
         type(self).calls += 1
         # Kernels made quickly and fast ones take turns, whatever the spec's code is.
-        machine._ready.update(KERNELS[self.calls % 2])
+        kernel_code._ready.update(KERNELS[self.calls % 2])
         if self.calls != self.at:
             return None
         for spec in self._todo:
@@ -259,7 +262,7 @@ def asleep(given: bytes) -> bytes:
 
 def test_another_process_finds_what_was_kept(tmp_path: Path) -> None:
     code = """
-from quorate.checkers.explorer.native import compile_quickly
+from quorate.checkers.explorer.jit.native import compile_quickly
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 print(compile_quickly(two_phase_commit(3)).from_cache)
 """
@@ -271,18 +274,18 @@ print(compile_quickly(two_phase_commit(3)).from_cache)
 
 @pytest.mark.usefixtures("impatient")
 def test_fast_kernels_are_made_when_the_spec_has_its_code() -> None:
-    machine._ready.update(KERNELS[0])
+    kernel_code._ready.update(KERNELS[0])
     before = compiled()
-    quick = machine.load_kernels(wide=False)
+    quick = kernel_code.load_kernels(wide=False)
     upgrade = Upgrade(before)
     taken_over(upgrade)
-    assert machine.load_kernels(wide=False) is quick
+    assert kernel_code.load_kernels(wide=False) is quick
     upgrade()
     upgrade.settle()
-    assert machine.load_kernels(wide=False) is not quick
-    machine._ready.clear()
-    machine.load_kernels(wide=False)
-    assert machine._ready["narrow"].level == FAST, "the cache has them"
+    assert kernel_code.load_kernels(wide=False) is not quick
+    kernel_code._ready.clear()
+    kernel_code.load_kernels(wide=False)
+    assert kernel_code._ready["narrow"].level == FAST, "the cache has them"
 
 
 def test_patience_does_not_run_out_while_others_have_the_processor(

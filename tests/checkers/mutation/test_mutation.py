@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.checkers.explorer.expansion import Expansion
-from quorate.checkers.explorer.rivals import Ground
+from quorate.checkers.explorer.bfs.expansion import Expansion
+from quorate.checkers.explorer.queries.variants import Ground
 from quorate.checkers.mutation import judging
 from quorate.checkers.mutation.judging import NOTHING, Expected, Judged, survey
 from quorate.checkers.mutation.places import place_of

@@ -11,8 +11,8 @@ from typing import Annotated, Any
 import pytest
 
 from quorate.checkers.simulation import Judge
-from quorate.cli.instances import build
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
+from quorate.cli.running.instances import build
 from quorate.language import (
     Map,
     Node,
@@ -25,9 +25,9 @@ from quorate.language import (
     step_property,
 )
 from quorate.language.values.core import FrozenMap, State
+from quorate.traces.claims.hidden_values import seen
 from quorate.traces.conformance import walk
 from quorate.traces.trace import TraceMeta
-from quorate.traces.unseen import seen
 
 RAFT = {"servers": 3, "values": 2, "max_term": 3, "max_log": 3, "batch": 2, "max_messages": 6}
 PAXOS = {"proposers": 2, "acceptors": 3, "learners": 1, "values": 2, "ballots": 3}

@@ -9,7 +9,7 @@ from quorate.implementations.sessions import Translation
 from quorate.language import Spec, between, instantiate, invariant
 from quorate.tests.generated.sources import instance_of
 from quorate.traces.adapter import IGNORE
-from quorate.traces.unseen import seen
+from quorate.traces.claims.hidden_values import seen
 
 
 class Counter(Spec):

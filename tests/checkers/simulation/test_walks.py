@@ -6,8 +6,8 @@ import pytest
 
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.simulation import walk, walks
-from quorate.cli.instances import build
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
+from quorate.cli.running.instances import build
 from quorate.language import Spec, action, instantiate, witness
 
 LARGE = {"servers": 5, "values": 2, "max_term": 4, "max_log": 4, "max_messages": 10}

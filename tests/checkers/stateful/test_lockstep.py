@@ -17,7 +17,7 @@ from quorate.checkers.stateful.findings import CONFORMANCE, Against
 from quorate.checkers.stateful.machine import SpecMachine, state_machine
 from quorate.checkers.stateful.search import Budget, search
 from quorate.checkers.stateful.subject import Diverged, PoorReach, Violated
-from quorate.cli import replay
+from quorate.cli.running import replay
 from quorate.language import (
     Node,
     Nodes,

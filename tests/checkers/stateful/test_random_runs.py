@@ -10,7 +10,7 @@ from quorate.benchmarks.agreement import instance_of
 from quorate.checkers.explorer import explore
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.stateful.search import Budget, search
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
 from quorate.language import (
     Instance,
     Node,
@@ -32,7 +32,7 @@ from quorate.language import (
     step_property,
     witness,
 )
-from quorate.tests.generated.specs import random_spec
+from quorate.tests.generated.ir.specs import random_spec
 
 FLAWED = [
     ("two-phase-commit-system", "C02-abort-after-yes"),

@@ -18,7 +18,7 @@ from quorate.language.ir.verifier import verify
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 from quorate.models.atomic_commit.two_phase_system import TwoPhaseCommitSystem
-from quorate.tests.generated.specs import random_spec
+from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.language.feature_specs import SPECS, Ring
 from quorate.tests.language.odd_specs import ODD_SPECS
 

@@ -20,10 +20,10 @@ from quorate.checkers.symbolic import bmc
 from quorate.checkers.symbolic.bmc import search
 from quorate.checkers.symbolic.induction import prove
 from quorate.checkers.symbolic.queries import Answer, Clock, OutOfTime, Solver
-from quorate.cli.instances import build
-from quorate.cli.manifest import InstanceEntry
-from quorate.cli.registry import Model, find
-from quorate.cli.status import Status
+from quorate.cli.catalog.manifest import InstanceEntry
+from quorate.cli.catalog.registry import Model, find
+from quorate.cli.running.instances import build
+from quorate.cli.terminal.status import Status
 from quorate.language import (
     Instance,
     Spec,
@@ -36,7 +36,7 @@ from quorate.language import (
     start,
 )
 from quorate.language.base.failures import UsageError
-from quorate.tests.generated.specs import random_spec
+from quorate.tests.generated.ir.specs import random_spec
 
 SPECS = 40
 """Generated specs; 200 were held against the explorer while this was written."""

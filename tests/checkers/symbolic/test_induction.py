@@ -12,7 +12,7 @@ from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.symbolic import steps
 from quorate.checkers.symbolic.conjuncts import conjuncts
 from quorate.checkers.symbolic.induction import prove
-from quorate.cli.registry import find, manifests
+from quorate.cli.catalog.registry import find, manifests
 from quorate.language import (
     Instance,
     Map,

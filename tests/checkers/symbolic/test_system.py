@@ -15,9 +15,9 @@ import z3
 from quorate.checkers.symbolic import bits
 from quorate.checkers.symbolic.bits import Bit
 from quorate.checkers.symbolic.system import Snapshot, Step, System
-from quorate.cli.instances import build
-from quorate.cli.registry import from_manifest, manifests
-from quorate.cli.settings import settle
+from quorate.cli.catalog.registry import from_manifest, manifests
+from quorate.cli.catalog.settings import settle
+from quorate.cli.running.instances import build
 from quorate.language import Instance, Set, Spec, action, at_most, between, empty, instantiate
 from quorate.language.base.failures import UsageError
 from quorate.language.ir.nodes import Property
@@ -25,7 +25,7 @@ from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
 from quorate.tests.generated.elements import COLLECTIONS, ELEMENTS, elements_instance
-from quorate.tests.generated.specs import random_spec
+from quorate.tests.generated.ir.specs import random_spec
 
 SPECS = 60
 """Generated specs; more with other seeds were held against the evaluator while this was written."""

@@ -15,7 +15,7 @@ from quorate.language.ir.types import NodeType, RecordType
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label
 from quorate.tests.checkers.validation.parts import Part, part_of, whole
-from quorate.traces.itf_values import ValueCodec
+from quorate.traces.itf.values import ValueCodec
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from typing import Any
 
 from quorate.language.ir.types import BagType, MapType, RecordType, SeqType, SetType, Type
 from quorate.language.values.core import Value
-from quorate.traces.itf_values import ValueCodec
+from quorate.traces.itf.values import ValueCodec
 
 
 @dataclass(frozen=True)

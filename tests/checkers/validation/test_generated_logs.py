@@ -10,7 +10,7 @@ import pytest
 from quorate.checkers.validation import Limits, Verdict, read_log, search, validate
 from quorate.language.instance import Instance
 from quorate.tests.checkers.validation.brute import Twin, initial, lines, random_log, scattered
-from quorate.tests.generated.specs import random_spec
+from quorate.tests.generated.ir.specs import random_spec
 from quorate.traces import LogMap
 
 FAR = Limits(states=100_000, unlogged=1000, window=100)

@@ -13,8 +13,8 @@ from typing import Any
 import pytest
 
 from quorate.checkers.validation import Order, Validation, Verdict, read_log, validate
-from quorate.cli.instances import build
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
+from quorate.cli.running.instances import build
 from quorate.implementations.raft import Flaw
 from quorate.language.instance import Instance
 from quorate.tests.implementations.raft.logged import event_log

@@ -13,7 +13,7 @@ from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import SpecIR
 from quorate.language.values.core import State, Universe
 from quorate.language.values.labels import Label, Transition, Trap
-from quorate.tests.generated.specs import random_spec
+from quorate.tests.generated.ir.specs import random_spec
 
 SEEDS = 80
 STATES = 15

@@ -6,8 +6,8 @@ from functools import cache
 import pytest
 
 from quorate.checkers.validation import read_log, survey, validate
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 from quorate.implementations.pyspark.log_map import log_map
 from quorate.traces.trace import TraceError
 

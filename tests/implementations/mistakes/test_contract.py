@@ -22,7 +22,7 @@ from quorate.tests.implementations.mistakes.conftest import loaded
 from quorate.tests.implementations.mistakes.planted import AGAIN, ANSWER, CORE, WRITES, Mistake
 from quorate.traces import Outcome, replay
 from quorate.traces.adapter import Tear
-from quorate.traces.tears import is_covered
+from quorate.traces.replaying.torn_steps import is_covered
 
 NUMBERED = Mistake(
     "each request has a number",

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.cli.corpus import CORPUS
-from quorate.cli.replay import load
+from quorate.cli.catalog.built_in import CORPUS
+from quorate.cli.running.replay import load
 from quorate.implementations.paxos.adapters.system import adapter
 from quorate.traces.replay import follow
 from quorate.traces.trace import Outcome

@@ -9,9 +9,10 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.conformance import Agreement, Divergence, conform
-from quorate.cli import registry, replay
-from quorate.cli.corpus import CORPUS
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.catalog.built_in import CORPUS
+from quorate.cli.running import replay
+from quorate.cli.running.instances import build
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
@@ -20,7 +21,7 @@ from quorate.tests.implementations.conforming import (
     with_each,
 )
 from quorate.traces import Outcome
-from quorate.traces.continuation import goes_on
+from quorate.traces.claims.continuation import goes_on
 from quorate.traces.replay import follow
 
 SYSTEM = "proposers=1 acceptors=1 learners=1 values=1 ballots=1 max_crashes=0"

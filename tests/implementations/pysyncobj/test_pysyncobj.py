@@ -6,8 +6,8 @@ import pytest
 
 from quorate.checkers.conformance import conform
 from quorate.checkers.explorer import explore
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 from quorate.traces import Setting, check_adapter
 from quorate.traces.replay import follow
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from quorate.checkers.conformance import conform
-from quorate.cli import registry
+from quorate.cli.catalog import registry
 from quorate.language import Instance
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import Const, Fairness, Kind, Property, PropertyKind
@@ -24,8 +24,8 @@ from quorate.tests.implementations.conforming import (
     with_each,
 )
 from quorate.traces.adapter import Named, StepRefused
-from quorate.traces.compare import state_differences
 from quorate.traces.replay import replay
+from quorate.traces.replaying.compare import state_differences
 from quorate.traces.trace import Outcome, Trace, TraceMeta, stored
 
 # Small instances: every edge of the state graph

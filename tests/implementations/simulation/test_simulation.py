@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from quorate.checkers.simulation import Judge
-from quorate.cli.instances import build
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
+from quorate.cli.running.instances import build
 from quorate.implementations import raft, sessions
 from quorate.implementations.raft.adapter import RaftSession
 from quorate.implementations.simulation import (
@@ -32,7 +32,7 @@ from quorate.language.base.failures import UsageError
 from quorate.language.instance import Instance
 from quorate.tests.implementations.simulation.seen import Direct, Seen
 from quorate.traces.adapter import IGNORE, Adapter
-from quorate.traces.unseen import UNSEEN, seen
+from quorate.traces.claims.hidden_values import UNSEEN, seen
 
 RAFT = {"servers": 3, "values": 2, "batch": 2, "max_term": 15, "max_log": 15}
 PAXOS = {"proposers": 2, "acceptors": 3, "learners": 1, "values": 2, "ballots": 4}

@@ -11,8 +11,8 @@ import pytest
 
 from quorate.checkers.validation import Verdict, read_log, validate
 from quorate.checkers.validation.sharing import MANY
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 from quorate.implementations.zookeeper.__main__ import main
 from quorate.implementations.zookeeper.ensemble import SERVERS, missing
 from quorate.implementations.zookeeper.events import extract

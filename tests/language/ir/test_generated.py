@@ -13,7 +13,7 @@ import pytest
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir import nodes, types
 from quorate.language.ir.nodes import Change, Fold, Op, PropertyKind, SpecIR, TrapKind
-from quorate.tests.generated.specs import random_spec
+from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.reference_search import reference_search
 
 SEEDS = range(120)

@@ -9,7 +9,7 @@ from quorate.language.ir.nodes import SpecIR
 from quorate.language.ir.sexpr import WIDTH, read, write
 from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
 from quorate.language.ir.text.printer import print_ir
-from quorate.tests.generated.specs import random_spec, specs
+from quorate.tests.generated.ir.specs import random_spec, specs
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
 CANONICAL = """\

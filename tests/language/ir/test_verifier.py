@@ -46,7 +46,7 @@ from quorate.language.ir.types import (
     UnionType,
 )
 from quorate.language.ir.verifier import verify
-from quorate.tests.generated.specs import random_spec, specs
+from quorate.tests.generated.ir.specs import random_spec, specs
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
 SMALL = IntType(0, 3)

@@ -7,7 +7,7 @@ import pytest
 from quorate.language.ir import nodes, walk
 from quorate.language.ir.nodes import Apply, Const, If, Local, Op, Require, Span
 from quorate.language.ir.types import BOOL, Sort, Type
-from quorate.tests.generated.specs import random_spec
+from quorate.tests.generated.ir.specs import random_spec
 
 
 def reflected(root):

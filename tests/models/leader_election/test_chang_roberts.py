@@ -3,8 +3,8 @@
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 
 MODEL = registry.find("chang-roberts")
 

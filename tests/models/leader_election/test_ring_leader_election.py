@@ -8,8 +8,8 @@ import math
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import registry
-from quorate.cli.manifest import InstanceEntry
+from quorate.cli.catalog import registry
+from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.language import action, instantiate, require
 from quorate.language.base.failures import Disabled
 from quorate.models.leader_election.ring import Message, Process, RingLeaderElection

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import registry
-from quorate.cli.instances import build
-from quorate.cli.manifest import InstanceEntry
+from quorate.cli.catalog import registry
+from quorate.cli.catalog.manifest import InstanceEntry
+from quorate.cli.running.instances import build
 from quorate.language.base.failures import Disabled
 from quorate.models.locks.distributed import DistributedLock, Locked, Transfer
 

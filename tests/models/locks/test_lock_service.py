@@ -8,7 +8,7 @@ from typing import NamedTuple
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import registry
+from quorate.cli.catalog import registry
 from quorate.language import deliver, instantiate, request, require
 from quorate.language.base.failures import Disabled
 from quorate.models.locks.service import Client, Lease, LockService, Release, Write

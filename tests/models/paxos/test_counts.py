@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 from quorate.tests.reference_search import always_possible, reference_search
 
 # Flaws in bounds that the reference search takes no time for.

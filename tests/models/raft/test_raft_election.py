@@ -8,8 +8,8 @@ from collections import Counter
 import pytest
 
 from quorate.checkers.explorer import explore
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 from quorate.language import Node, deliver, instantiate, require
 from quorate.language.base.failures import Disabled
 from quorate.models.raft.election import Leader, RaftElection, Term, Vote

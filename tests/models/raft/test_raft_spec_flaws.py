@@ -3,8 +3,8 @@
 import pytest
 
 from quorate.checkers.validation.log import is_declared
-from quorate.cli import registry
-from quorate.cli.instances import build
+from quorate.cli.catalog import registry
+from quorate.cli.running.instances import build
 from quorate.models.raft.full import RaftFull
 
 

@@ -10,7 +10,7 @@ from typing import Annotated, Any
 import pytest
 
 from quorate.benchmarks.inference import inferred
-from quorate.checkers.explorer.visited import visited
+from quorate.checkers.explorer.queries.visited import visited
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.symbolic.infer.clauses import Clause, Template, candidates
 from quorate.checkers.symbolic.infer.engine import infer, loaded
@@ -19,8 +19,8 @@ from quorate.checkers.symbolic.infer.source import module
 from quorate.checkers.symbolic.infer.truth import Literal, Truth
 from quorate.checkers.symbolic.prove.lifting import lifted
 from quorate.checkers.symbolic.queries import Clock
-from quorate.cli.instances import build
-from quorate.cli.registry import from_manifest, manifests
+from quorate.cli.catalog.registry import from_manifest, manifests
+from quorate.cli.running.instances import build
 from quorate.language import (
     Instance,
     Map,

@@ -27,8 +27,8 @@ from quorate.checkers.symbolic.prove.values import (
     Tuple,
     Variants,
 )
-from quorate.cli.instances import build
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
+from quorate.cli.running.instances import build
 from quorate.language import Instance
 from quorate.language.ir.types import (
     BoolType,

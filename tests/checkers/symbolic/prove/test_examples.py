@@ -13,8 +13,8 @@ from quorate.checkers.symbolic.prove import examples
 from quorate.checkers.symbolic.prove.engine import prove
 from quorate.checkers.symbolic.prove.questions import QUICK, Form, Questions
 from quorate.checkers.symbolic.queries import Answer
-from quorate.cli.check import build
-from quorate.cli.registry import find
+from quorate.cli.catalog.registry import find
+from quorate.cli.running.results import build
 from quorate.language import (
     Instance,
     Node,

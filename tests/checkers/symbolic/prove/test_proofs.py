@@ -13,8 +13,8 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.symbolic.prove.engine import prove
 from quorate.checkers.symbolic.prove.lifting import NotGeneric, lifted
-from quorate.cli.instances import build
-from quorate.cli.registry import Model, from_manifest, manifests
+from quorate.cli.catalog.registry import Model, from_manifest, manifests
+from quorate.cli.running.instances import build
 from quorate.language import (
     Instance,
     Map,

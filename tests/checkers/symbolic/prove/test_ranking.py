@@ -18,8 +18,8 @@ from quorate.checkers.symbolic.prove.questions import Questions
 from quorate.checkers.symbolic.prove.ranking import NEVER_GROWS, PERSISTS, SHRINKS, STAYS, Ranking
 from quorate.checkers.symbolic.prove.theory import Theory
 from quorate.checkers.symbolic.queries import Clock
-from quorate.cli.instances import build
-from quorate.cli.registry import from_manifest, manifests
+from quorate.cli.catalog.registry import from_manifest, manifests
+from quorate.cli.running.instances import build
 from quorate.language import instantiate
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.base.failures import UsageError

@@ -1,0 +1,75 @@
+"""Many packed states at once: those that a search has found, and all steps out of them."""
+
+from __future__ import annotations
+
+import ctypes
+import math
+
+import numpy as np
+from numpy.typing import NDArray
+
+from .. import control as c
+from ..jit.native import NativeSpec
+from .search import Search
+from .workers import EXPAND, RAW_LIMIT
+
+Numbers = NDArray[np.int64]
+Rows = NDArray[np.uint64]
+"""Packed states, a row each."""
+
+
+def found_by(search: Search) -> Rows:
+    """The states that the only worker of a search has found, in order."""
+    (worker,) = search.crew.workers
+    words, count = search.functions.words, worker[c.COUNT]
+    held = (ctypes.c_uint64 * (words * count)).from_address(worker[c.ARENA])
+    return np.frombuffer(memoryview(held).cast("B"), np.uint64).reshape(count, words).copy()
+
+
+class Expansion:
+    """Takes all steps of compiled code out of states. `trapped`: one of them had no next state."""
+
+    def __init__(self, native: NativeSpec) -> None:
+        self.trapped = False
+        self._native = native
+        self._call = EXPAND(native.addresses["expand"])
+        self._room = RAW_LIMIT
+
+    def __call__(self, rows: Rows, most: float = math.inf) -> tuple[Rows, Numbers]:
+        """The successors of states, one state after another, and how many each action has.
+
+        The remaining states are left out once there are more than `most` successors.
+        """
+        words = self._native.words
+        given = np.zeros((len(rows), words), np.uint64)
+        given[:, : rows.shape[1]] = rows
+        counts = np.zeros((len(rows), self._native.counters), np.int64)
+        trap = ctypes.c_int64(0)
+        on_trap = ctypes.addressof(trap)
+        parts: list[Rows] = []
+        out, filled = self._buffer(), 0
+        # Addresses once, not for every state: numpy takes longer over one than the step itself.
+        state, taken, start = given.ctypes.data, counts.ctypes.data, out.ctypes.data
+        for index in range(len(rows)):
+            while True:
+                place = start + 8 * words * filled
+                count = self._call(state, place, len(out) - filled, taken, on_trap)
+                if count >= 0:
+                    break
+                counts[index] = 0
+                parts.append(out[:filled])
+                self._room *= 1 if filled else 4
+                out, filled = self._buffer(), 0
+                start = out.ctypes.data
+            filled += count
+            most -= count
+            if most < 0:
+                break
+            state += given.strides[0]
+            taken += counts.strides[0]
+        self.trapped = self.trapped or trap.value != 0
+        actions = max(len(self._native.spec.actions), 1)
+        return np.concatenate([*parts, out[:filled]]), counts[:, :actions]
+
+    def _buffer(self) -> Rows:
+        return np.empty((self._room, self._native.words), np.uint64)

@@ -1,0 +1,192 @@
+"""Machine code of the kernels: made from their bitcode with llvmlite alone, and kept on disk.
+
+As with the code of specs (`tiers.py`), code that is made quickly serves first, and fast code where
+a search lasts: it runs a third faster, and takes seven times as long to make. Both do the same in
+the same memory, so a search goes on with the other between any two calls.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import hashlib
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+import llvmlite
+from llvmlite import binding as llvm
+
+from ..control import PREFIX
+from . import bitcode as carried
+from .background import Errand
+from .cache import cache_directory, read, write
+from .codegen import FAST, QUICK, LinkedCode, linked, target_machine
+
+Kernel = Callable[[int, int, int], int]
+"""A kernel: address of a control block, and two numbers. Runs without the interpreter's lock."""
+
+NAMES = ("begin", "advance", "offer", "check", "predecessor")
+_OF_GRAPH = (
+    *("index", "first", "least", "listed", "survey", "beyond", "climbs"),
+    *("components", "enclose", "way_in", "leg", "reach"),
+)
+
+_WORD = ctypes.c_int64
+_PROTOTYPE = ctypes.CFUNCTYPE(_WORD, _WORD, _WORD, _WORD)
+_MAGIC = b"quorate kernels\n"
+
+
+@dataclass(frozen=True)
+class _Kernels:
+    """Kernels ready to be called. `code` keeps them alive."""
+
+    level: int
+    functions: dict[str, Kernel]
+    code: LinkedCode
+
+
+_ready: dict[str, _Kernels] = {}
+
+
+def load_kernels(wide: bool) -> dict[str, Kernel]:
+    """The best kernels by now, by name, for states of several words or of one."""
+    return kernels_of(_family(wide), QUICK)
+
+
+def kernels_of(family: str, level: int) -> dict[str, Kernel]:
+    """The best kernels of a family by now, by name. They are compiled if none has this level."""
+    found = _ready.get(family)
+    if found is None or found.level < level:
+        found = _kept(family, FAST) or _kept(family, level)
+    if found is None:
+        found = _new(family, level, _object_code(level, _bitcode(family)))
+    _ready[family] = found
+    return found.functions
+
+
+class FasterKernels:
+    """Fast kernels, under way in another process. Searches use them as soon as they are there."""
+
+    def __init__(self, wide: bool) -> None:
+        self._family = _family(wide)
+        self._bitcode = _bitcode(self._family)
+        try:
+            self._errand: Errand | None = Errand(f"{__name__}:fast", self._bitcode)
+        except OSError:
+            self._errand = None
+
+    @staticmethod
+    def wanted(wide: bool) -> bool:
+        """True if the loaded kernels can be replaced by faster ones."""
+        load_kernels(wide)
+        return _ready[_family(wide)].level < FAST
+
+    def done(self) -> bool:
+        """True if no compilation is pending."""
+        return self._errand is None or self._errand.done()
+
+    def finish(self) -> None:
+        """Have `load_kernels` give the fast ones from now on, in later processes too."""
+        code = None if self._errand is None else self._errand.answer()
+        _ready[self._family] = _new(self._family, FAST, code or fast(self._bitcode))
+
+    def give_up(self) -> None:
+        """Do without."""
+        if self._errand is not None:
+            self._errand.give_up()
+
+
+def fast(bitcode: bytes) -> bytes:
+    """Fast object code of the kernels."""
+    return _object_code(FAST, bitcode)
+
+
+def _family(wide: bool) -> str:
+    return "wide" if wide else "narrow"
+
+
+def _bitcode(family: str) -> bytes:
+    """The bitcode of the package; of kernels that were changed, that of an earlier run, or new."""
+    known = carried.carried(family)
+    if known is not None:
+        return known
+    path = cache_directory() / f"kernels-{family}-{_digest(family, str(carried.versions()))}.bc"
+    known = _checked(read(path))
+    if known is None:
+        import logging  # only needed here, and slow to import
+
+        logging.getLogger("quorate").warning(
+            "note: compiling the search itself, once, which takes some ten seconds: "
+            "the shipped bitcode does not match its sources, or llvmlite %s",
+            llvmlite.__version__,
+        )
+        known = carried.made(family)
+        write(path, _sealed(known))
+    return known
+
+
+def _object_code(level: int, bitcode: bytes) -> bytes:
+    machine = target_machine(level)
+    module = llvm.parse_bitcode(bitcode)
+    module.triple, module.data_layout = machine.triple, str(machine.target_data)
+    return bytes(machine.emit_object(module))
+
+
+def _new(family: str, level: int, code: bytes) -> _Kernels:
+    """Code made just now: ready to be called, and kept for next time."""
+    kernels = _linked(family, level, code)
+    assert kernels is not None, "kernels made just now cannot be loaded"
+    write(_path(family, level), _sealed(code))
+    return kernels
+
+
+def _linked(family: str, level: int, code: bytes) -> _Kernels | None:
+    symbols = {name: PREFIX + name for name in (_OF_GRAPH if family == "graph" else NAMES)}
+    made = linked(code, tuple(symbols.values()), "kernels")
+    if made is None:
+        return None
+    functions: dict[str, Kernel] = {
+        name: _PROTOTYPE(made.addresses[symbol]) for name, symbol in symbols.items()
+    }
+    return _Kernels(level, functions, made)
+
+
+# The cache
+
+
+def _kept(family: str, level: int) -> _Kernels | None:
+    code = _checked(read(_path(family, level)))
+    return None if code is None else _linked(family, level, code)
+
+
+def _path(family: str, level: int) -> Path:
+    return cache_directory() / f"kernels-{family}-{_digest(family, str(level))}.o"
+
+
+def _digest(family: str, *facts: str) -> str:
+    """A digest of all that code of the kernels depends on, and of more facts."""
+    digest = hashlib.sha256(Path(__file__).read_bytes())
+    for item in (
+        carried.sources(family),
+        llvmlite.__version__,
+        llvm.get_default_triple(),
+        llvm.get_host_cpu_name(),
+        llvm.get_host_cpu_features().flatten(),
+        *facts,
+    ):
+        digest.update(item.encode() + b"\0")
+    return digest.hexdigest()[:24]
+
+
+def _checked(data: bytes | None) -> bytes | None:
+    """The code of a cache entry; None where there is none, or where it is damaged."""
+    if data is None:
+        return None
+    head, digest, code = data[: len(_MAGIC)], data[len(_MAGIC) :][:32], data[len(_MAGIC) + 32 :]
+    if head != _MAGIC or hashlib.sha256(code).digest() != digest:
+        return None
+    return code
+
+
+def _sealed(code: bytes) -> bytes:
+    return _MAGIC + hashlib.sha256(code).digest() + code

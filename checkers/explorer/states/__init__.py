@@ -1,0 +1,1 @@
+"""States as machine words: their layout, and the codec for Python's values."""

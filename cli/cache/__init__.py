@@ -1,0 +1,1 @@
+"""The verdict cache, and the digests that tell whether a cached verdict still applies."""

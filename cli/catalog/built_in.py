@@ -1,0 +1,35 @@
+"""Finds the built-in models and their adapters by the layout of the folders."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from ...language.declare.flaws import MANIFEST
+
+SUITE = Path(__file__).resolve().parents[2]
+CORPUS = SUITE / "traces" / "corpus"
+
+
+def is_built_in(manifest: Path) -> bool:
+    """Return True for a manifest that comes with Quorate."""
+    return manifest.resolve().is_relative_to(SUITE / "models")
+
+
+def manifests_in(folder: Path, below: str = ".") -> list[Path]:
+    """List `manifest.toml` and `NAME.manifest.toml` in the folders that match `below`."""
+    found = folder.glob(f"{below}/*{MANIFEST}")
+    return sorted(one for one in found if f".{one.name}".endswith(f".{MANIFEST}") and one.is_file())
+
+
+def adapter_of(model: str) -> str | None:
+    """Find the adapter of a model, as `module:name` below `quorate.implementations`.
+
+    `raft/adapter.py` serves the model `raft`, and `raft/adapters/prevote.py` `raft-prevote`.
+    """
+    words = model.split("-")
+    for length in range(len(words), 0, -1):
+        core, layer = "_".join(words[:length]), "_".join(words[length:])
+        module = f"{core}/adapters/{layer}" if layer else f"{core}/adapter"
+        if (SUITE / "implementations" / f"{module}.py").is_file():
+            return f"{module.replace('/', '.')}:adapter"
+    return None

@@ -1,0 +1,78 @@
+"""Compares a result with the expectations in the manifest."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ...language.base.plurals import counted
+from .manifest import InstanceEntry
+
+if TYPE_CHECKING:
+    from ...checkers.result import CheckResult
+
+
+def surprises(entry: InstanceEntry, result: CheckResult) -> list[str]:
+    """List the differences between a result and its manifest entry.
+
+    Engines that do not count states may skip properties; a skipped property is not a difference.
+    """
+    if result.distinct_states is None:
+        return _of_verdict(entry, result) if _looked_at(entry, result) else []
+    found = _of_verdict(entry, result)
+    violated = any(one.property == entry.violates for one in result.violations)
+    if violated and entry.loop not in (None, loop := _loop(entry, result)):
+        told = "none" if loop is None else f"one to state {loop}"
+        found.append(f"{entry.violates}: expected a loop back to state {entry.loop}, got {told}")
+    counts = (
+        ("distinct states", entry.distinct, result.distinct_states),
+        ("generated states", entry.generated, result.generated_states),
+        ("depth", entry.depth, result.depth),
+    )
+    for what, expected, actual in counts:
+        if expected is not None and expected != actual:
+            found.append(f"{what}: expected {expected:,} ({entry.provenance}), got {actual}")
+    for name in entry.witnesses:
+        verdict = result.properties.get(name)
+        if verdict is None or verdict.value != "reached":
+            told = "not checked" if verdict is None else verdict.value
+            found.append(f"witness {name}: expected to be reached, {told}")
+    return found
+
+
+def _looked_at(entry: InstanceEntry, result: CheckResult) -> bool:
+    """Return True if the property expected to fail was checked."""
+    return entry.violates in {None, "bounds", *result.properties}
+
+
+def _of_verdict(entry: InstanceEntry, result: CheckResult) -> list[str]:
+    found = []
+    if result.verdict.value != entry.expected:
+        reason = f" ({result.reason})" if result.reason else ""
+        found.append(f"expected {entry.expected}, got {result.verdict.value}{reason}")
+    lengths = {v.property: len(v.trace) if v.trace else None for v in result.violations}
+    if entry.violates is not None and entry.violates not in lengths:
+        broken = ", ".join(lengths) or "nothing"
+        unknown = "" if _looked_at(entry, result) else f" ({entry.violates} was not checked)"
+        found.append(f"expected a violation of {entry.violates}, got one of {broken}{unknown}")
+    elif result.distinct_states is None and _loop(entry, result) is not None:
+        pass  # the manifest describes the explorer's lasso, and other engines find others
+    elif entry.violates is not None and entry.length is not None:
+        length = lengths[entry.violates]
+        # Random runs need not come to a shortest one; without a trace there is no length.
+        longer = _is_random(result) and (length is None or length > entry.length)
+        if length != entry.length and not longer:
+            found.append(
+                f"{entry.violates}: expected {counted(entry.length, 'state')}, got {length}"
+            )
+    return found
+
+
+def _loop(entry: InstanceEntry, result: CheckResult) -> int | None:
+    """The state that the expected violation's trace returns to, if it is a lasso."""
+    traces = (one.trace for one in result.violations if one.property == entry.violates)
+    return next((trace.loop for trace in traces if trace is not None), None)
+
+
+def _is_random(result: CheckResult) -> bool:
+    """Return True if the result comes from random runs."""
+    return result.reach is not None or result.events is not None

@@ -1,0 +1,36 @@
+"""Looks up the source of a flaw, and the recorded counterexample of an instance."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+
+from ...language.spec import Spec
+from .manifest import InstanceEntry
+from .registry import Model
+
+_IDENTIFIER = re.compile(r"([A-Z]\d+|[\w/-]+#\d+): (.*)", re.DOTALL)
+"""Optional prefix of a flaw's description: an identifier or a bug report."""
+
+
+def source_of(model: Model, flaw: str, models: Iterable[Model]) -> str:
+    """Look up a flaw's source in the manifests of the spec and its bases among `models`, or ''."""
+    sources: dict[type[Spec], Mapping[str, str]] = {
+        one.spec: one.manifest.flaws for one in models if one.manifest is not None
+    }
+    for spec in model.spec.__mro__:
+        if flaw in sources.get(spec, {}):
+            return sources[spec][flaw]
+    return ""
+
+
+def corpus_file(model: Model, entry: InstanceEntry) -> Path:
+    """The file of an instance's counterexample, below the corpus."""
+    return Path(model.name) / f"{entry.name}.itf.json"
+
+
+def named(told: str) -> tuple[str, str]:
+    """Split a flaw's description into its optional identifier and the rest."""
+    found = _IDENTIFIER.fullmatch(told)
+    return (found[1], found[2]) if found else ("", told)

@@ -1,0 +1,556 @@
+"""`manifest.toml`: the instances of a model and their expected results.
+
+Built-in and user models share this format. Reading it imports nothing: specs, properties and
+adapters remain names until they are needed.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+import types
+import typing
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from ...language.base.failures import FileError, UsageError
+from ...language.base.files import LARGEST_WRITTEN, read_text
+from ...language.base.toml import toml_table
+from ...language.declare.flaws import MANIFEST as MANIFEST
+from ...traces.trace import Outcome, Setting
+from ..terminal.suggest import unknown
+from .built_in import adapter_of, is_built_in
+
+T = typing.TypeVar("T")
+
+_ADAPTER = "adapter:adapter"
+SURVIVORS = "survivors.toml"
+EXPECTED = ("holds", "violated", "error")
+CODE_EXPECTED = ("conforms", "diverges")
+DEADLOCK = "deadlock"
+"""The name under which the absence of deadlocks is asked for among the properties."""
+
+SMALL = 1_000
+"""The number of distinct states that an implementation can be driven through in seconds."""
+
+
+class ManifestError(FileError):
+    """A manifest that cannot be used; the message says which file, which entry and why."""
+
+
+@dataclass(frozen=True)
+class PropertyEntry:
+    """A property that lives outside the spec: `target` is `module:function`."""
+
+    name: str
+    target: str
+
+
+@dataclass(frozen=True)
+class ImplementationEntry:
+    """An implementation of the model; `adapter` is `module:name`.
+
+    `package` is its name in the package index, which enables `NAME@VERSION`.
+
+    `quorate ci` drives it through `instance` (default: see `driven_on`) with `parameters`
+    overridden, and replays every flaw's counterexample on it. Known bugs are declared with reasons:
+    `expected = "diverges"` needs `because`, and `mistakes` maps the instances whose counterexamples
+    it reproduces without a flaw switched on. If not `fast`, it runs only with slow instances.
+    """
+
+    name: str
+    adapter: str = _ADAPTER
+    package: str = ""
+    instance: str = ""
+    parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    expected: str = "conforms"
+    because: str = ""
+    mistakes: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    fast: bool = True
+
+    def validate(self) -> None:
+        """Raise ManifestError unless the invariants hold."""
+        if self.expected not in CODE_EXPECTED:
+            allowed = ", ".join(CODE_EXPECTED)
+            raise ManifestError(f"expected = {self.expected!r} (allowed: {allowed})")
+        if (self.expected == "diverges") != bool(self.because.strip()):
+            raise ManifestError("`because` and expected = 'diverges' must be given together")
+        for name, reason in self.mistakes.items():
+            if not isinstance(reason, str) or not reason.strip():
+                raise ManifestError(f"mistakes: {name!r} needs a reason, not {reason!r}")
+
+
+@dataclass(frozen=True)
+class LiftEntry:
+    """The code of a `model` that refines this one, on which counterexamples are replayed.
+
+    `name` stands where that of an implementation would. `implementation` is one of that model's
+    (default: the first). Parameters and flaws pass on by name, unless `parameters` or `flaws` say
+    otherwise. `through` names the mappings where there is a choice. The run need not follow the
+    variables in `ignore`; with `detour` it may leave the trace where no run can follow it.
+    """
+
+    name: str
+    model: str
+    implementation: str = ""
+    parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    flaws: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    through: tuple[str, ...] = ()
+    ignore: tuple[str, ...] = ()
+    detour: bool = False
+    max_states: int = 20_000
+
+
+@dataclass(frozen=True)
+class LogEntry:
+    """Logs that `quorate validate` reads: `map` is the `module:name` of a `LogMap`.
+
+    `parameters` are for an instance as large as real runs are: those of checks are too small.
+    `model` names another model that judges these logs, if this one covers only some real runs.
+    """
+
+    name: str
+    map: str
+    parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    model: str = ""
+
+
+@dataclass(frozen=True)
+class OutOfReachEntry:
+    """A known flaw that no instance of the model shows.
+
+    `reason` explains why, and `tried` records the bounds, states and time spent. No field is empty.
+    """
+
+    name: str
+    about: str
+    source: str
+    reason: str
+    tried: str
+
+    def validate(self) -> None:
+        """Raise ManifestError unless the invariant holds."""
+        for field in dataclasses.fields(self):
+            if not getattr(self, field.name).strip():
+                raise ManifestError(f"{field.name!r} is empty")
+
+
+@dataclass(frozen=True)
+class SurvivorEntry:
+    """A mutant that no check detects, with the reason in `because`.
+
+    `within` (`Class.method`), `text` (the source fragment or its line) and `mistake` are as
+    `quorate mutate` prints them. An empty `mistake` covers all mutants of the fragment; an empty
+    `implementation` means the spec.
+    """
+
+    within: str
+    text: str
+    because: str
+    mistake: str = ""
+    implementation: str = ""
+
+    def validate(self) -> None:
+        """Raise ManifestError unless there is a reason."""
+        if not self.because.strip():
+            raise ManifestError("'because' is empty")
+
+
+@dataclass(frozen=True)
+class InstanceEntry:
+    """A bounded instance and what a check of it must say.
+
+    `properties` are those to check, None for all. `violates` names the broken property and
+    `length` the states of its shortest counterexample. `distinct`, `generated` and `depth` are
+    counts from `provenance`, with or without `symmetry`. `witnesses` must be reached. `replay` is
+    the outcome of replaying the counterexample on `implementation`. `control` says why nothing
+    breaks where a reader would expect it: with a flaw on, or without a rule of the paper.
+    With `partial_order` the counts are those of the reduced search.
+
+    1. `expected` is one of `EXPECTED`; other than `holds`, `violates` is given.
+    2. `length` is given only with `violates`, `replay` only with `implementation`.
+    3. Counts have a `provenance`.
+    4. `control` is given only where the instance is expected to hold.
+    5. `loop`, the index of the state that a lasso returns to, needs `violates` and is less than
+       `length`. That counts the state which closes the loop, too; a lasso need not be a shortest.
+    """
+
+    name: str
+    parameters: Mapping[str, Setting]
+    flaws: tuple[str, ...] = ()
+    properties: tuple[str, ...] | None = None
+    expected: str = "holds"
+    violates: str | None = None
+    length: int | None = None
+    distinct: int | None = None
+    generated: int | None = None
+    depth: int | None = None
+    provenance: str = ""
+    symmetry: bool | None = None
+    fast: bool = True
+    witnesses: tuple[str, ...] = ()
+    implementation: str | None = None
+    replay: str | None = None
+    control: str = ""
+    loop: int | None = None
+    partial_order: bool = False
+
+    def validate(self) -> None:
+        """Raise ManifestError unless the invariants hold."""
+        if self.expected not in EXPECTED:
+            allowed = ", ".join(EXPECTED)
+            raise ManifestError(f"expected = {self.expected!r} (allowed: {allowed})")
+        if (self.expected == "holds") != (self.violates is None):
+            raise ManifestError("`violates` goes with an expected verdict other than 'holds'")
+        if self.length is not None and self.violates is None:
+            raise ManifestError("`length` needs `violates`: no counterexample is expected")
+        if self.loop is not None and self.violates is None:
+            raise ManifestError("`loop` needs `violates`: no counterexample is expected")
+        if self.loop is not None and self.length is not None and self.loop >= self.length:
+            raise ManifestError(f"loop = {self.loop}: the last state is {self.length - 1}")
+        if self.replay is not None and self.implementation is None:
+            raise ManifestError("`replay` needs an `implementation`")
+        if self.replay is not None and self.replay not in {o.value for o in Outcome}:
+            allowed = ", ".join(o.value for o in Outcome)
+            raise ManifestError(f"replay = {self.replay!r} (allowed: {allowed})")
+        counts = (self.distinct, self.generated, self.depth)
+        if any(count is not None for count in counts) and not self.provenance:
+            raise ManifestError("counts need a `provenance`: who measured them")
+        if self.control and self.expected != "holds":
+            raise ManifestError("a `control` is expected to hold")
+
+
+@dataclass(frozen=True)
+class RunEntry:
+    """A scripted run, for a violation that a search would take too long to find.
+
+    `steps` are as a trace shows them, from the initial state to one that breaks `violates`.
+    """
+
+    name: str
+    parameters: Mapping[str, Setting]
+    steps: tuple[str, ...]
+    violates: str
+    flaws: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class DefectEntry:
+    """A defect of an implementation that has versions, shown by the trace of an instance or a run.
+
+    `name` is that of the instance or run; `report` says where it is known from, if it is. `since`
+    is the first version in which the trace is reproduced, `fixed` the first after it in which it is
+    not, empty where the newest has it; `shown` is a version to see it in.
+    """
+
+    name: str
+    implementation: str
+    about: str
+    since: str
+    shown: str
+    fixed: str = ""
+    report: str = ""
+
+
+@dataclass(frozen=True)
+class Manifest:
+    """A validated manifest. The code it names has not been imported.
+
+    Names are unique within each table, and instances name only listed implementations. Without
+    properties of its own, a model inherits those of its base specs. `flaws` maps each flaw to its
+    source. `asked_for` lists properties that are checked only by name or by an instance, since they
+    depend on parameters. `inductive` lists invariants that are inductive together. The first
+    instance is the default and has no flaws. `no_code` maps flaws that no code can have to reasons.
+    """
+
+    path: Path
+    name: str
+    spec: str
+    title: str
+    source: str
+    asked_for: tuple[str, ...]
+    inductive: tuple[str, ...]
+    properties: tuple[PropertyEntry, ...]
+    instances: tuple[InstanceEntry, ...]
+    implementations: tuple[ImplementationEntry, ...]
+    flaws: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    out_of_reach: tuple[OutOfReachEntry, ...] = ()
+    logs: tuple[LogEntry, ...] = ()
+    runs: tuple[RunEntry, ...] = ()
+    defects: tuple[DefectEntry, ...] = ()
+    survivors: tuple[SurvivorEntry, ...] = ()
+    flawed: str = ""
+    invariants: tuple[str, ...] = ()
+    without: tuple[str, ...] = ()
+    own_bounds: bool = False
+    lifts: tuple[LiftEntry, ...] = ()
+    no_code: Mapping[str, str] = dataclasses.field(default_factory=dict)
+
+    def lift(self, name: str | None) -> LiftEntry | None:
+        """The lift of that name, if there is one."""
+        return next((one for one in self.lifts if one.name == name), None)
+
+    def explained_mutants(self) -> tuple[SurvivorEntry, ...]:
+        """Read the model's entries in `survivors.toml` beside the manifest, and add its own."""
+        path = self.path.with_name(SURVIVORS)
+        table = read_table(path) if path.is_file() else {}
+        return self.survivors + _entries(table, self.name, SurvivorEntry, path)
+
+    def instance(self, name: str) -> InstanceEntry:
+        """The instance of that name; UsageError where there is none."""
+        for entry in self.instances:
+            if entry.name == name:
+                return entry
+        raise unknown(f"instance of {self.name}", name, [entry.name for entry in self.instances])
+
+    def driven_on(self, code: ImplementationEntry) -> InstanceEntry:
+        """The instance whose state graph an implementation is driven through.
+
+        That is the one it names, else the largest that is small: of those without flaws that hold
+        and have at most `SMALL` distinct states, the one with the most. Where all are larger, it is
+        the smallest, and where nothing is counted, or there are other `parameters`, the first.
+        """
+        if code.instance or code.parameters:
+            return self.instance(code.instance or self.instances[0].name)
+        usual = [one for one in self.instances if not one.flaws and one.expected == "holds"]
+        usual = [one for one in usual if one.distinct is not None and not one.partial_order]
+        sizes = {one.name: _size(one) for one in usual}
+        small = {name: size for name, size in sizes.items() if size <= SMALL}
+        if small:
+            return self.instance(max(small, key=small.__getitem__))
+        return self.instance(min(sizes, key=sizes.__getitem__, default=self.instances[0].name))
+
+
+def _size(entry: InstanceEntry) -> int:
+    """Estimate the unreduced state count: three symmetric nodes have six permutations."""
+    return (entry.distinct or 0) * (6 if entry.symmetry else 1)
+
+
+def describes_a_model(path: Path) -> bool:
+    """Return True if the file has `[model]`; other tools also use the name `manifest.toml`.
+
+    Raises ManifestError for a file that is not TOML.
+    """
+    return "model" in read_table(path)
+
+
+def _text(path: Path) -> str:
+    try:
+        return read_text(path, LARGEST_WRITTEN)
+    except OSError as error:
+        raise ManifestError(f"{path}: {error.strerror}") from None
+    except UnicodeDecodeError as error:
+        raise ManifestError(f"{path}: not TOML: {error}") from None
+
+
+def read_table(path: Path) -> dict[str, Any]:
+    """Parse a TOML file. Raises ManifestError."""
+    return _table(path, _text(path))
+
+
+def _table(path: Path, text: str) -> dict[str, Any]:
+    try:
+        return toml_table(path, text)
+    except FileError as error:
+        raise ManifestError(str(error)) from None
+
+
+def load(path: Path) -> Manifest:
+    """Read and check a manifest. Raises ManifestError."""
+    return _manifest(path, _text(path))
+
+
+@functools.lru_cache(maxsize=128)
+def _manifest(path: Path, text: str) -> Manifest:
+    """Parse a manifest. Cached, because each replayed trace looks manifests up."""
+    table = _table(path, text)
+    families = (
+        "properties",
+        "instances",
+        "implementations",
+        "out_of_reach",
+        "logs",
+        "runs",
+        "defects",
+        "survivors",
+        "lifts",
+    )
+    _known(table, ("model", "flaws", "no_code", *families), f"{path}")
+    model = table.get("model")
+    if not isinstance(model, dict):
+        raise ManifestError(f"{path}: no [model] table")
+    about = entry_of(model, _ModelEntry, f"{path}: [model]")
+    manifest = Manifest(
+        path=path,
+        **dataclasses.asdict(about),
+        properties=_entries(table, "properties", PropertyEntry, path),
+        instances=_entries(table, "instances", InstanceEntry, path),
+        implementations=_implementations(table, about.name, path),
+        flaws=_by_flaw(table, "flaws", "source", path),
+        no_code=_by_flaw(table, "no_code", "reason", path),
+        lifts=_entries(table, "lifts", LiftEntry, path),
+        out_of_reach=_entries(table, "out_of_reach", OutOfReachEntry, path),
+        logs=_entries(table, "logs", LogEntry, path),
+        runs=_entries(table, "runs", RunEntry, path),
+        defects=_entries(table, "defects", DefectEntry, path),
+        survivors=_entries(table, "survivors", SurvivorEntry, path),
+    )
+    _targets(manifest)
+    if manifest.instances and manifest.instances[0].flaws:
+        where = f"{path}: [[instances]] {manifest.instances[0].name!r}"
+        raise ManifestError(f"{where}: the first instance is the default and cannot have flaws")
+    return manifest
+
+
+@dataclass(frozen=True)
+class _ModelEntry:
+    name: str
+    spec: str
+    title: str
+    source: str = ""
+    asked_for: tuple[str, ...] = ()
+    inductive: tuple[str, ...] = ()
+    flawed: str = ""
+    invariants: tuple[str, ...] = ()
+    without: tuple[str, ...] = ()
+    own_bounds: bool = False
+
+
+def _implementations(
+    table: Mapping[str, Any], model: str, path: Path
+) -> tuple[ImplementationEntry, ...]:
+    """Read `[[implementations]]`. The adapter of a built-in model is found without an entry."""
+    listed = _entries(table, "implementations", ImplementationEntry, path)
+    found = adapter_of(model) if is_built_in(path) else None
+    if found is None:
+        return listed
+    return tuple(
+        dataclasses.replace(one, adapter=found) if one.adapter == _ADAPTER else one
+        for one in listed or [ImplementationEntry(model)]
+    )
+
+
+def _targets(manifest: Manifest) -> None:
+    targets = [("[model] spec", manifest.spec)]
+    targets += [("[model] flawed", manifest.flawed)] if manifest.flawed else []
+    targets += [(f"property {e.name!r}", e.target) for e in manifest.properties]
+    targets += [(f"implementation {e.name!r}", e.adapter) for e in manifest.implementations]
+    targets += [(f"log {e.name!r}", e.map) for e in manifest.logs]
+    for what, target in targets:
+        module, colon, name = target.partition(":")
+        if not (module and colon and name.isidentifier()):
+            raise ManifestError(f"{manifest.path}: {what}: {target!r} is not `module:name`")
+    known = {entry.name for entry in manifest.implementations}
+    shown = [one.name for one in manifest.instances] + [one.name for one in manifest.runs]
+    for defect in manifest.defects:
+        where = f"{manifest.path}: [[defects]] {defect.name!r}"
+        if defect.name not in shown:
+            raise ManifestError(f"{where}: {unknown('instance or run', defect.name, shown)}")
+        if defect.implementation not in known:
+            error = unknown("implementation", defect.implementation, sorted(known))
+            raise ManifestError(f"{where}: {error}")
+    for code in manifest.implementations:
+        _judged_on(manifest, code)
+    for lift in manifest.lifts:
+        if lift.name in known:
+            where = f"{manifest.path}: [[lifts]] {lift.name!r}"
+            raise ManifestError(f"{where}: the name is taken by an implementation")
+        known.add(lift.name)
+    for instance in manifest.instances:
+        if instance.implementation is not None and instance.implementation not in known:
+            where = f"{manifest.path}: instance {instance.name!r}"
+            error = unknown("implementation", instance.implementation, sorted(known))
+            raise ManifestError(f"{where}: {error}")
+
+
+def _judged_on(manifest: Manifest, code: ImplementationEntry) -> None:
+    """Validate the instances that an implementation refers to."""
+    try:
+        for name in code.mistakes:
+            if manifest.instance(name).expected == "holds":
+                raise ManifestError(f"mistakes: {name!r} is expected to hold")
+        if code.instance and manifest.instance(code.instance).flaws:
+            raise ManifestError(f"instance = {code.instance!r}: it has flaws")
+    except UsageError as error:
+        where = f"{manifest.path}: [[implementations]] {code.name!r}"
+        raise ManifestError(f"{where}: {error}") from None
+
+
+def _by_flaw(table: Mapping[str, Any], key: str, what: str, path: Path) -> dict[str, str]:
+    rows = table.get(key, {})
+    if not isinstance(rows, dict):
+        raise ManifestError(f'{path}: write the flaws as one table [{key}], with FLAW = "{what}"')
+    for name, text in rows.items():
+        if not isinstance(text, str) or not text.strip():
+            raise ManifestError(f"{path}: [{key}]: {name!r} must be its {what}, not {text!r}")
+    return rows
+
+
+def _entries(table: Mapping[str, Any], family: str, kind: type[T], path: Path) -> tuple[T, ...]:
+    rows = table.get(family, [])
+    if not isinstance(rows, list) or not all(isinstance(row, dict) for row in rows):
+        raise ManifestError(f"{path}: write each of the {family} as [[{family}]]")
+    found: dict[str, T] = {}
+    for number, row in enumerate(rows, 1):
+        name = row.get("name", f"number {number}")  # survivors have no names
+        where = f"{path}: [[{family}]] {name!r}"
+        entry = entry_of(row, kind, where)
+        if name in found:
+            raise ManifestError(f"{where}: the name is taken")
+        found[name] = entry
+    return tuple(found.values())
+
+
+_hints = functools.lru_cache(typing.get_type_hints)
+
+
+def entry_of(row: Mapping[str, Any], kind: type, where: str) -> Any:
+    """A table of TOML as the dataclass `kind`, whose fields are the keys. Raises ManifestError."""
+    hints = _hints(kind)
+    _known(row, hints, where)
+    values: dict[str, Any] = {}
+    for field in dataclasses.fields(kind):
+        if field.name in row:
+            values[field.name] = _value(row[field.name], hints[field.name], field.name, where)
+        elif field.default is dataclasses.MISSING is field.default_factory:
+            raise ManifestError(f"{where}: {field.name!r} is missing")
+    entry = kind(**values)
+    if hasattr(entry, "validate"):
+        try:
+            entry.validate()
+        except ManifestError as error:
+            raise ManifestError(f"{where}: {error}") from None
+    return entry
+
+
+def _known(row: Mapping[str, Any], allowed: typing.Iterable[str], where: str) -> None:
+    names = list(allowed)
+    for key in row:
+        if key not in names:
+            raise ManifestError(f"{where}: {unknown('key', key, names)}")
+
+
+def _value(value: Any, hint: Any, name: str, where: str) -> Any:
+    """The value of a key, if it is of the kind that the field's annotation asks for."""
+    if isinstance(hint, types.UnionType):
+        hint = next(a for a in typing.get_args(hint) if a is not types.NoneType)
+    if typing.get_origin(hint) is tuple:
+        if isinstance(value, list) and all(isinstance(item, str) for item in value):
+            return tuple(value)
+        wanted = "a list of strings"
+    elif hint is str or hint is bool:
+        if isinstance(value, hint):
+            return value
+        wanted = "a string" if hint is str else "true or false"
+    elif hint is int:
+        if type(value) is int and value >= 0:
+            return value
+        wanted = "a number, 0 or more"
+    else:
+        settings = value.values() if isinstance(value, dict) else [None]
+        if all(isinstance(setting, bool | int | str) for setting in settings):
+            return value
+        wanted = "a table of parameters: numbers, true or false, names"
+    raise ManifestError(f"{where}: {name!r} must be {wanted}, not {value!r}")

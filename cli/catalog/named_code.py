@@ -1,0 +1,101 @@
+"""Locates the code that a trace names, and decides if a command may run it."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+from importlib.machinery import PathFinder
+from importlib.util import find_spec
+from pathlib import Path
+
+from ...traces.trace import TraceError
+from .loading import SUITE, is_file, project_root, source_folders
+from .projects import project_of
+from .registry import Model, find, from_manifest, manifest_of, spec_place
+
+
+@dataclass(frozen=True)
+class Named:
+    """A trace's model, located but not imported until `load` is called.
+
+    `model` is its name on the command line. `places` are its files and packages, unless it is built
+    in or configured in this project.
+    """
+
+    model: str
+    places: tuple[Path, ...]
+    load: Callable[[], Model]
+
+    @property
+    def is_own(self) -> bool:
+        """True if all of its code belongs to the current project or to Quorate."""
+        homes = (project_root(Path.cwd()), SUITE)
+        full = [place.resolve() for place in self.places]
+        return all(any(place.is_relative_to(home) for home in homes) for place in full)
+
+
+def named(model: str, trace: Path) -> Named:
+    """Resolve the model name in a trace. Raises TraceError for a missing file.
+
+    Files are looked up from the current folder, then near the trace. Names are looked up in
+    Quorate, the current project and the trace's project.
+    """
+    place, colon, spec = model.rpartition(":")
+    file = place if colon else model
+    if is_file(file) if colon else model.endswith(".py"):
+        found = _file_of(file, trace)
+        if found is None:
+            where = "neither here nor beside the trace, nor one folder up from it"
+            raise TraceError(f"{trace}: its spec {model} is {where}")
+        text = f"{found}:{spec}" if colon else str(found)
+        return Named(text, (found,), partial(find, text))
+    if colon:
+        return Named(model, _modules(place), partial(find, model))
+    known = manifest_of(model)
+    if known is not None:
+        return Named(model, (), partial(from_manifest, known))
+    theirs = project_of(trace.parent).manifests.get(model)
+    if theirs is None or model in project_of(Path()).manifests:
+        return Named(model, (), partial(find, model))
+    place = spec_place(theirs)
+    places = (theirs.path, *named(place, trace).places)
+    return Named(place, places, partial(find, model, trace.parent))
+
+
+def replay_command(trace: Path, model: str, against: str | None = None) -> str:
+    """The command that replays a trace which was written here; `model` is what the trace names."""
+    words = ["quorate", "replay", str(trace)]
+    words += ["--against", against] if against else []
+    words += [] if named(model, trace).is_own else ["--model", model]
+    return shlex.join(words)
+
+
+def _file_of(file: str, trace: Path) -> Path | None:
+    # Traces are written to a folder beside the spec unless another one is named.
+    folders = (trace.parent, trace.absolute().parent.parent)
+    beside = [one for folder in folders for one in (folder / file, folder / Path(file).name)]
+    return next((one for one in (Path(file), *beside) if one.is_file()), None)
+
+
+def _modules(name: str) -> tuple[Path, ...]:
+    """Candidate paths of a module and its parent packages; none for a built-in module."""
+    top, *below = name.split(".")
+    found = None
+    searched = [str(Path.cwd()), *source_folders(Path.cwd())]
+    with suppress(ValueError):  # a module that was made by hand
+        found = find_spec(top) or PathFinder.find_spec(top, searched)
+    if found is None:
+        return ()
+    folders = [Path(one) for one in found.submodule_search_locations or ()]
+    places = [*folders]
+    if found.has_location and found.origin is not None:
+        places.append(Path(found.origin))
+    for part in below:  # `find_spec` would run the packages
+        inside = [one for folder in folders for one in folder.glob(f"{part}*")]
+        inside = [one for one in inside if one.name.partition(".")[0] == part]
+        places += inside
+        folders = [one for one in inside if one.is_dir()]
+    return tuple(places)

@@ -1,0 +1,75 @@
+"""Versions of a package from the package index, each in an environment of its own."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from ...checkers import lifeline
+from ...language.base.failures import UsageError
+
+_PIP = ("pip", "--disable-pip-version-check", "--no-input")
+_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+!-]*")
+
+
+def installed(package: str, version: str) -> Path:
+    """Return the folder of a package version and its dependencies, installing it on first use.
+
+    The folder appears atomically, so concurrent calls are safe. Raises UsageError if pip fails.
+    """
+    from ...checkers.explorer.jit.cache import cache_directory  # its package is slow to import
+
+    if not _NAME.fullmatch(version):
+        raise UsageError(f"{version!r} is not a version of {package}")
+    python = f"{sys.implementation.cache_tag}-{sys.platform}"
+    place = cache_directory() / "packages" / python / f"{package}-{version}"
+    if place.is_dir():
+        return place
+    try:
+        place.parent.mkdir(parents=True, exist_ok=True)
+        making = Path(tempfile.mkdtemp(dir=place.parent, prefix=".new-"))
+    except OSError as error:
+        raise UsageError(f"cannot write in {place.parent}: {error.strerror}") from None
+    try:
+        _pip("install", "--quiet", "--target", str(making), f"{package}=={version}")
+        os.replace(making, place)
+    except OSError:
+        if not place.is_dir():  # otherwise another process installed it
+            raise
+    finally:
+        shutil.rmtree(making, ignore_errors=True)
+    return place
+
+
+def versions(package: str) -> tuple[str, ...]:
+    """The releases of a package that this Python can install, oldest first.
+
+    Raises UsageError if the index lists none.
+    """
+    told = _pip("index", "versions", package)
+    found = re.search(r"^Available versions: (.+)$", told, re.MULTILINE)
+    if found is None:
+        raise UsageError(f"the package index lists no versions of {package}")
+    return tuple(reversed(found[1].split(", ")))
+
+
+def _pip(*arguments: str) -> str:
+    """Run pip and return its output. Raises UsageError with pip's message."""
+    done = subprocess.run(
+        lifeline.command(*_PIP, *arguments),
+        pass_fds=lifeline.passed(),
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    if done.returncode:
+        errors = [line for line in done.stderr.splitlines() if line.strip()]
+        said = [line for line in errors if line.startswith("ERROR: ")] or errors or ["no reason"]
+        reason = said[-1].removeprefix("ERROR: ")
+        raise UsageError(f"pip {arguments[0]} {arguments[-1]}: {reason}")
+    return done.stdout

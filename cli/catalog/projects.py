@@ -1,0 +1,67 @@
+"""Finds a project's models: its configured manifests, and the nearest ones at or above a folder."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from ...language.base.failures import UsageError
+from .built_in import manifests_in
+from .configuration import configured, manifests_of
+from .loading import PROJECT
+from .manifest import Manifest, ManifestError, describes_a_model, load
+
+
+@dataclass
+class Project:
+    """Manifests by model name, and the errors of unusable ones."""
+
+    manifests: dict[str, Manifest] = field(default_factory=dict)
+    problems: list[str] = field(default_factory=list)
+
+    def add(self, path: Path, found: Manifest | UsageError) -> None:
+        """Add a manifest; a duplicate name is recorded as a problem."""
+        if isinstance(found, UsageError):
+            self.problems.append(str(found))
+            return
+        first = self.manifests.setdefault(found.name, found)
+        if not first.path.samefile(path):
+            self.problems.append(f"{path}: {first.path} has the same name, {found.name!r}")
+
+
+def project_of(folder: Path) -> Project:
+    """The project that a folder belongs to; without any manifests where it belongs to none."""
+    project = Project()
+    try:
+        for path, found in _configured(folder):
+            project.add(path, found)
+    except UsageError as error:
+        project.problems.append(str(error))
+    full = folder.resolve()
+    for file in next(filter(None, map(manifests_in, (full, *full.parents))), ()):
+        beside = Path(os.path.relpath(file))
+        try:
+            if describes_a_model(beside):
+                project.add(beside, load(beside))
+        except ManifestError as error:
+            project.add(beside, error)
+    project.problems = list(dict.fromkeys(project.problems))  # Both searches may find a file.
+    return project
+
+
+def _configured(folder: Path) -> Iterator[tuple[Path, Manifest | ManifestError]]:
+    file = _nearest(folder, PROJECT)
+    configuration = None if file is None else configured(file)
+    if file is not None and configuration is not None:
+        yield from manifests_of(configuration, file.parent)
+
+
+def _nearest(folder: Path, name: str) -> Path | None:
+    """The file of that name in a folder or above it, as it is called from where we are."""
+    full = folder.resolve()
+    for place in (full, *full.parents):
+        if (place / name).is_file():
+            return Path(os.path.relpath(place / name))
+    return None

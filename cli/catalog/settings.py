@@ -1,0 +1,316 @@
+"""Resolves `--instance`, `--set`, `--flaw` and `--property` against a model's manifest."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from enum import Enum
+from typing import Any
+
+from ...language.base.failures import UsageError
+from ...language.declare.temporal import refined_claims
+from ...language.evaluation.traps import ASSERTIONS
+from ...traces.trace import Setting
+from ...traces.trace import stored as stored  # has always been found here, too
+from ..terminal.suggest import brief, has_it, unknown
+from .bounds import Bounds, bounds_of
+from .manifest import DEADLOCK, InstanceEntry
+from .registry import Model, Parameter, owners
+
+MOST = 15
+"""The upper limit assumed for a parameter that declares none."""
+
+
+@dataclass(frozen=True)
+class Given:
+    """The explicit values of `--set`, `--flaw`, `--property` and the reductions."""
+
+    parameters: Mapping[str, Setting]
+    flaws: tuple[str, ...]
+    properties: tuple[str, ...]
+    symmetry: bool | None = None
+    partial_order: bool | None = None
+
+    @property
+    def changes(self) -> bool:
+        """True if the options change the system, not just the properties."""
+        return bool(self.parameters or self.flaws)
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The resolved inputs of a check. `properties` is None for all of the model's.
+
+    `parameters` has only the values from `--set` or an instance: node sets by size, enumerations by
+    member name. `entry` is the named or default instance, and `given` the options on top of it.
+    """
+
+    parameters: Mapping[str, Setting]
+    flaws: tuple[str, ...]
+    properties: tuple[str, ...] | None
+    deadlock: bool
+    symmetry: bool | None
+    entry: InstanceEntry | None
+    given: Given
+    bounds: Bounds | None = None
+    """The instance that supplied the bounds, if none was named."""
+
+    @property
+    def partial_order(self) -> bool:
+        """True if the option, or else the instance, asks for partial order reduction."""
+        given = self.given.partial_order
+        return bool(self.entry and self.entry.partial_order) if given is None else given
+
+    def with_partial_order(self, given: bool | None) -> Settings:
+        """The settings with the value of `--partial-order`."""
+        return replace(self, given=replace(self.given, partial_order=given))
+
+    @property
+    def lent_properties(self) -> tuple[str, ...]:
+        """The properties taken from the instance in `bounds`."""
+        lender = None if self.bounds is None or self.given.parameters else self.bounds.entry
+        if lender is None or lender.properties is None or self.given.properties:
+            return ()
+        return (*(self.properties or ()), *((DEADLOCK,) if self.deadlock else ()))
+
+    @property
+    def unchanged(self) -> bool:
+        """True if a manifest instance is checked unmodified, reductions aside."""
+        return self.entry is not None and not (self.given.changes or self.given.properties)
+
+
+def settle(
+    model: Model,
+    *,
+    instance: str | None = None,
+    set_: Iterable[str] = (),
+    flaws: Iterable[str] = (),
+    properties: Iterable[str] = (),
+    symmetry: bool | None = None,
+    shown: bool = False,
+) -> Settings:
+    """Combine an instance with explicit options.
+
+    1. Without `instance`, `--set` and `--flaw`, the manifest's first instance is used.
+    2. `--set` or `--flaw` without an instance: the parameters that are not given are those of the
+       first instance, which supplies nothing else. The properties are `Model.usual`.
+    3. Explicit options override an instance's parameters, properties and symmetry, and add flaws.
+    4. A witness is a claim about an instance, which other parameters or flaws may well make false.
+       So with `--set` or `--flaw`, those of the manifest are left out unless `--property` names
+       them, the instance expects to miss them, or there is nothing else to check.
+    5. With `shown`, `--flaw` without an instance takes the parameters and the symmetry of one that
+       shows these flaws, and its properties. With `--set`: the usual ones and the violated one.
+
+    Without a manifest all properties are checked. Raises UsageError.
+    """
+    given = Given(_parse_assignments(model, set_), _once(flaws), _once(properties), symmetry)
+    first = _first(model, given)
+    entry = model.instance(instance) if instance is not None else None
+    if instance is None and not given.changes:
+        entry = first
+    chosen = _once([*(entry.flaws if entry else ()), *given.flaws])
+    for flaw in chosen:
+        _require_flaw(model, flaw)
+    lent = shown and entry is None and bool(given.flaws)
+    bounds = bounds_of(model, given.flaws, given.properties) if lent else None
+    names = given.properties or _claimed(model, entry, given, bounds)
+    implied = {DEADLOCK, *({ASSERTIONS} - model.properties.keys())}
+    for name in names or ():
+        if name not in model.properties and name not in implied:
+            raise unknown(f"property of {model.name}", name, [*model.properties, DEADLOCK])
+    return Settings(
+        parameters=_lent(model, entry or first, bounds) | dict(given.parameters),
+        flaws=chosen,
+        properties=None if names is None else _with_claims(model, names, implied),
+        deadlock=DEADLOCK in (names or ()),
+        symmetry=_symmetry(given, entry, bounds),
+        entry=entry,
+        given=given,
+        bounds=bounds,
+    )
+
+
+def _with_claims(model: Model, names: Iterable[str], implied: set[str]) -> tuple[str, ...]:
+    """The names that are not implied, and the claims that their refinements take over."""
+    named = [name for name in names if name not in implied]
+    claims = (name for name in refined_claims(model.spec) if name.partition(".")[0] in named)
+    return _once([*named, *claims])
+
+
+def _first(model: Model, given: Given) -> InstanceEntry | None:
+    """The default instance. A base's is taken only if the spec cannot do without it."""
+    needed = {name for name, one in model.parameters.items() if one.default is None}
+    if model.nearest is None or (model.manifest is None and needed <= given.parameters.keys()):
+        return None
+    return next(iter(model.nearest.instances), None)
+
+
+def _lent(model: Model, entry: InstanceEntry | None, bounds: Bounds | None) -> dict[str, Setting]:
+    """The parameters supplied by an instance, or by the bounds of a flaw.
+
+    If the bounds belong to a base model, this model's own options keep their defaults. Parameters
+    without a default come from `entry`.
+    """
+    its = entry.parameters if entry else {}
+    if bounds is not None:
+        open_ = {n: v for n, v in its.items() if _parameter(model, n).default is None}
+        its = {**(open_ if bounds.model else {}), **bounds.entry.parameters}
+    return {name: _given(model, name, value) for name, value in its.items()}
+
+
+def _symmetry(given: Given, entry: InstanceEntry | None, bounds: Bounds | None) -> bool | None:
+    if given.symmetry is not None:
+        return given.symmetry
+    if entry is not None:
+        return entry.symmetry
+    return True if bounds and bounds.entry.symmetry else None
+
+
+def _require_flaw(model: Model, name: str) -> None:
+    if name not in model.flaws:
+        hint = has_it(owners(model, lambda other: name in other.flaws))
+        raise unknown(f"flaw of {model.name}", name, model.flaws, hint)
+
+
+def _once(names: Iterable[str]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(names))
+
+
+def _claimed(
+    model: Model, entry: InstanceEntry | None, given: Given, bounds: Bounds | None
+) -> tuple[str, ...] | None:
+    """The properties to check where none is named; None: all."""
+    lender = bounds.entry if bounds else entry
+    listed = None if lender is None else lender.properties
+    if bounds and (
+        given.parameters or not set(listed or ()) <= {*model.properties, DEADLOCK, ASSERTIONS}
+    ):
+        listed = None
+    names = model.usual if listed is None else listed
+    if names is None or not (given.changes and model.instances):
+        return names
+    missed = None if lender is None else lender.violates
+    lasting = [name for name in names if name == missed or not model.is_witness(name)]
+    if bounds and missed in (*model.properties, DEADLOCK) and missed not in lasting:
+        lasting.append(missed)
+    return tuple(lasting) or names
+
+
+def values(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
+    """Parameters as the language takes them: enumerations as members. Raises UsageError."""
+    found: dict[str, Any] = {}
+    for name, setting in parameters.items():
+        parameter = _parameter(model, name)
+        found[name] = _given(model, name, setting)
+        if isinstance(parameter.kind, tuple):
+            found[name] = next(m for m in parameter.type if m.name == found[name])
+    return found
+
+
+def full(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
+    """All parameters as they are saved: those given, and else the defaults. Raises UsageError."""
+    usual = stored({name: p.default for name, p in model.parameters.items()})
+    return usual | {name: _given(model, name, value) for name, value in parameters.items()}
+
+
+def chosen(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
+    """The parameters that differ from the spec's defaults."""
+    usual = full(model, {})
+    return {name: value for name, value in parameters.items() if value != usual.get(name)}
+
+
+def instance_options(settings: Settings, parameters: Mapping[str, Setting]) -> list[str]:
+    """The options that select the same instance again."""
+    entry, given = settings.entry, settings.given
+    words = [] if entry is None else ["--instance", entry.name]
+    # Values from the first instance are spelled out, because the manifest may be reordered.
+    said = settings.parameters if entry is None else given.parameters
+    for text in assignments({name: value for name, value in parameters.items() if name in said}):
+        words += ["--set", text]
+    for flaw in given.flaws:
+        words += ["--flaw", flaw]
+    return words
+
+
+def assignments(parameters: Mapping[str, Setting]) -> list[str]:
+    """Format parameters as `NAME=VALUE`, the form that `--set` takes."""
+    return [f"{name}={str(value).lower()}" for name, value in parameters.items()]
+
+
+def numbers(model: Model) -> dict[str, tuple[int, int]]:
+    """The range of each integer parameter. Most of them are bounds."""
+    found = (one for one in model.parameters.values() if one.kind == "int")
+    return {one.name: (one.at_least or 0, one.at_most or MOST) for one in found}
+
+
+def _parse_assignments(model: Model, texts: Iterable[str]) -> dict[str, Setting]:
+    found: dict[str, Setting] = {}
+    for text in texts:
+        name, value = _parse_assignment(model, text)
+        if found.setdefault(name, value) != value:
+            raise UsageError(f"--set {name} is given twice, as {found[name]} and as {value}")
+    return found
+
+
+def _parse_assignment(model: Model, text: str) -> tuple[str, Setting]:
+    name, equals, value = text.partition("=")
+    name = name.strip()
+    if not equals or not name:
+        raise UsageError(f"--set {brief(text)}: write NAME=VALUE")
+    parameter = _parameter(model, name)
+    return name, _setting(parameter, value.strip())
+
+
+def _parameter(model: Model, name: str) -> Parameter:
+    if name in model.parameters:
+        return model.parameters[name]
+    if name in model.flaws:
+        raise UsageError(f"{name!r} is a flaw, not a parameter: --flaw {name}")
+    if found := model.settable(name):
+        return found
+    hint = has_it(owners(model, lambda other: name in other.parameters))
+    raise unknown(f"parameter of {model.name}", name, [*model.parameters, *_plain(model)], hint)
+
+
+def _plain(model: Model) -> Iterator[str]:
+    """The plain attributes that `--set` can make parameters of, such as `limit = 3`."""
+    for name in dir(model.spec):
+        if isinstance(getattr(model.spec, name, None), int | Enum) and name not in model.flaws:
+            with contextlib.suppress(UsageError):
+                yield from [name] if name not in model.parameters and model.settable(name) else []
+
+
+def _setting(parameter: Parameter, text: str) -> Setting:
+    """A value as typed on a command line."""
+    if parameter.kind == "bool":
+        truth = {"true": True, "yes": True, "1": True, "false": False, "no": False, "0": False}
+        if text.lower() not in truth:
+            raise UsageError(f"{parameter.name}={brief(text)}: allowed are true and false")
+        return truth[text.lower()]
+    if isinstance(parameter.kind, tuple):
+        return _member(parameter, text)
+    if re.fullmatch(r"[+-]?[0-9]{1,18}", text):  # int() would also take 1_000 and other digits
+        return int(text)
+    what = "a size (a node set is given by its size)" if parameter.kind == "nodes" else "an int"
+    if re.fullmatch(r"[+-]?[0-9]+", text):
+        what += " of at most 18 digits, so this one is too large"
+    raise UsageError(f"{parameter.name}={brief(text)}: {parameter.name} is {what}")
+
+
+def _given(model: Model, name: str, value: Setting) -> Setting:
+    """Validate and normalise a value from a manifest or a trace."""
+    parameter = _parameter(model, name)
+    if isinstance(parameter.kind, tuple):
+        return _member(parameter, str(value))
+    if isinstance(value, bool) != (parameter.kind == "bool") or isinstance(value, str):
+        return _setting(parameter, str(value).lower())
+    return value
+
+
+def _member(parameter: Parameter, text: str) -> str:
+    for member in parameter.type:
+        if text.lower() in (member.name.lower(), str(member.value).lower()):
+            return str(member.name)
+    raise unknown(f"value of {parameter.name}", text, parameter.kind)

@@ -1,0 +1,59 @@
+"""Matches surviving mutants with their recorded reasons."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from .manifest import SurvivorEntry
+from .registry import Model
+
+if TYPE_CHECKING:
+    from ...checkers.mutation.judging import Judged
+
+
+@dataclass(frozen=True)
+class Score:
+    """Mutants partitioned into detected, explained and unexplained.
+
+    `stale` has the reasons whose mutants no longer exist or are now detected.
+    """
+
+    noticed: tuple[Judged, ...]
+    explained: tuple[tuple[Judged, SurvivorEntry], ...]
+    left: tuple[Judged, ...]
+    stale: tuple[SurvivorEntry, ...]
+
+    @property
+    def mistakes(self) -> int:
+        """The total number of mutants."""
+        return len(self.noticed) + len(self.explained) + len(self.left)
+
+
+def score(judged: Iterable[Judged], reasons: Sequence[SurvivorEntry], *, whole: bool) -> Score:
+    """Partition the mutants. Stale reasons are reported only for a `whole` run."""
+    noticed, explained, left = [], [], []
+    for one in judged:
+        reason = next((entry for entry in reasons if _about(entry, one)), None)
+        if one.noticed:
+            noticed.append(one)
+        elif reason is not None:
+            explained.append((one, reason))
+        else:
+            left.append(one)
+    used = [reason for _, reason in explained]
+    stale = tuple(one for one in reasons if one not in used) if whole else ()
+    return Score(tuple(noticed), tuple(explained), tuple(left), stale)
+
+
+def _about(entry: SurvivorEntry, one: Judged) -> bool:
+    place = one.place
+    same = entry.within == place.within and entry.mistake in ("", one.mistake)
+    return same and entry.text in (place.text, place.source)
+
+
+def reasons(model: Model, against: str | None) -> tuple[SurvivorEntry, ...]:
+    """The recorded reasons for survivors in the spec or in an implementation."""
+    entries = model.manifest.explained_mutants() if model.manifest else ()
+    return tuple(one for one in entries if one.implementation == (against or ""))

@@ -1,0 +1,1 @@
+"""One module for each command, listed in `app.py`. Each declares its options."""

@@ -1,0 +1,260 @@
+"""`quorate bisect`: finds the versions of a package that reproduce a trace."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Annotated, Any
+
+from ...checkers.result import INTERRUPTED
+from ...language.base.failures import UsageError
+from ...traces.formatting import step_text
+from ...traces.replay import SPEC
+from ...traces.trace import Outcome
+from ..catalog.packages import versions
+from ..running.replay import Loaded, load, run
+from ..terminal.options import JsonOption, TracedOption, path_argument, text_option
+from ..terminal.outputs import JsonOutput
+from ..terminal.status import Status, guarded, tell, unread
+from ..terminal.status import say as warn
+from ..terminal.suggest import unknown
+
+_UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE, Outcome.RAISED)
+_VERDICTS = {
+    Status.HOLDS: "reproduced",
+    Status.VIOLATED: "not_reproduced",
+    Status.INCONCLUSIVE: "inconclusive",
+}
+
+
+@dataclass(frozen=True)
+class Tried:
+    """The result for one version. `bad` is True if it reproduces the trace, None if unknown."""
+
+    bad: bool | None
+    outcome: Outcome
+    reason: str
+
+
+@dataclass
+class Search:
+    """A binary search over versions, oldest first, that remembers each result."""
+
+    versions: tuple[str, ...]
+    attempt: Callable[[str], Tried]
+    tried: dict[int, Tried] = field(default_factory=dict)
+
+    def bad(self, index: int) -> bool:
+        """Return True if the version reproduces the trace."""
+        if index not in self.tried:
+            self.tried[index] = self.attempt(self.versions[index])
+        return self.tried[index].bad is True
+
+    def any_bad(self, low: int, high: int) -> int | None:
+        """A bad version from `low` to `high`: the newest, or else one found by halving."""
+        return next((index for index in _halving(low, high) if self.bad(index)), None)
+
+    def border(self, low: int, high: int) -> int:
+        """Find the first version after `low` that behaves like `high`; `low` itself does not."""
+        wanted = self.bad(high)
+        while high - low > 1:
+            middle = (low + high) // 2
+            low, high = (low, middle) if self.bad(middle) is wanted else (middle, high)
+        return high
+
+    def first_bad(self, low: int, bad: int) -> int:
+        """Find the start of the range of bad versions that contains `bad`."""
+        return low if self.bad(low) else self.border(low, bad)
+
+    def first_good(self, bad: int, high: int) -> int | None:
+        """Find the first good version after `bad`, if any."""
+        if self.bad(high):
+            return None
+        for index in range(self.border(bad, high), high + 1):
+            if not self.bad(index) and self.tried[index].bad is False:
+                return index
+        return None
+
+    @property
+    def monotonic(self) -> bool:
+        """True if the bad versions tried so far form one contiguous range."""
+        told = [self.tried[index].bad for index in sorted(self.tried)]
+        known = [one for one in told if one is not None]
+        return sum(b and not a for a, b in itertools.pairwise([False, *known])) <= 1
+
+
+def _halving(low: int, high: int) -> Iterator[int]:
+    """Yield `high`, then the rest of the range in bisection order."""
+    yield high
+    waiting = [(low, high)]
+    while waiting:
+        first, behind = waiting.pop(0)
+        if first < behind:
+            middle = (first + behind) // 2
+            yield middle
+            waiting += [(middle + 1, behind), (first, middle)]
+
+
+def _on_interrupt(trace: Path, package: str, json: str | None = None, **_: Any) -> None:
+    interrupted(trace, package, json)
+
+
+@guarded(interrupted=_on_interrupt, doing="trying versions")
+def command(
+    trace: Annotated[Path, path_argument("TRACE", "A trace that shows the bug.")],
+    package: Annotated[str, text_option("NAME", "The implementation's name in the package index.")],
+    good: Annotated[str | None, text_option("VERSION", "A version without the bug.")] = None,
+    bad: Annotated[str | None, text_option("VERSION", "A version with the bug.")] = None,
+    model: TracedOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Find the versions of a package that introduced and fixed the bug in a trace."""
+    return bisect(trace, package=package, good=good, bad=bad, json=json, model=model)
+
+
+def bisect(
+    path: Path,
+    *,
+    package: str,
+    good: str | None,
+    bad: str | None,
+    json: str | None,
+    model: str | None = None,
+) -> Status:
+    """Name the first version in which a trace is reproduced, and the first in which it is not.
+
+    `good` and `bad` are versions known to be so. With both, only what is between them is searched.
+    Raises UsageError.
+    """
+    output = JsonOutput(json)
+    say = (lambda line: None) if output.on_stdout else _print
+    loaded = load(path, model)
+    implementation = _implementation(loaded, package)
+    known = versions(package)
+
+    def attempt(version: str) -> Tried:
+        tried = _attempt(loaded, f"{implementation}@{version}")
+        say(f"  {version:8} {tried.outcome.value.replace('_', ' ')}{tried.reason}")
+        return tried
+
+    say(f"{path} on {package}")
+    search = Search(known, attempt)
+    try:
+        first_bad, first_good, high = _borders(search, package, good, bad)
+    except KeyboardInterrupt:
+        warn("interrupted: inconclusive")
+        output.write(_document(path, package, search, Status.INCONCLUSIVE, reason=INTERRUPTED))
+        return Status.INCONCLUSIVE
+    say(f"first bad:  {first_bad or 'none that was tried'}{_before(search, first_bad)}")
+    if first_bad is not None:
+        say(f"first good: {first_good or f'none up to {high}'}")
+    if not search.monotonic:
+        say("bad and good versions alternate: other ranges may be affected too")
+    status = Status.HOLDS if first_bad is not None else _none_bad(search)
+    output.write(_document(path, package, search, status, first_bad, first_good))
+    return status
+
+
+def interrupted(path: Path, package: str, json: str | None) -> None:
+    """Write the JSON object of a search that was interrupted before it tried a version."""
+    search = Search((), lambda version: Tried(None, Outcome.INCONCLUSIVE, ""))
+    document = _document(path, package, search, Status.INCONCLUSIVE, reason=INTERRUPTED)
+    JsonOutput(json).write(document)
+
+
+def _borders(
+    search: Search, package: str, good: str | None, bad: str | None
+) -> tuple[str | None, str | None, str]:
+    """The first bad version, the first good one after it, and the last that was searched."""
+    low, high = _range(search, package, good, bad)
+    witness = search.any_bad(low, high) if bad is None else search.versions.index(bad)
+    first_bad = first_good = None
+    if witness is not None:
+        first_bad = search.first_bad(low, witness)
+        first_good = search.first_good(witness, high)
+    first, after = (
+        None if one is None else search.versions[one] for one in (first_bad, first_good)
+    )
+    return first, after, search.versions[high]
+
+
+def _document(
+    path: Path,
+    package: str,
+    search: Search,
+    status: Status,
+    first_bad: str | None = None,
+    first_good: str | None = None,
+    reason: str | None = None,
+) -> dict[str, Any]:
+    """Build the JSON object. `reason` explains an unfinished search."""
+    tried = {search.versions[i]: search.tried[i].outcome.value for i in sorted(search.tried)}
+    return {
+        "trace": str(path),
+        "package": package,
+        "first_bad": first_bad,
+        "first_good": first_good,
+        "monotonic": search.monotonic,
+        "versions": tried,
+        "verdict": _VERDICTS[status],
+        "reason": reason,
+        "status": int(status),
+    }
+
+
+def _before(search: Search, first_bad: str | None) -> str:
+    """A caveat if the version before the first bad one gave no result."""
+    before = -1 if first_bad is None else search.versions.index(first_bad) - 1
+    earlier = search.tried.get(before)
+    if earlier is None or earlier.bad is not None:
+        return ""
+    return f" (no result for {search.versions[before]})"
+
+
+def _none_bad(search: Search) -> Status:
+    told = any(tried.bad is False for tried in search.tried.values())
+    return Status.VIOLATED if told else Status.INCONCLUSIVE
+
+
+def _range(search: Search, package: str, good: str | None, bad: str | None) -> tuple[int, int]:
+    """Return the index range to search, after verifying `--good` and `--bad`."""
+    given = []
+    for version, wanted in ((good, False), (bad, True)):
+        if version is None:
+            continue
+        if version not in search.versions:
+            raise unknown(f"version of {package}", version, search.versions)
+        given.append(search.versions.index(version))
+        if search.bad(given[-1]) is not wanted:
+            told = search.tried[given[-1]].outcome.value.replace("_", " ")
+            raise UsageError(f"{package} {version} is not {'bad' if wanted else 'good'}: {told}")
+    return (min(given), max(given)) if len(given) == 2 else (0, len(search.versions) - 1)
+
+
+def _implementation(loaded: Loaded, package: str) -> str:
+    """The implementation of the trace's model that is a package of this name."""
+    names = {called: name for name, called in loaded.model.packages.items()}
+    if package not in names:
+        raise unknown(f"package that implements {loaded.model.name}", package, names)
+    return names[package]
+
+
+def _attempt(loaded: Loaded, against: str) -> Tried:
+    """Replay on one version. The result is unknown if it cannot be installed or driven."""
+    try:
+        result = run(loaded, against)
+    except UsageError as error:
+        return Tried(None, Outcome.ADAPTER_ERROR, f": {str(error).splitlines()[0]}")
+    if result.on == SPEC:
+        raise UsageError(f"{loaded.path}: not a run of its spec: {result.reason}")
+    if result.outcome in _UNDECIDED:
+        return Tried(None, result.outcome, f": {result.reason}")
+    place = f" at step {result.step}" + (f", {step_text(result.label)}" if result.label else "")
+    return Tried(result.outcome is Outcome.REPRODUCED, result.outcome, place)
+
+
+def _print(line: str) -> None:
+    with unread():
+        tell(line)

@@ -1,0 +1,144 @@
+"""`quorate check`: a model and settings in; a verdict, traces, JSON and an exit status out."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from ...checkers.result import INTERRUPTED
+from ..catalog.layers import counterpart, select
+from ..catalog.registry import Model, find
+from ..catalog.settings import Settings
+from ..running.check import run
+from ..running.engines import EXPLORE, Limits, require_options
+from ..running.result_json import document, unanswered
+from ..running.results import status_of
+from ..running.saving import say_unsaved
+from ..terminal.options import (
+    ConfirmOption,
+    FlawOption,
+    InstanceOption,
+    JsonOption,
+    MaxStatesOption,
+    ModelArgument,
+    PropertyOption,
+    SetOption,
+    TimeLimitOption,
+    TraceDirOption,
+    WorkersOption,
+    int_option,
+    text_option,
+)
+from ..terminal.outputs import JsonOutput, require_trace_dir
+from ..terminal.status import Status, guarded, unread
+
+_ENGINE_HELP = (
+    "explore: every reachable state. python: the same, under CPython alone. "
+    "stateful: random runs. simulate: seeded runs under faults. "
+    "bmc: runs up to a length, with a solver. induction: show that invariants are inductive. "
+    "prove: the same, for any number of nodes."
+)
+RunsOption = Annotated[int | None, int_option("Number of random runs (stateful only).")]
+SeedOption = Annotated[int | None, int_option("Random seed (stateful, simulate). Default: 0.", 0)]
+AgainstOption = Annotated[
+    str | None, text_option("NAME", "Implementation to run (stateful, simulate).")
+]
+
+
+def _on_interrupt(model: str, instance: str | None, flaw: list[str] | None, **given: Any) -> None:
+    interrupted(model, instance, flaw or (), given["workers"], given["json"], given["engine"])
+
+
+@guarded(interrupted=_on_interrupt, doing="checking the model")
+def command(
+    model: ModelArgument,
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    property_: PropertyOption = None,
+    engine: Annotated[str, text_option("ENGINE", _ENGINE_HELP, "--engine")] = "explore",
+    workers: WorkersOption = 1,
+    symmetry: Annotated[
+        bool | None,
+        typer.Option("--symmetry/--no-symmetry", help="Count states up to renaming of nodes."),
+    ] = None,
+    partial_order: Annotated[
+        bool | None,
+        typer.Option(
+            "--partial-order/--no-partial-order",
+            help="Skip steps that no shortest counterexample needs.",
+        ),
+    ] = None,
+    max_states: MaxStatesOption = None,
+    max_depth: Annotated[int | None, int_option("Stop as inconclusive at this depth.")] = None,
+    time_limit: TimeLimitOption = None,
+    k: Annotated[
+        int | None, int_option("Steps of k-induction. Default: 1.", 1, 100, "--k", metavar="K")
+    ] = None,
+    runs: RunsOption = None,
+    seed: SeedOption = None,
+    against: AgainstOption = None,
+    confirm: ConfirmOption = None,
+    trace_dir: TraceDirOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Check the properties of a model on a bounded instance."""
+    named = find(model)
+    found, settings = select(named, instance, set_, flaw, property_, symmetry=symmetry, shown=True)
+    settings = settings.with_partial_order(partial_order)
+    against = against and counterpart(against, named, found)
+    limits = Limits(
+        workers, max_states, max_depth, time_limit, k, runs, seed, against, confirm=confirm
+    )
+    return check(found, settings, engine=engine, limits=limits, trace_dir=trace_dir, json=json)
+
+
+def check(
+    model: Model,
+    settings: Settings,
+    *,
+    engine: str = "explore",
+    limits: Limits,
+    trace_dir: Path | None,
+    json: str | None,
+) -> Status:
+    """Check, print, save. Raises UsageError, SpecErrors before anything is written."""
+    require_options(engine, settings, limits)
+    output = JsonOutput(json)
+    require_trace_dir(trace_dir)
+    report = run(
+        model,
+        settings,
+        engine=engine,
+        limits=limits,
+        trace_dir=trace_dir,
+        quiet=output.on_stdout,
+    )
+    if not output.on_stdout:
+        from ..running.present import present
+
+        with unread():
+            present(report, sys.stdout)
+    output.write(document(report))
+    say_unsaved(report.unsaved, trace_dir)
+    return status_of(report.result)
+
+
+def interrupted(
+    model: str,
+    instance: str | None,
+    flaws: Sequence[str],
+    workers: int,
+    json: str | None,
+    engine: str = EXPLORE,
+) -> None:
+    """Write the JSON object of a check that was interrupted outside its search.
+
+    `model` and `flaws` are as typed, because they may not have been resolved yet.
+    """
+    about = {"model": model, "instance": instance, "flaws": list(flaws), "workers": workers}
+    JsonOutput(json).write(unanswered(about, INTERRUPTED, engine))

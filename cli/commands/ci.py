@@ -1,0 +1,374 @@
+"""`quorate ci`: checks instances and implementations against their manifests."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import IO, Annotated, Any
+
+from rich.text import Text
+
+from ...language.base.failures import UsageError
+from ...reports.annotations import in_github, without_commands, workflow_commands
+from ...reports.findings import ReportedFinding, findings
+from ...reports.implementations import implementations, instances
+from ...reports.judged import Judged, Standing
+from ...reports.junit import junit
+from ...reports.markdown import headline, markdown
+from ...reports.sarif import sarif
+from ...traces.display.render import console_for, render
+from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
+from ..catalog.manifest import Manifest
+from ..judging.implementations import CodeCase, code_cases
+from ..judging.parallel import AnyCase, Budget, judge_all
+from ..judging.specs import Case, cases_of, unreadable
+from ..running.saving import say_unsaved
+from ..terminal.options import (
+    CacheOption,
+    ConfigOption,
+    JobsOption,
+    JsonOption,
+    SlowOption,
+    output_option,
+    text_option,
+)
+from ..terminal.outputs import DEFAULT_TRACE_DIR, JsonOutput, Output, require_writable, warned
+from ..terminal.progress import Progress
+from ..terminal.status import Status, gravest, guarded, say, unread
+from ..terminal.suggest import brief
+
+STATUS_OF = {
+    Standing.EXPECTED: Status.HOLDS,
+    Standing.SURPRISING: Status.VIOLATED,
+    Standing.INCONCLUSIVE: Status.INCONCLUSIVE,
+    Standing.FAILED: Status.USAGE,
+}
+
+
+_COLOURS = {
+    Standing.EXPECTED: "green",
+    Standing.SURPRISING: "red",
+    Standing.INCONCLUSIVE: "yellow",
+    Standing.FAILED: "red",
+}
+
+
+@dataclass(frozen=True)
+class Outputs:
+    """Output targets besides the terminal: a file, `-` for stdout, or None."""
+
+    json: str | None = None
+    junit: str | None = None
+    sarif: str | None = None
+    markdown: str | None = None
+
+
+class _Writers:
+    """The requested outputs, validated before the work starts.
+
+    An unusable target only gets a warning, because a pipeline may depend on the others.
+    """
+
+    def __init__(self, asked: Outputs) -> None:
+        self._json = JsonOutput(asked.json, excused=UsageError)
+        self._texts = [
+            (Output(asked.junit, "--junit", excused=UsageError), junit),
+            (Output(asked.sarif, "--sarif", excused=UsageError), sarif),
+            (Output(asked.markdown, "--markdown", excused=UsageError), markdown),
+        ]
+        on_stdout = [o for o in (self._json, *(o for o, _ in self._texts)) if o.on_stdout]
+        if len(on_stdout) > 1:
+            raise UsageError("only one of the results can go to stdout: name files for the others")
+        self.on_stdout = bool(on_stdout)
+        targets = (asked.json, asked.junit, asked.sarif, asked.markdown)
+        files = [os.path.realpath(one) for one in targets if one and one != "-"]
+        files = [one for one in files if os.path.isfile(one) or not os.path.exists(one)]
+        for file in files:
+            if files.count(file) > 1:
+                raise UsageError(f"two of the results cannot go to {file}: name a file for each")
+
+    def write(self, judged: Sequence[Judged], status: Status) -> None:
+        """Write every output. An internal error in one is raised after the others are written."""
+        faults = []
+        for output, text in self._texts:
+            if output.wanted:
+                try:
+                    output.write_text(text(judged))
+                except Exception as fault:  # noqa: BLE001 - raised below
+                    faults.append(fault)
+        self._json.write(_document(judged, status))
+        if faults:
+            raise faults[0]
+
+
+@dataclass(frozen=True)
+class Part:
+    """A shard of the instances: the `number`-th of `of`."""
+
+    number: int = 1
+    of: int = 1
+
+    @classmethod
+    def named(cls, text: str) -> Part:
+        """Parse `K/N`. Raises UsageError."""
+        found = re.fullmatch(r"([0-9]{1,6})/([0-9]{1,6})", text)
+        if found is None or not 1 <= int(found[1]) <= int(found[2]):
+            raise UsageError(f"--part {brief(text)}: write K/N, the K-th of N parts (1/4 to 4/4)")
+        return cls(int(found[1]), int(found[2]))
+
+
+@guarded(doing="judging instances")
+def command(
+    config: ConfigOption = None,
+    slow: SlowOption = None,
+    workers: JobsOption = None,
+    cache: CacheOption = True,
+    part: Annotated[str, text_option("K/N", "Run only the K-th of N shards.")] = "1/1",
+    junit: Annotated[str | None, output_option("Write JUnit XML.")] = None,
+    sarif: Annotated[str | None, output_option("Write SARIF.")] = None,
+    markdown: Annotated[str | None, output_option("Write a Markdown summary.")] = None,
+    json: JsonOption = None,
+) -> Status:
+    """Check a project's instances and implementations against the expectations in its manifests."""
+    configuration, folder = read_configuration(config)
+    configuration = changed(configuration, slow=slow, workers=workers)
+    outputs = Outputs(json, junit, sarif, markdown)
+    return ci(configuration, folder, outputs, cache=cache, part=Part.named(part))
+
+
+def ci(
+    configuration: Configuration,
+    folder: Path,
+    asked: Outputs,
+    *,
+    cache: bool = True,
+    part: Part = Part(),
+) -> Status:
+    """Judge, print, write. Raises UsageError before anything is judged."""
+    writers = _Writers(asked)
+    known = list(manifests_of(configuration, folder))
+    began = time.perf_counter()
+    judged = [unreadable(path, str(error)) for path, error in known if isinstance(error, Exception)]
+    cases = cases_of(
+        [manifest for _, manifest in known if isinstance(manifest, Manifest)],
+        slow=configuration.slow,
+    )
+    if not (judged or cases):
+        raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
+    cases = cases[part.number - 1 :: part.of]
+    scripted = [one for _, one in known if isinstance(one, Manifest) and one.runs]
+    if scripted and part.number == 1:
+        from ..judging.scripted_runs import wrong_runs  # few manifests have runs
+
+        judged += [unreadable(path, fault) for path, fault in wrong_runs(scripted)]
+    judged += judge_cases(cases, configuration, cache=cache, quiet=writers.on_stdout)
+    judged += judge_implementations(
+        [manifest for _, manifest in known if isinstance(manifest, Manifest)],
+        judged,
+        configuration,
+        cache=cache,
+        quiet=writers.on_stdout,
+        part=part,
+        began=began,
+    )
+    if not writers.on_stdout:
+        with unread(), without_commands(sys.stdout):
+            _print(judged, time.perf_counter() - began)
+    _tell_github(judged, sys.stderr if writers.on_stdout else sys.stdout)
+    status = gravest([STATUS_OF[one.standing] for one in judged])
+    writers.write(judged, status)
+    return status
+
+
+def judge_cases(
+    cases: Sequence[Case],
+    configuration: Configuration,
+    *,
+    cache: bool = True,
+    quiet: bool = False,
+) -> list[Judged]:
+    """Judge the cases and return them in order. An interrupt leaves the rest inconclusive.
+
+    Raises UsageError if the configured trace folder cannot be a folder.
+    """
+    traces = Path(configuration.trace_dir)
+    if traces != DEFAULT_TRACE_DIR:
+        with warned():
+            require_writable(traces, f"[tool.quorate] trace_dir = {str(traces)!r}", create=True)
+    budget = Budget(
+        total=configuration.total_time or None,
+        seconds=configuration.time_limit or None,
+        max_states=configuration.max_states,
+    )
+    return _judged(cases, configuration, budget, cache=cache, quiet=quiet)
+
+
+def judge_implementations(
+    manifests: Sequence[Manifest],
+    judged: Sequence[Judged],
+    configuration: Configuration,
+    *,
+    cache: bool = True,
+    quiet: bool = False,
+    part: Part = Part(),
+    began: float | None = None,
+) -> list[Judged]:
+    """Test each implementation for conformance and replay the counterexamples in `judged` on it.
+
+    `began` is the start of the whole run, for `total_time`. A failure or divergence is reported
+    once per implementation, not once per counterexample.
+    """
+    cases = code_cases(manifests, judged, slow=configuration.slow)
+    driven = [case for case in cases if case.trace is None]
+    elsewhere = [case for case in driven if case not in driven[part.number - 1 :: part.of]]
+    cases = [case for case in cases if case not in elsewhere]
+    total: float | None = configuration.total_time or None
+    if total is not None and began is not None:
+        total = max(0.0, began + total - time.perf_counter())
+    budget = Budget(total, configuration.code_time or None, configuration.max_states or _MOST)
+    if any(one.document.get("reason") == _INTERRUPTED for one in judged):
+        return [case.unanswered(_INTERRUPTED) for case in cases]
+    found: dict[tuple[str, str, str], Judged] = {}
+    answers = _judged(cases, configuration, budget, cache=cache, quiet=quiet)
+    differ = {(a.model, a.implementation) for a in answers if _verdict(a) == "diverged"}
+    for one in answers:
+        if _verdict(one) == "differs" and (one.model, one.implementation) in differ:
+            continue
+        about = "" if one.problem else f"{one.engine} {one.instance}"
+        found.setdefault((one.model, one.implementation, about), one)
+    return list(found.values())
+
+
+def _verdict(judged: Judged) -> object:
+    return judged.document.get("verdict")
+
+
+_INTERRUPTED = "interrupted"
+_MOST = 100_000
+"""Default state limit for a conformance graph; larger ones take too long to drive."""
+
+
+def _judged(
+    cases: Sequence[AnyCase],
+    configuration: Configuration,
+    budget: Budget,
+    *,
+    cache: bool,
+    quiet: bool,
+) -> list[Judged]:
+    found: dict[tuple[str, ...], Judged] = {}
+    with Progress(quiet=quiet) as progress:
+        try:
+            for one in judge_all(
+                cases,
+                budget=budget,
+                workers=configuration.workers or os.cpu_count() or 1,
+                trace_dir=Path(configuration.trace_dir),
+                cache=cache,
+            ):
+                found[one.model, one.instance, one.engine, one.implementation] = one
+                progress.say(f"{len(found)} of {len(cases)}: {one.model}/{one.instance}")
+        except KeyboardInterrupt:
+            say("interrupted: inconclusive")
+    for problem in dict.fromkeys(one.unsaved for one in found.values()):
+        say_unsaved(problem, Path(configuration.trace_dir))
+    return [found.get(_key(case)) or case.unanswered(_INTERRUPTED) for case in cases]
+
+
+def _key(case: AnyCase) -> tuple[str, ...]:
+    code = case.code.name if isinstance(case, CodeCase) else ""
+    return case.manifest.name, case.entry.name, case.engine, code
+
+
+def _print(judged: Sequence[Judged], seconds: float) -> None:
+    """Print a line per model, the findings and the first counterexample."""
+    console = console_for(sys.stdout)
+    models = list(dict.fromkeys(one.model for one in judged))
+    width = max(map(len, models), default=0)
+    code = implementations(judged)
+    for model in models:
+        own = [one for one in instances(judged) if one.model == model]
+        good = sum(one.standing is Standing.EXPECTED for one in own)
+        line = Text(f"{model:<{width}}  ")
+        told = f"{good} as expected" if good == len(own) else f"{good} of {len(own)} as expected"
+        line.append(told, style="green" if good == len(own) else "red")
+        for one in (one for one in code if one.model == model):
+            line.append(f", {one.name} {one.word}", style=_COLOURS[one.standing])
+        console.print(line)
+    shown = False
+    for finding in findings(judged):
+        console.print(
+            Text(f"\n{finding.title}", style="bold yellow" if finding.open else "bold red")
+        )
+        for line_ in _told(finding):
+            console.print(Text(f"  {line_}"))
+        trace = None if shown else finding.trace()
+        if trace is not None:
+            render(trace, console)
+            shown = True
+    console.print(Text(f"\n{headline(judged)}, {seconds:.1f} s", style="bold"))
+
+
+def _told(finding: ReportedFinding) -> Iterator[str]:
+    yield from finding.text.splitlines()
+    if finding.command:
+        yield f"check again: {finding.command}"
+    if finding.path is not None:
+        yield f"trace:       {finding.path}"
+
+
+def _tell_github(judged: Sequence[Judged], stream: IO[str]) -> None:
+    """Write annotations and the job summary when running in GitHub Actions."""
+    if in_github():
+        with unread():
+            stream.write(workflow_commands(judged))
+    summary = os.environ.get("GITHUB_STEP_SUMMARY")
+    if summary:
+        try:
+            with open(summary, "a", encoding="utf-8") as file:
+                file.write(markdown(judged))
+        except OSError as error:
+            say(f"warning: no summary of the job: {summary}: {error.strerror}")
+
+
+def _document(judged: Sequence[Judged], status: Status) -> dict[str, Any]:
+    return {
+        "status": int(status),
+        "instances": [
+            {
+                "model": one.model,
+                "instance": one.instance,
+                "engine": one.engine,
+                "standing": one.standing.value,
+                "expected": one.expected,
+                "violates": one.violates,
+                "surprises": list(one.surprises),
+                "problem": one.problem or None,
+                "cached": one.cached,
+                "result": dict(one.document) or None,
+            }
+            for one in instances(judged)
+        ],
+        "implementations": [
+            {
+                "model": one.model,
+                "implementation": one.implementation,
+                "instance": one.instance,
+                "engine": one.engine,
+                "standing": one.standing.value,
+                "expected": one.expected,
+                "surprises": list(one.surprises),
+                "readings": [reading.text for reading in one.readings],
+                "problem": one.problem or None,
+                "cached": one.cached,
+                "result": dict(one.document) or None,
+            }
+            for one in judged
+            if one.implementation
+        ],
+    }

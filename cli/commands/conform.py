@@ -1,0 +1,104 @@
+"""`quorate conform`: drives an implementation through the state graph of a model."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from ..catalog.layers import counterpart, select
+from ..catalog.manifest import ImplementationEntry
+from ..catalog.registry import Model, find
+from ..catalog.settings import Settings
+from ..running.conform import Asked, document, present, run, status_of
+from ..running.instances import CORRECT
+from ..running.saving import say_unsaved
+from ..terminal.options import (
+    AGAINST_HELP,
+    FlawOption,
+    InstanceOption,
+    JsonOption,
+    MaxStatesOption,
+    ModelArgument,
+    SetOption,
+    TimeLimitOption,
+    TraceDirOption,
+    WorkersOption,
+    text_option,
+)
+from ..terminal.outputs import JsonOutput, require_trace_dir
+from ..terminal.status import Status, guarded, unread
+
+_COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
+
+
+def _on_interrupt(model: str, against: str, cover: str, **options: Any) -> None:
+    interrupted(model, Asked(against, cover), options["json"])
+
+
+@guarded(interrupted=_on_interrupt, doing="driving the implementation")
+def command(
+    model: ModelArgument,
+    against: Annotated[str, text_option("NAME", AGAINST_HELP)],
+    cover: Annotated[str, text_option("WHAT", _COVER_HELP)] = "edges",
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    beyond: Annotated[bool, typer.Option("--beyond", help="Also try forbidden steps.")] = False,
+    workers: WorkersOption = 1,
+    max_states: MaxStatesOption = None,
+    time_limit: TimeLimitOption = None,
+    trace_dir: TraceDirOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Drive an implementation through a model's state graph and compare states after each step."""
+    named = find(model)
+    by_itself = not (instance or set_)
+    if by_itself and set(flaw or ()) <= set(named.flaws):  # a layer's flaw needs its option on
+        instance = small_instance(named, against)
+    found, settings = select(named, instance, set_, flaw)
+    against = counterpart(against, named, found)
+    asked = Asked(against, cover, beyond, workers, max_states, time_limit, by_itself)
+    return conform(found, settings, asked, trace_dir=trace_dir, json=json)
+
+
+def conform(
+    model: Model, settings: Settings, asked: Asked, *, trace_dir: Path | None, json: str | None
+) -> Status:
+    """Drive, print, save. Raises UsageError, SpecErrors before anything is written."""
+    output = JsonOutput(json)
+    require_trace_dir(trace_dir)
+    report, problem = run(model, settings, asked, trace_dir, quiet=output.on_stdout)
+    if not output.on_stdout:
+        with unread():
+            present(report)
+    output.write(document(report))
+    say_unsaved(problem, trace_dir, "traces")
+    return status_of(report.result)
+
+
+def small_instance(model: Model, against: str) -> str | None:
+    """Choose a small default instance; None if the model has no instances."""
+    if model.manifest is None or not model.instances:
+        return None
+    name = against.removesuffix(CORRECT).partition("@")[0]
+    known = {code.name: code for code in model.manifest.implementations}
+    code = known.get(name) or ImplementationEntry(name, against)
+    # The parameters that it is driven with in CI belong to an instance that may be large.
+    return model.manifest.driven_on(replace(code, parameters={})).name
+
+
+def interrupted(model: str, asked: Asked, json: str | None) -> None:
+    """Write the JSON object of a run that was interrupted before it drove anything."""
+    about: dict[str, Any] = {"model": model, "instance": None, "parameters": {}, "flaws": []}
+    about |= {"against": asked.against, "control": None, "cover": asked.cover}
+    about |= {"verdict": "inconclusive", "reasons": ["interrupted"], "actions": {}, "groups": []}
+    about |= {"not_driven": [], "never_shown": [], "excused": {}, "refused": {}, "compared": {}}
+    about |= {"effects_not_looked_at": [], "crashes_within_steps": 0, "refused_halfway": {}}
+    about |= {"not_checked": [], "steps_overlapped": False, "pending": [], "about_the_spec": []}
+    counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
+    about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences"), 0)
+    about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
+    JsonOutput(json).write({**about, "least_steps": None, "command": None})

@@ -1,0 +1,228 @@
+"""`quorate export`: an instance of a spec as a TLA+ module, traces in the forms of other tools."""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+import sys
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.escaping import plain
+from ...language.base.failures import UsageError
+from ...language.base.files import write_whole
+from ...language.declare.assumptions import sentence
+from ...language.instance import Instance
+from ...language.ir.capacity import parts
+from ...language.ir.types import INT
+from ...language.tla.domains import LARGEST
+from ...language.tla.module import Checked, Module, write_module
+from ...traces.display.mermaid import mermaid
+from ...traces.interchange.shiviz import shiviz
+from ...traces.interchange.tlc import tlc_json
+from ...traces.itf.document import Document, read_document
+from ...traces.itf.untyped import as_trace
+from ...traces.trace import Trace
+from ..catalog.bounds import bounds_of
+from ..catalog.layers import select
+from ..catalog.registry import Model, find, manifest_of
+from ..catalog.settings import Settings, instance_options, stored
+from ..running.instances import build
+from ..running.replay import load
+from ..terminal.options import (
+    FlawOption,
+    InstanceOption,
+    PropertyOption,
+    SetOption,
+    parse_path,
+    path_option,
+    text_option,
+)
+from ..terminal.outputs import Output, require_writable
+from ..terminal.status import Status, guarded, say, unread
+
+TLA = "tla"
+OF_TRACES = ("mermaid", "shiviz", "tlc")
+_TO_HELP = (
+    "tla: a module and a configuration for TLC. mermaid: a sequence diagram. "
+    "shiviz: a log with vector clocks. tlc: the format of TLC's -dumpTrace json."
+)
+
+_SIZING = 500_000
+"""States of the search that finds the sizes of collections."""
+
+
+@guarded(doing="exporting")
+def command(
+    what: Annotated[
+        str, typer.Argument(metavar="MODEL|TRACE", help="A model for tla, a trace for the others.")
+    ],
+    to: Annotated[str, text_option("FORM", _TO_HELP)],
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    property_: PropertyOption = None,
+    out: Annotated[
+        Path | None,
+        path_option("PATH", "Folder for tla (default: .), else file (default: stdout)."),
+    ] = None,
+    model: Annotated[
+        str | None, text_option("MODEL", "The trace's spec, for types; tlc needs it.", "--model")
+    ] = None,
+) -> Status:
+    """Write a model or a trace in another tool's format."""
+    require_form(to, chosen=bool(instance or set_ or flaw or property_), typed=bool(model))
+    if to != TLA:
+        return export_trace(parse_path(what), to, out, model)
+    found, settings = select(find(what), instance, set_, flaw, property_)
+    status = export_model(found, settings, out or Path())
+    if flaw and not (instance or set_):
+        _note_bounds(found, settings)
+    return status
+
+
+def _note_bounds(model: Model, settings: Settings) -> None:
+    """Warn if `check` would use other bounds for these flaws than the exported ones."""
+    bounds = bounds_of(model, settings.flaws, settings.given.properties)
+    if bounds and not bounds.entry.parameters.items() <= settings.parameters.items():
+        say(
+            "note: the exported bounds may hide the flaw; `quorate check` takes those of "
+            f"{bounds.model or model.name} --instance {bounds.entry.name}"
+        )
+
+
+def require_form(to: str, *, chosen: bool, typed: bool) -> None:
+    """Raise UsageError for an unknown format, or options that do not apply to it.
+
+    `chosen` means that instance options were given, `typed` that `--model` was.
+    """
+    if to not in (TLA, *OF_TRACES):
+        allowed = ", ".join(OF_TRACES)
+        raise UsageError(f"--to {to}: allowed are {TLA} for a model, and {allowed} for a trace")
+    if chosen and to != TLA:
+        given = "--instance, --set, --flaw and --property"
+        raise UsageError(f"{given} apply only to a model; --to {to} writes a trace")
+    if typed and to == TLA:
+        raise UsageError("--model is for traces: --to tla takes the model as its argument")
+
+
+def export_model(model: Model, settings: Settings, out: Path) -> Status:
+    """Write the module of an instance and its configuration for TLC into a folder.
+
+    Raises UsageError, also for what has no form in TLA+.
+    """
+    if str(out) == "-":
+        raise UsageError("--out -: a module has a configuration beside it, so name a folder")
+    module = module_of(model, settings)
+    require_writable(out, f"--out {out}", create=True)
+    files = {out / f"{one.name}.tla": one.text for one in (*module.abstract, module)}
+    files[out / f"{module.name}.cfg"] = module.configuration
+    files |= {out / f"{stem}.cfg": text for stem, text in module.further.items()}
+    try:
+        out.mkdir(parents=True, exist_ok=True)
+        for path, text in files.items():
+            write_whole(path, text)
+    except OSError as error:
+        raise UsageError(f"--out {out}: {error.strerror}") from None
+    for warning in module.warnings:
+        say(warning)
+    for stem in module.further:
+        say(f"some claims assume other fairness: run TLC again with -config {stem}.cfg")
+    for name in module.left_out:
+        say(f"left out: {name}, a possibility property, which TLA+ cannot express")
+    for number in sorted({number for one in (*module.abstract, module) for number in one.beyond}):
+        say(f"{number} is in the module, which TLC will refuse: its numbers end at {LARGEST}")
+    with unread():
+        sys.stdout.write(plain("".join(f"{path}\n" for path in files)))
+    return Status.HOLDS
+
+
+def module_of(model: Model, settings: Settings) -> Module:
+    """The module of an instance. Raises UsageError, SpecErrors."""
+    instance = build(model, settings.parameters, settings.flaws)
+    limits = list(_limits(instance, settings))
+    for limit in limits:
+        say(limit)
+    parameters = stored(instance.parameters)
+    options = instance_options(settings, parameters)
+    command = " ".join(["quorate export", model.name, "--to tla", *options])
+    properties = settings.properties
+    checked = Checked(
+        properties=model.properties if properties is None else properties,
+        deadlock=settings.deadlock,
+        symmetry=bool(settings.symmetry),
+    )
+    shown = [f"{name} = {str(value).lower()}" for name, value in parameters.items()]
+    shown += [f"with the flaw {flaw}: {model.flaws[flaw]}" for flaw in settings.flaws]
+    described = [sentence(model.spec)] if model.spec.__doc__ else []  # not what it inherits
+    title = "\n".join([*described, *shown, *limits, f"Written by `{command}`."])
+    return write_module(instance.ir, checked, title=title, notes=_notes(model))
+
+
+def _limits(instance: Instance, settings: Settings) -> Iterator[str]:
+    """Notes on values without bounds. A short search gives collections the room that they need."""
+    if names := [one.name for one in instance.ir.variables if INT in parts(one.type)]:
+        yield f"TLC's ints have 32 bits, not 64; beyond that it stops: {', '.join(names)}"
+    if not instance.provisional:
+        return
+    from ...checkers.explorer import explore
+
+    # A claim can end the first search early or leave it inconclusive; TLC may be run without it.
+    for properties in (settings.properties, ()):
+        found = explore(instance, properties=properties, max_states=_SIZING, once=True).ended()
+        if not found.violations and (not found.reason or (found.distinct_states or 0) >= _SIZING):
+            break
+    if found.reason:
+        yield (
+            "collections without at_most(...) have the sizes of an incomplete search; "
+            "if TLC reports that TypeOK fails, declare larger ones"
+        )
+
+
+def _notes(model: Model) -> Mapping[str, str]:
+    """The docstring summary of each action and property."""
+    found = {name: info.text for name, info in model.properties.items()}
+    for name in dir(model.flawed):
+        member = getattr(model.spec, name, getattr(model.flawed, name))
+        if callable(member) and name not in found:
+            found[name] = sentence(member)
+    return found
+
+
+def export_trace(path: Path, to: str, out: Path | None, model: str | None = None) -> Status:
+    """Write a trace in another format to a file or stdout. Raises UsageError, SpecErrors.
+
+    User code runs only if `model` names it. Otherwise the trace is decoded without its spec.
+    """
+    output = Output("-" if out is None else str(out), "--out")
+    if not path.exists():
+        raise UsageError(
+            f"cannot read the trace {path}: there is no such file "
+            f"(--to {to} is for a trace; for a model, allowed is --to {TLA})"
+        )
+    document = read_document(path)
+    ours = document.header is not None and manifest_of(document.header.model) is not None
+    if to == "tlc" and not (ours or model):
+        raise UsageError(
+            f"{path}: --to tlc needs the types of the spec, and export runs no code that only a "
+            f"trace names: add --model {shlex.quote(document.required_header().model)}"
+        )
+    if to == "tlc":
+        loaded = load(path, model)
+        text = tlc_json(loaded.trace, loaded.instance.ir)
+    else:
+        trace = load(path, model).trace if model else _shown(document, path, typed=ours)
+        text = mermaid(trace) if to == "mermaid" else shiviz(trace)
+    return Status.HOLDS if output.write_text(text) else Status.USAGE
+
+
+def _shown(document: Document, path: Path, *, typed: bool) -> Trace:
+    """Read a trace, without types if it no longer matches its spec."""
+    if typed:
+        with contextlib.suppress(UsageError, SpecErrors):
+            return load(path).trace
+    return as_trace(document)

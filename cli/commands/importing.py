@@ -1,0 +1,85 @@
+"""`quorate import`: converts a trace from Apalache, Quint or TLC."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import sys
+from pathlib import Path
+from typing import Annotated
+
+from ...language.base.escaping import plain
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+from ...language.retries import with_room
+from ...traces import itf
+from ...traces.interchange.reading import read_foreign
+from ...traces.interchange.recognising import broken_earlier, recognised
+from ...traces.trace import OF_RUNS, TraceMeta
+from ..catalog.layers import select
+from ..catalog.named_code import replay_command
+from ..catalog.registry import Model, find
+from ..catalog.settings import Settings, instance_options, stored
+from ..running.instances import build
+from ..running.results import sign
+from ..running.saving import SUFFIX
+from ..terminal.options import (
+    FlawOption,
+    InstanceOption,
+    ModelOption,
+    SetOption,
+    path_argument,
+    path_option,
+)
+from ..terminal.outputs import DEFAULT_TRACE_DIR, Output, require_writable
+from ..terminal.status import Status, guarded, unread
+
+
+@guarded(doing="importing")
+def command(
+    trace: Annotated[Path, path_argument("FILE", "ITF, or TLC's -dumpTrace json.")],
+    model: ModelOption,
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    out: Annotated[Path | None, path_option("FILE", "Default: a file in quorate-traces.")] = None,
+) -> Status:
+    """Convert a trace from Apalache, Quint or TLC into a Quorate trace of the model."""
+    found, settings = select(find(model), instance, set_, flaw)
+    return import_trace(trace, found, settings, out)
+
+
+def import_trace(path: Path, model: Model, settings: Settings, out: Path | None) -> Status:
+    """Match a foreign trace to a run of the instance and save it as a Quorate trace.
+
+    Raises UsageError naming the first state or step that does not match.
+    """
+    output = Output(None if out is None else str(out), "--out")
+    target = out or DEFAULT_TRACE_DIR / (re.sub(r"(\.itf)?\.json$", "", path.name) + SUFFIX)
+    if target.exists() and path.exists() and target.samefile(path):
+        raise UsageError(f"{path} would be overwritten: name another file with --out")
+    foreign = read_foreign(path)
+    instance = build(model, settings.parameters, settings.flaws)
+    parameters = stored(instance.parameters)
+    meta = TraceMeta(model.name, note=f"written by {foreign.tool}")
+    trace = with_room(instance, lambda: recognised(foreign, instance, meta))
+    words = ["quorate", "import", str(path), "--model", model.name]
+    command = shlex.join([*words, *instance_options(settings, parameters)])
+    trace = sign(trace, model, settings, parameters, command)
+    if output.on_stdout:
+        text = itf.render_json(itf.encode(trace, instance.ir, instance.universe))
+        return Status.HOLDS if output.write_text(text) else Status.USAGE
+    require_writable(target.parent, f"--out {target}", create=True)
+    itf.write(trace, target, instance.ir, instance.universe)
+    with unread():
+        claim = f"; {trace.claim}" if trace.claim else ""
+        sys.stdout.write(
+            plain(f"{target}: {counted(len(trace), 'state')} of {model.name}{claim}\n")
+        )
+        if trace.is_lasso and trace.meta.property_kind not in OF_RUNS:
+            told = "refutes no claim of progress under that claim's assumptions"
+            sys.stdout.write(f"the run {trace.ending}, but {told}\n")
+        for name, index in broken_earlier(trace, instance).items():
+            sys.stdout.write(plain(f"{name} is violated at state {index}, before the end\n"))
+        sys.stdout.write(plain(f"replay: {replay_command(target, model.name)}\n"))
+    return Status.HOLDS

@@ -1,0 +1,203 @@
+"""`quorate infer`: finds auxiliary invariants and prints them as Python."""
+
+from __future__ import annotations
+
+import dataclasses
+import shlex
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated, Any
+
+from ...language.base.escaping import plain
+from ...language.base.failures import UsageError
+from ...language.base.files import read_text, write_whole
+from ...language.ir.nodes import PropertyKind
+from ...traces.trace import Setting
+from ..catalog.layers import select
+from ..catalog.registry import Model, find
+from ..catalog.settings import Settings, instance_options
+from ..running.engines import Limits
+from ..running.instances import build
+from ..running.result_json import document
+from ..running.results import CheckReport, finished, status_of
+from ..running.saving import say_unsaved
+from ..terminal.options import (
+    InstanceOption,
+    JsonOption,
+    ModelArgument,
+    SetOption,
+    TimeLimitOption,
+    TraceDirOption,
+    int_option,
+    path_option,
+    text_option,
+)
+from ..terminal.outputs import JsonOutput, require_trace_dir, require_writable, warned
+from ..terminal.progress import Progress
+from ..terminal.status import Status, guarded, say, unread
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from ...checkers.symbolic.infer.clauses import Template
+    from ...checkers.symbolic.infer.engine import Inference
+    from ...language.instance import Instance
+
+ENGINE = "infer"
+FOUND_BY = "Found by: quorate infer "
+"""Marks a generated file, which may be overwritten."""
+
+
+@guarded(doing="looking for invariants")
+def command(
+    model: ModelArgument,
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    property_: Annotated[
+        list[str] | None,
+        text_option("NAME", "Invariant to prove. Default: the one checked.", "--property"),
+    ] = None,
+    variables: Annotated[int, int_option("Maximum quantified variables per clause.", 0, 6)] = 3,
+    literals: Annotated[int, int_option("Maximum literals per clause.", 1, 6)] = 3,
+    time_limit: TimeLimitOption = None,
+    out: Annotated[Path | None, path_option("FILE.py", "Write the invariants here.")] = None,
+    trace_dir: TraceDirOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Find auxiliary invariants that make a property inductive."""
+    from ...checkers.symbolic.infer.clauses import Template
+
+    found, settings = select(find(model), instance, set_, (), property_)
+    return infer(
+        found,
+        settings,
+        template=Template(variables, literals),
+        time_limit=time_limit,
+        out=out,
+        trace_dir=trace_dir,
+        json=json,
+    )
+
+
+def infer(
+    model: Model,
+    settings: Settings,
+    *,
+    template: Template,
+    time_limit: float | None,
+    out: Path | None,
+    trace_dir: Path | None,
+    json: str | None,
+) -> Status:
+    """Infer, print, save. Raises UsageError, SpecErrors before anything is written."""
+    output = JsonOutput(json)
+    if out is not None:
+        if out.is_dir() or out.suffix != ".py":
+            raise UsageError(f"--out {out}: is not the name of a Python file (*.py)")
+        with warned():  # then they are printed
+            require_writable(out.parent, f"--out {out}")
+        if out.exists() and not _ours(out):
+            raise UsageError(f"--out {out}: exists and was not generated: name another file")
+    require_trace_dir(trace_dir)
+    found = _asked(model, settings, template, time_limit, quiet=output.on_stdout)
+    report = finished(
+        model,
+        settings,
+        Limits(time_limit=time_limit),
+        found.instance,
+        found.result,
+        engine=ENGINE,
+        command=_command(model, settings, template),
+        trace_dir=trace_dir,
+    )
+    if out is not None and found.found.names:
+        try:
+            write_whole(out, found.found.text)
+        except OSError as error:
+            say(f"error: --out {out}: not written: {error.strerror}")
+            out = None  # then they are printed
+    if not output.on_stdout:
+        with unread():
+            _present(report, found, out)
+    lemmas = {"learnt": found.learnt, "lemmas": list(found.found.names), "source": found.found.text}
+    output.write({**document(report), **lemmas})
+    say_unsaved(report.unsaved, trace_dir)
+    return status_of(found.result)
+
+
+def _ours(file: Path) -> bool:
+    try:
+        return FOUND_BY in read_text(file)
+    except UnicodeDecodeError:
+        return False
+
+
+def _asked(
+    model: Model,
+    settings: Settings,
+    template: Template,
+    time_limit: float | None,
+    *,
+    quiet: bool,
+) -> Inference:
+    from ...checkers.symbolic.infer.engine import infer as inferred
+
+    def with_lemmas(
+        sizes: Mapping[str, Setting], lemmas: Mapping[str, Callable[..., Any]]
+    ) -> Instance:
+        more = dataclasses.replace(model, outside={**model.outside, **lemmas})
+        return build(more, {**settings.parameters, **sizes}, settings.flaws)
+
+    instance = with_lemmas({}, {})
+    with Progress(quiet=quiet) as progress:
+        return inferred(
+            instance,
+            with_lemmas,
+            goals=settings.given.properties or _invariants(instance, settings),
+            template=template,
+            command=_command(model, settings, template),
+            time_limit=time_limit,
+            progress=progress.say,
+        )
+
+
+def _invariants(instance: Instance, settings: Settings) -> Sequence[str]:
+    """The default goal: the only checked invariant. Raises UsageError for none or several."""
+    found = [
+        item.name
+        for item in instance.ir.properties
+        if item.kind is PropertyKind.ALWAYS
+        and (settings.properties is None or item.name in settings.properties)
+    ]
+    if not found:
+        raise UsageError(f"{instance.name} has no invariant to prove: name one with --property")
+    if len(found) > 1:
+        raise UsageError(
+            f"{instance.name} has several invariants: name those to prove with --property"
+            f" (invariants: {', '.join(found)})"
+        )
+    return found
+
+
+def _command(model: Model, settings: Settings, template: Template) -> str:
+    """The command that repeats this run."""
+    words = ["quorate", "infer", model.name, *instance_options(settings, settings.parameters)]
+    for name in settings.given.properties:
+        words += ["--property", name]
+    usual = type(template)()
+    for name in ("variables", "literals"):
+        if getattr(template, name) != getattr(usual, name):
+            words += [f"--{name}", str(getattr(template, name))]
+    return shlex.join(words)
+
+
+def _present(report: CheckReport, found: Inference, out: Path | None) -> None:
+    from ..running.present import present
+
+    present(report, sys.stdout)
+    if found.learnt:
+        sys.stdout.write(f"\nlearnt from {found.learnt}\n")
+    if found.found.names:
+        text = f"\n{found.found.text}" if out is None else f"the invariants are in {out}\n"
+        sys.stdout.write(plain(text))

@@ -1,0 +1,248 @@
+"""`quorate mutate`: mutation testing of specs and implementations."""
+
+from __future__ import annotations
+
+import dataclasses
+import inspect
+import os
+import sys
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Annotated, Any
+
+from ...language.base.escaping import plain
+from ...language.base.failures import UsageError
+from ...language.base.files import from_here
+from ...language.base.plurals import counted
+from ...language.declare.flaws import manifest_beside
+from ..catalog.manifest import InstanceEntry
+from ..catalog.registry import Model, find
+from ..catalog.settings import settle
+from ..catalog.survivors import Score, reasons, score
+from ..running.instances import build
+from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option, text_option
+from ..terminal.outputs import JsonOutput
+from ..terminal.progress import Progress
+from ..terminal.status import Status, guarded, say, unread
+
+if TYPE_CHECKING:
+    from ...checkers.mutation.judging import Expected, Judged
+
+
+@dataclass(frozen=True)
+class OfCode:
+    """Options for mutating an implementation."""
+
+    against: str
+    most: int | None
+    tests: tuple[str, ...]
+    workers: int | None
+
+
+def _on_interrupt(model: str, against: str | None, json: str | None, **_: Any) -> None:
+    interrupted(model, against, json)
+
+
+@guarded(interrupted=_on_interrupt, doing="testing mutants")
+def command(
+    model: ModelArgument,
+    instance: Annotated[
+        list[str] | None,
+        text_option("NAME", "Instance to check. Default: all fast ones that hold."),
+    ] = None,
+    against: Annotated[
+        str | None, text_option("NAME", "Mutate this implementation and its adapter, not the spec.")
+    ] = None,
+    most: Annotated[int | None, int_option("Maximum number of mutants (with --against).")] = None,
+    tests: Annotated[
+        list[str] | None,
+        text_option("PATH", "pytest tests to run on mutants that survive all runs."),
+    ] = None,
+    workers: JobsOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Introduce mistakes one at a time and report those that no check detects."""
+    if against is None and (most or tests or workers):
+        raise UsageError("--most, --tests and --workers apply to code only: add --against")
+    of_code = None if against is None else OfCode(against, most, tuple(tests or ()), workers)
+    return mutate(find(model), instances=instance or (), of_code=of_code, json=json)
+
+
+def mutate(
+    model: Model, *, instances: Sequence[str], of_code: OfCode | None, json: str | None
+) -> Status:
+    """Test the mutants and print the score. Return VIOLATED if one survives unexplained.
+
+    After an interrupt, the partial score is printed and the status is INCONCLUSIVE.
+    """
+    output = JsonOutput(json)
+    against = None if of_code is None else of_code.against
+    entries = _entries(model, instances)
+    judged: list[Judged] = []
+    stopped = False
+    with Progress(quiet=output.on_stdout) as progress:
+        try:
+            if of_code is None:
+                judged.extend(_in_spec(model, entries, progress))
+            else:
+                judged.extend(_in_code(model, of_code, progress))
+        except KeyboardInterrupt:
+            stopped = True
+    whole = not (stopped or instances or (of_code and of_code.most))
+    result = score(judged, reasons(model, against), whole=whole)
+    if not output.on_stdout:
+        with unread():
+            lines = _lines(against or model.name, entries, result)
+            sys.stdout.write(plain("\n".join(lines)) + "\n")
+    output.write(_document(model.name, against, entries, judged, result, interrupted=stopped))
+    if stopped:
+        say("interrupted: inconclusive")
+        return Status.INCONCLUSIVE
+    return Status.VIOLATED if result.left or result.stale else Status.HOLDS
+
+
+def interrupted(model: str, against: str | None, json: str | None) -> None:
+    """Write the JSON object of a run that was interrupted before it judged anything."""
+    nothing = score((), (), whole=False)
+    JsonOutput(json).write(_document(model, against, (), (), nothing, interrupted=True))
+
+
+def _document(
+    model: str,
+    against: str | None,
+    entries: Sequence[InstanceEntry],
+    judged: Sequence[Judged],
+    result: Score,
+    *,
+    interrupted: bool,
+) -> dict[str, Any]:
+    return {
+        "model": model,
+        "against": against,
+        "interrupted": interrupted,
+        "instances": [entry.name for entry in entries],
+        "mistakes": result.mistakes,
+        "noticed": len(result.noticed),
+        "explained": len(result.explained),
+        "mutants": [dataclasses.asdict(one) for one in judged],
+        "stale": [dataclasses.asdict(one) for one in result.stale],
+    }
+
+
+def _in_spec(
+    model: Model, entries: Sequence[InstanceEntry], progress: Progress
+) -> Iterator[Judged]:
+    from ...checkers.mutation.judging import survey
+
+    expected = [_expected(model, entry) for entry in entries]
+    return survey(expected, elsewhere=_elsewhere(model), progress=progress.say)
+
+
+def _elsewhere(model: Model) -> frozenset[str]:
+    """Files to skip: base specs that have their own manifest, and everything those extend."""
+    own = inspect.getsourcefile(model.spec)
+    found = set()
+    for base in model.spec.__mro__[1:-1]:
+        file = inspect.getsourcefile(base)
+        if file and file != own and manifest_beside(file).is_file():
+            found |= {inspect.getsourcefile(one) for one in base.__mro__[:-1]}
+    return frozenset(file for file in found if file and file != own)
+
+
+def _in_code(model: Model, of_code: OfCode, progress: Progress) -> Iterator[Judged]:
+    """Mistakes in an implementation and its adapters."""
+    from ...checkers.mutation.trials import trials
+    from ..judging.code_mutation import code_of
+
+    code = code_of(model, of_code.against, of_code.tests)
+    workers = of_code.workers or os.cpu_count() or 1
+    try:
+        yield from trials(code, most=of_code.most, workers=workers, progress=progress.say)
+    except ValueError as error:
+        raise UsageError(f"{of_code.against}: {error}") from None
+
+
+def _entries(model: Model, names: Sequence[str]) -> list[InstanceEntry]:
+    """The instances that are named, or the fast ones in which nothing is violated."""
+    if names:
+        return [model.instance(name) for name in names]
+    clean = [
+        entry
+        for entry in model.instances
+        if entry.fast and entry.expected == "holds" and not entry.flaws
+    ]
+    if not clean:
+        raise UsageError(
+            f"{model.name} has no instance that is clean: describe one in a manifest.toml beside it"
+        )
+    return clean
+
+
+def _expected(model: Model, entry: InstanceEntry) -> Expected:
+    """Explore the unmutated spec as a baseline. Raises UsageError unless it holds."""
+    from ...checkers.explorer import explore
+    from ...checkers.mutation.judging import Expected
+    from ...checkers.result import Verdict
+
+    settings = settle(model, instance=entry.name)
+    instance = build(model, settings.parameters, settings.flaws)
+    chosen = settings.properties
+    names = chosen if chosen is not None else tuple(model.properties)
+    properties = tuple(name for name in names if not model.is_witness(name))
+    result = explore(
+        instance,
+        properties=(*properties, *entry.witnesses),
+        symmetry=entry.symmetry,
+        deadlock=settings.deadlock,
+        once=True,
+    ).ended()
+    if result.verdict is not Verdict.HOLDS:
+        raise UsageError(f"{model.name} {entry.name} is {result.verdict.value} without a mistake")
+    if entry.partial_order:  # mutants are searched in full, so its counts say nothing about them
+        entry = dataclasses.replace(entry, distinct=None, generated=None, depth=None)
+    return Expected(
+        entry.name,
+        instance,
+        properties,
+        entry.witnesses,
+        result.distinct_states or 0,
+        entry.distinct,
+        entry.generated,
+        entry.depth,
+        bool(entry.symmetry),
+        settings.deadlock,
+    )
+
+
+def _lines(what: str, entries: Sequence[InstanceEntry], result: Score) -> Iterator[str]:
+    made, seen = result.mistakes, len(result.noticed)
+    noticed = counted(made, "mistake is noticed", "mistakes are noticed")
+    yield f"{what}: {seen} of {noticed} ({seen / (made or 1):.0%})"
+    if result.explained:
+        yield f"{len(result.explained)} survive for a reason, {len(result.left)} for none"
+    yield f"in {', '.join(entry.name for entry in entries)}"
+    by = Counter(name for one in result.noticed for name in one.noticed)
+    if by:
+        yield "\nnoticed by"
+        width = max(map(len, by))
+        for name, times in by.most_common():
+            yield f"  {name:<{width}}  {times}"
+    if result.explained:
+        yield "\nsurvive for a reason"
+    for one, reason in result.explained:
+        yield from _survivor(one, reason.because)
+    if result.left:
+        yield "\nsurvive"
+    for one in result.left:
+        yield from _survivor(one, one.hint)
+    if result.stale:
+        yield "\nstale reasons: these mutants are now detected or no longer exist"
+    for entry in result.stale:
+        yield f"  {entry.within}: {entry.mistake or 'any mistake'}: {entry.text}"
+
+
+def _survivor(one: Judged, why: str) -> Iterator[str]:
+    yield f"  {from_here(one.place.file)}:{one.place.line}: {one.place.within}: {one.mistake}"
+    yield f"    {one.place.text}"
+    yield f"    {why}"

@@ -1,0 +1,174 @@
+"""`quorate report`: everything that was judged, on one page for a design review."""
+
+from __future__ import annotations
+
+import functools
+import os
+import shlex
+import sys
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from ...checkers.processes import ProcessDied, apart
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.escaping import plain
+from ...language.base.failures import UsageError
+from ...language.version import VERSION
+from ...reports.contents import Contents, Protocol
+from ...reports.findings import findings
+from ...reports.judged import Judged, Standing
+from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
+from ..catalog.manifest import MANIFEST, Manifest
+from ..catalog.registry import find
+from ..judging.locations import relative
+from ..judging.report_data import Effort, protocol_of, without_more
+from ..judging.specs import Case, cases_of
+from ..running.engines import PROVE
+from ..terminal.options import (
+    MODEL_HELP,
+    CacheOption,
+    ConfigOption,
+    JobsOption,
+    SlowOption,
+    path_option,
+)
+from ..terminal.outputs import Output
+from ..terminal.progress import Progress
+from ..terminal.status import Status, gravest, guarded, unread
+from .ci import STATUS_OF, judge_cases, judge_implementations
+
+DEFAULT_OUT = Path("quorate-report.html")
+
+
+@guarded(doing="judging and replaying instances")
+def command(
+    models: Annotated[
+        list[str] | None,
+        typer.Argument(metavar="[MODEL]...", help=f"{MODEL_HELP} Default: the same as `ci`."),
+    ] = None,
+    out: Annotated[Path | None, path_option("FILE.html", f"Default: {DEFAULT_OUT}")] = None,
+    config: ConfigOption = None,
+    slow: SlowOption = None,
+    workers: JobsOption = None,
+    cache: CacheOption = True,
+) -> Status:
+    """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
+    if models and config is None:
+        configuration, folder = Configuration(()), Path()
+    else:
+        configuration, folder = read_configuration(config)
+    configuration = changed(configuration, slow=slow, workers=workers)
+    return report(models or (), configuration, folder, out or DEFAULT_OUT, cache=cache)
+
+
+def report(
+    models: Sequence[str],
+    configuration: Configuration,
+    folder: Path,
+    out: Path,
+    *,
+    cache: bool = True,
+) -> Status:
+    """Judge `models`, or else the configured manifests, and write the page.
+
+    Configured paths are relative to `folder`. Raises UsageError, SpecErrors before anything is
+    judged.
+    """
+    output = Output(str(out), "--out")
+    manifests = _named(models) if models else _configured(configuration, folder)
+    protocols = contents_of(manifests, configuration, cache=cache)
+    from ...reports.html import render
+
+    made = time.strftime("%Y-%m-%d %H:%M")
+    command = shlex.join(["quorate", *sys.argv[1:]])
+    written = output.write_text(render(Contents(made, VERSION, command, protocols)))
+    stream = sys.stderr if output.on_stdout else sys.stdout
+    with unread():
+        for line in _surprises(protocols):
+            stream.write(plain(f"{line}\n"))
+        if written and not output.on_stdout:
+            stream.write(plain(f"{out}\n"))
+    status = gravest([STATUS_OF[protocol.standing] for protocol in protocols])
+    return Status.USAGE if status is Status.HOLDS and not written else status
+
+
+def _named(models: Sequence[str]) -> list[Manifest]:
+    """The manifests of models, each once."""
+    found: dict[Path, Manifest] = {}
+    for name in models:
+        manifest = find(name).manifest
+        if manifest is None:
+            raise UsageError(
+                f"{name}: a report needs instances, but there is no {MANIFEST} beside the spec"
+            )
+        place = Path(relative(str(manifest.path)))  # as commands are given from here
+        found[place] = replace(manifest, path=place)
+    return list(found.values())
+
+
+def _configured(configuration: Configuration, folder: Path) -> list[Manifest]:
+    found = []
+    for _, manifest in manifests_of(configuration, folder):
+        if not isinstance(manifest, Manifest):
+            raise manifest
+        found.append(manifest)
+    return found
+
+
+def contents_of(
+    manifests: Sequence[Manifest],
+    configuration: Configuration,
+    *,
+    effort: Effort | None = None,
+    cache: bool = True,
+) -> tuple[Protocol, ...]:
+    """The protocols, with everything that a page shows of them. Raises UsageError."""
+    cases = cases_of(manifests, slow=configuration.slow)
+    if not cases:
+        raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
+    cases += [Case(one, one.instances[0], PROVE) for one in manifests if one.inductive]
+    began = time.perf_counter()
+    judged = judge_cases(cases, configuration, cache=cache)
+    code = judge_implementations(manifests, judged, configuration, cache=cache, began=began)
+    of_each: list[tuple[Manifest, list[Judged]]] = [(one, []) for one in manifests]
+    for case, answer in zip(cases, judged, strict=True):
+        of_each[manifests.index(case.manifest)][1].append(answer)
+    for manifest, answers in of_each:
+        answers += [one for one in code if one.model == manifest.name]
+    work = functools.partial(_shown, effort=effort or Effort())
+    protocols: dict[int, Protocol] = {}
+    with Progress() as progress:
+        for number, made in apart(work, of_each, configuration.workers or os.cpu_count() or 1):
+            if isinstance(made, ProcessDied):
+                made = without_more(*of_each[number], str(made))
+            protocols[number] = made
+            progress.say(f"{len(protocols)} of {len(manifests)} replayed: {made.name}")
+    return tuple(protocols[number] for number in range(len(manifests)))
+
+
+def _shown(given: tuple[Manifest, Sequence[Judged]], effort: Effort) -> Protocol:
+    manifest, judged = given
+    try:
+        return protocol_of(manifest, judged, effort)
+    except (UsageError, SpecErrors) as error:
+        return without_more(manifest, judged, str(error))
+
+
+def _surprises(protocols: Sequence[Protocol]) -> Iterator[str]:
+    """Yield a line for each unexpected result."""
+    for protocol in protocols:
+        for case in protocol.cases:
+            one = case.judged
+            if one.standing is Standing.EXPECTED:
+                continue
+            why = one.problem or "; ".join(one.surprises) or one.document["reason"]
+            yield f"{one.standing.value}: {protocol.name}/{one.instance}: {why}"
+        for code in protocol.code:
+            for finding in findings(code.judged):
+                told = finding.text.partition("\n")[0]
+                yield f"{finding.judged.standing.value}: {finding.title}: {told}"

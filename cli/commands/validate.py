@@ -1,0 +1,262 @@
+"""`quorate validate`: checks that a log corresponds to a run of the spec."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Annotated, Any
+
+import typer
+
+from ...checkers.validation import (
+    Limits,
+    Order,
+    Reason,
+    Validation,
+    Verdict,
+    log_lines,
+    read_events,
+    shown_state,
+    survey,
+    validate,
+)
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+from ...language.instance import Instance
+from ...traces.claims.lassos import unjudged
+from ...traces.log_map import LogMap
+from ...traces.trace import Setting
+from ..catalog.layers import select
+from ..catalog.registry import Model, find
+from ..catalog.settings import Settings, assignments, chosen, stored
+from ..running.instances import build
+from ..terminal.options import (
+    FlawOption,
+    InstanceOption,
+    JsonOption,
+    ModelOption,
+    SetOption,
+    TimeLimitOption,
+    int_option,
+    text_option,
+)
+from ..terminal.outputs import JsonOutput, stdout_is_ours
+from ..terminal.status import Status, guarded, say, tell, unread
+from ..terminal.suggest import unknown
+
+STATES = 3
+"""Maximum number of possible states to print."""
+
+_LOG_HELP = "A JSON Lines file, perhaps compressed; the folder of a rolling log; or - for stdin."
+_ORDER_HELP = (
+    "Order of events across nodes: log, node (per-node order only), clock or time. "
+    "Default: clocks or times, if every event has them."
+)
+_STATUS = {
+    Verdict.VALID: Status.HOLDS,
+    Verdict.INVALID: Status.VIOLATED,
+    Verdict.INCONCLUSIVE: Status.INCONCLUSIVE,
+}
+_COLOURS = {Verdict.VALID: "green", Verdict.INVALID: "red", Verdict.INCONCLUSIVE: "yellow"}
+
+
+@dataclass(frozen=True)
+class Options:
+    """The options besides the log and the model."""
+
+    log_map: str | None = None
+    unlogged: tuple[str, ...] = ()
+    order: Order | None = None
+    limits: Limits = field(default_factory=Limits)
+
+
+@dataclass(frozen=True)
+class ValidationReport:
+    """A validated log, with what is needed to print it."""
+
+    log: str
+    model: Model
+    instance: Instance
+    found: Validation
+    seconds: float
+
+    @property
+    def parameters(self) -> dict[str, Setting]:
+        """The parameters as they are shown."""
+        return stored(self.instance.parameters)
+
+
+def _on_interrupt(log: str, model: str, json: str | None = None, **_: Any) -> None:
+    interrupted(log, model, json)
+
+
+@guarded(interrupted=_on_interrupt, doing="validating the log")
+def command(
+    log: Annotated[str, typer.Argument(metavar="LOG", help=_LOG_HELP)],
+    model: ModelOption,
+    map_: Annotated[
+        str | None,
+        text_option("NAME", "Log map: a name from the manifest, or module:name.", "--map"),
+    ] = None,
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    unlogged: Annotated[
+        list[str] | None,
+        text_option("ACTION", "Action that is not logged. Default: the network's."),
+    ] = None,
+    order: Annotated[str | None, text_option("ORDER", _ORDER_HELP, "--order")] = None,
+    window: Annotated[int, int_option("Maximum number of positions an event may move.", 0)] = 32,
+    max_states: Annotated[int, int_option("Maximum states reached by unlogged steps.")] = 1000,
+    max_unlogged: Annotated[int, int_option("Maximum consecutive unlogged steps.", 0)] = 8,
+    time_limit: TimeLimitOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Check that an implementation's log corresponds to a run of the spec."""
+    found, settings = select(find(model), instance, set_, flaw)
+    limits = Limits(max_states, max_unlogged, window=window, seconds=time_limit)
+    options = Options(map_, tuple(unlogged or ()), order_named(order), limits)
+    return validate_log(log, found, settings, options=options, json=json)
+
+
+def validate_log(
+    log: str, model: Model, settings: Settings, *, options: Options, json: str | None
+) -> Status:
+    """Validate a log, `-` for stdin; print or write the answer. Raises UsageError, SpecErrors."""
+    output = JsonOutput(json)
+    named, name = model, "stdin" if log == "-" else log
+    log_map, usual = LogMap(), dict(settings.parameters)
+    if options.log_map is not None:
+        log_map, larger = model.log_map(options.log_map)
+        model = _judge(model, options.log_map)
+        usual = {**(usual if model is named else {}), **larger}
+    if options.unlogged:
+        log_map = replace(log_map, unlogged=options.unlogged)
+    with log_lines(log) as lines, stdout_is_ours():
+        objects, wanted = survey(lines, name, log_map, settings.given.parameters)
+        wanted = {n: v for n, v in wanted.items() if model is named or n in model.parameters}
+        instance = build(model, usual | wanted, settings.flaws, followed=True)
+        begin = time.perf_counter()
+        events = read_events(objects, name, instance, log_map)
+        if not events:
+            raise UsageError(f"{log}: no line is an event of {model.name}")
+        found = validate(instance, events, log_map, order=options.order, limits=options.limits)
+    report = ValidationReport(log, model, instance, found, time.perf_counter() - begin)
+    if not output.on_stdout:
+        with unread():
+            _print(report)
+    output.write(document(report))
+    return _STATUS[found.verdict]
+
+
+def _judge(model: Model, log_map: str) -> Model:
+    """The model to which the manifest hands these logs."""
+    for entry in model.manifest.logs if model.manifest else ():
+        if entry.model and (log_map == entry.name or f".{log_map}".endswith(f".{entry.map}")):
+            say(f"note: using {entry.model}, which judges these logs for {model.name}")
+            return find(entry.model)
+    return model
+
+
+def order_named(name: str | None) -> Order | None:
+    """The order of that name. Raises UsageError."""
+    if name is None:
+        return None
+    known = {order.value: order for order in Order}
+    if name not in known:
+        raise unknown("order", name, known)
+    return known[name]
+
+
+def interrupted(log: str, model: str, json: str | None) -> None:
+    """Write the JSON object of a validation that was interrupted."""
+    verdict = Verdict.INCONCLUSIVE.value
+    JsonOutput(json).write({"log": log, "model": model, "verdict": verdict, "limit": "interrupted"})
+
+
+def document(report: ValidationReport) -> dict[str, Any]:
+    """A validated log as JSON data."""
+    found, stuck = report.found, report.found.stuck
+    return {
+        "log": report.log,
+        "model": report.model.name,
+        "parameters": report.parameters,
+        "flaws": list(report.instance.flaws),
+        "verdict": found.verdict.value,
+        "limit": found.limit,
+        "events": found.events,
+        "passed": found.passed,
+        "order": found.order.value,
+        "unlogged": list(found.unlogged),
+        "seconds": round(report.seconds, 3),
+        "possible_states": len(found.states),
+        "states": _states(report),
+        "next": stuck and {"line": stuck.line, "event": stuck.name, "node": stuck.node},
+        "why_not": [_reason(one) for one in found.reasons],
+        "not_checked": _not_checked(report),
+    }
+
+
+def _reason(reason: Reason) -> dict[str, Any]:
+    guards = [
+        {"guard": one.text, "place": one.place, "values": dict(one.values)} for one in reason.guards
+    ]
+    return {"step": reason.step, "guards": guards, "differences": list(reason.differences)}
+
+
+def _states(report: ValidationReport) -> list[dict[str, str]]:
+    names = [variable.name for variable in report.instance.ir.variables]
+    return [shown_state(names, state) for state in report.found.states[:STATES]]
+
+
+def _not_checked(report: ValidationReport) -> list[str]:
+    found = report.found
+    said = [f"the order by {one.value} (--order {one.value})" for one in found.unused]
+    if found.untold:
+        said.append(f"variables that the log never shows: {', '.join(found.untold)}")
+    return said + unjudged(report.instance.ir)
+
+
+def _print(report: ValidationReport) -> None:
+    found = report.found
+    settings = assignments(chosen(report.model, report.parameters))
+    flaws = [f"+{flaw}" for flaw in report.instance.flaws]
+    tell(" ".join([report.model.name, *settings, *flaws]))
+    word = {Verdict.VALID: "valid", Verdict.INVALID: "not valid"}.get(found.verdict)
+    if found.unlogged:
+        tell(f"unlogged steps are inferred: {', '.join(found.unlogged)}")
+    tell(word or f"inconclusive: {found.limit}", fg=_COLOURS[found.verdict], bold=True)
+    rate = found.passed / max(report.seconds, 1e-9)
+    tell(
+        f"{found.passed:,} of "
+        f"{counted(found.events, 'event is the log of a run', 'events are the log of a run')}"
+        f", {report.seconds:.2f} s ({rate:,.0f}/s)"
+    )
+    if found.stuck is not None:
+        where = f" at {found.stuck.node}" if found.stuck.node else ""
+        tell(f"\nnext is {report.log}:{found.stuck.line}, {found.stuck.name}{where}")
+        for reason in found.reasons:
+            for line in reason.lines():
+                tell(f"  {line}")
+        _print_states(_states(report), len(found.states))
+    if notes := _not_checked(report):
+        tell("\nnot checked")
+        for note in notes:
+            tell(f"  {note}")
+
+
+def _print_states(states: Sequence[Mapping[str, str]], count: int) -> None:
+    """Print the possible states, shared variables first."""
+    if not states:
+        tell("\nthe spec has no initial state")
+        return
+    tell(f"\n{count:,} state{'s are' if count > 1 else ' is'} possible there")
+    width = max(map(len, states[0]), default=0)
+    common = [name for name in states[0] if len({state[name] for state in states}) == 1]
+    for name in common:
+        tell(f"  {name:<{width}}  {states[0][name]}")
+    for number, state in enumerate(states if len(common) < len(states[0]) else (), 1):
+        tell(f"  state {number}")
+        for name in (one for one in state if one not in common):
+            tell(f"    {name:<{width}}  {state[name]}")

@@ -1,0 +1,1 @@
+"""Judges specs and implementations against their manifests, for `ci`, `report` and `mutate`."""

@@ -1,0 +1,83 @@
+"""Finds the functions of an implementation that each step of a counterexample calls."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from contextlib import suppress
+from types import FrameType
+from typing import Any
+
+from ...checkers.mutation.trials import implementation_modules
+from ...language.base.failures import UsageError
+from ...language.instance import Instance
+from ...language.values.labels import Label
+from ...reports.judged import SourceLine
+from ...traces.adapter import Adapter, Control, Named, Session
+from ...traces.replay import follow
+from ...traces.trace import Setting, Trace
+from ..catalog.registry import Model
+from ..terminal.outputs import stdout_is_ours
+from .locations import place_of
+
+_MOST = 12
+"""Maximum functions per step, to keep reports readable."""
+
+
+def code_lines(
+    model: Model,
+    implementation: str,
+    instance: Instance,
+    trace: Trace,
+    *,
+    flaws: tuple[str, ...] | None = None,
+) -> tuple[tuple[SourceLine, ...], ...]:
+    """List the functions called in each step, in order.
+
+    `flaws` defaults to those of the trace. Empty if the code cannot be loaded or profiled.
+    """
+    try:
+        module = model.adapter_module(implementation)
+        files = {sys.modules[name].__file__ for name in implementation_modules(module)}
+        watched = _Watched(model.adapter(implementation), files)
+        with stdout_is_ours():
+            follow(trace, watched, ir=instance.ir, flaws=flaws)
+    except UsageError:
+        return ()
+    return tuple(tuple(step) for step in watched.steps)
+
+
+class _Watched:
+    """An adapter whose sessions record the calls into `files` during each step."""
+
+    def __init__(self, adapter: Adapter, files: set[str | None]) -> None:
+        self.steps: list[dict[SourceLine, None]] = []
+        self._adapter, self._files = adapter, files
+
+    @property
+    def control(self) -> Control:
+        """See `Adapter`."""
+        return self._adapter.control
+
+    def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Session:
+        """See `Adapter`."""
+        session = self._adapter.start(parameters, flaws)
+        apply = session.apply
+
+        def watched(label: Label, before: Named, after: Named) -> None:
+            self.steps.append({})
+            sys.setprofile(self._note)
+            try:
+                return apply(label, before, after)
+            finally:
+                sys.setprofile(None)
+
+        with suppress(AttributeError):  # a session with slots cannot be patched
+            session.apply = watched  # type: ignore[method-assign]
+        return session
+
+    def _note(self, frame: FrameType, event: str, _: Any) -> None:
+        code, step = frame.f_code, self.steps[-1]
+        named = not code.co_name.startswith(("<", "__")) and code.co_name != "apply"
+        if event == "call" and named and code.co_filename in self._files and len(step) < _MOST:
+            step[place_of(code)] = None

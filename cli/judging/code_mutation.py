@@ -1,0 +1,91 @@
+"""Collects the checks that a mutant of an implementation must pass.
+
+A core may have several specs, each with its own adapter and options. The checks of all apply.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import cache, partial
+from pathlib import Path
+from types import ModuleType
+
+from ...checkers.mutation.course import Part, Recorded, Stretch
+from ...checkers.mutation.trials import MutationTarget, implementation_modules, spec_modules
+from ...language.base.failures import UsageError
+from ..catalog.built_in import CORPUS
+from ..catalog.flaws import corpus_file
+from ..catalog.manifest import InstanceEntry
+from ..catalog.registry import Model, from_manifest, manifests
+from ..catalog.settings import settle
+from ..running.instances import build
+from ..running.replay import load
+
+_BUILT_IN = "quorate.implementations."
+
+
+@cache
+def _modules(adapter: ModuleType) -> tuple[str, ...]:
+    """An adapter's modules. A built-in core leaves out other protocols that it is built on."""
+    found = implementation_modules(adapter)
+    if not adapter.__name__.startswith(_BUILT_IN):
+        return found
+    package = adapter.__name__.split(".")[:3]
+    return tuple(name for name in found if name.split(".")[:3] == package)
+
+
+def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarget:
+    """Collect an implementation's modules and the checks from its specs, cheapest first.
+
+    `tests` are paths. Raises UsageError for one that does not exist.
+    """
+    for path in tests:
+        if not Path(path.partition("::")[0]).exists():
+            raise UsageError(f"--tests {path}: there is no such file or folder")
+    modules: dict[str, None] = {}
+    course: list[Part] = []
+    for other, called in together(model, name):
+        modules |= dict.fromkeys(_modules(other.adapter_module(called)))
+        course += _parts(other, called)
+    course.sort(key=lambda part: isinstance(part, Stretch))
+    kept = frozenset(spec_modules(model.spec) - {model.adapter_module(name).__name__})
+    mutated = tuple(one for one in modules if one not in kept)
+    return MutationTarget(mutated, tuple(course), tuple(tests), kept)
+
+
+def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:
+    """Yield an implementation and those of other models that share most of its modules."""
+    yield model, name
+    own = set(_modules(model.adapter_module(name)))
+    for manifest in manifests().values():
+        if manifest.name == model.name:
+            continue
+        for entry in manifest.implementations:
+            other = from_manifest(manifest)
+            try:
+                theirs = set(_modules(other.adapter_module(entry.name)))
+            except UsageError:
+                if entry.package:  # an optional library, which the named implementation did without
+                    continue
+                raise
+            if 2 * len(own & theirs) >= min(len(own), len(theirs)):
+                yield other, entry.name
+
+
+def _parts(model: Model, name: str) -> Iterator[Part]:
+    """Yield the clean instances and the recorded counterexamples."""
+    adapter = partial(model.adapter, name)
+    for entry in model.instances:
+        told = f"{model.name} {entry.name}"
+        if clean(entry):
+            settings = settle(model, instance=entry.name)
+            instance = build(model, settings.parameters, settings.flaws)
+            yield Stretch(told, adapter, instance)
+        elif entry.implementation == name and (CORPUS / corpus_file(model, entry)).is_file():
+            kept = load(CORPUS / corpus_file(model, entry))
+            yield Recorded(told, adapter, kept.instance, kept.trace)
+
+
+def clean(entry: InstanceEntry) -> bool:
+    """Return True for a fast instance that has no flaws and holds."""
+    return entry.fast and entry.expected == "holds" and not entry.flaws

@@ -1,0 +1,324 @@
+"""Judges one implementation: conformance with its spec, and replay of counterexamples."""
+
+from __future__ import annotations
+
+import hashlib
+import time
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from ...checkers.errors import SpecProblem
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+from ...language.instance import Instance
+from ...language.ir.capacity import RoomLimitError
+from ...reports.judged import Judged, SourceLine, Standing
+from ...traces.adapter import Control
+from ...traces.formatting import step_text
+from ...traces.itf.document import Document
+from ...traces.judgement import Mark, Reading, of_correct, reading
+from ...traces.replay import ReplayResult
+from ...traces.replaying.coverage import pending_lines, unshown_lines
+from ...traces.trace import Outcome, Trace
+from ..cache.verdicts import code_key, keep_answer, kept, source_of
+from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
+from ..catalog.named_code import replay_command
+from ..catalog.registry import Model, from_manifest
+from ..catalog.settings import assignments, settle
+from ..running import conform, replay
+from ..running.engines import EXPLORE, Limits
+from ..running.instances import CORRECT
+from ..running.lifts import lift_of
+from ..running.saving import in_memory
+from .code_lines import code_lines
+from .locations import entry_in
+from .specs import actions
+
+REPLAY = "replay"
+
+
+@dataclass(frozen=True)
+class CodeCase:
+    """An implementation to drive through an instance's state graph, or to replay `trace` on."""
+
+    manifest: Manifest
+    entry: InstanceEntry
+    code: ImplementationEntry
+    trace: Path | Document | None = None
+
+    @property
+    def engine(self) -> str:
+        """The kind of test: `conform` or `replay`."""
+        return conform.ENGINE if self.trace is None else REPLAY
+
+    @property
+    def name(self) -> str:
+        """Display name: model, instance and implementation."""
+        return f"{self.manifest.name}/{self.entry.name}: {self.code.name}"
+
+    def failed(self, problem: str, place: SourceLine | None = None) -> Judged:
+        """The result for a case that could not be run."""
+        return _judged(self, problem=problem, place=place)
+
+    def unanswered(self, reason: str) -> Judged:
+        """The result for a case that hit a limit."""
+        return _judged(self, document={"verdict": "inconclusive", "reason": reason})
+
+
+def code_cases(
+    manifests: Iterable[Manifest], judged: Sequence[Judged], *, slow: bool = False
+) -> list[CodeCase]:
+    """List each implementation's conformance case, and a replay case per counterexample."""
+    found = []
+    for manifest in manifests:
+        own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
+        for code in manifest.implementations if manifest.instances else ():
+            if code.fast or slow:
+                found.append(CodeCase(manifest, manifest.driven_on(code), code))
+                found += _tried(manifest, code, own)
+        for lift in manifest.lifts:
+            tried = _tried(manifest, ImplementationEntry(lift.name), own)
+            found += [case for case in tried if case.entry.implementation == lift.name]
+    return found
+
+
+def _tried(
+    manifest: Manifest, code: ImplementationEntry, judged: Iterable[Judged]
+) -> Iterator[CodeCase]:
+    """Yield replay cases for instances that have flaws or an expectation for this code."""
+    for one in judged:
+        entry = manifest.instance(one.instance)
+        trace = one.counterexamples.get(entry.violates or "")
+        wanted = entry.flaws or _said(entry, code) or entry.name in code.mistakes
+        if trace is not None and entry.expected == "violated" and wanted:
+            yield CodeCase(manifest, entry, code, trace)
+
+
+def _said(entry: InstanceEntry, code: ImplementationEntry) -> str | None:
+    """The outcome that the manifest expects of a counterexample on this implementation."""
+    return entry.replay if entry.implementation == code.name else None
+
+
+def judge_code(case: CodeCase, limits: Limits, trace_dir: Path, *, cache: bool = False) -> Judged:
+    """Judge an implementation; errors are returned in `problem`.
+
+    With `cache`, the result is stored for `recalled_code`.
+    """
+    try:
+        model = from_manifest(case.manifest)
+        source = _source(model, case.code.name) if cache else None
+        if case.trace is None:
+            found = _driven(case, model, limits, trace_dir)
+        else:
+            found = _replayed(case, model, case.trace)
+        if source is not None and source == _source(model, case.code.name):
+            _keep(_key(case, model, limits, source), found)
+    except (UsageError, SpecErrors, SpecProblem) as error:
+        return case.failed(str(error))
+    except RoomLimitError as limit:
+        return case.unanswered(str(limit))
+    return found
+
+
+# -- earlier runs ---------------------------------------------------------------------------------
+
+
+def recalled_code(cases: Sequence[CodeCase], limits: Limits) -> list[Judged | None]:
+    """Return the cached results that are still valid for one manifest's implementations."""
+    try:
+        model = from_manifest(cases[0].manifest)
+        names = {case.code.name for case in cases}
+        sources = {name: _source(model, name) for name in names}
+    except (UsageError, SpecErrors, SpecProblem):
+        return [None] * len(cases)  # reported when the cases are judged
+    return [_recalled(case, model, limits, sources[case.code.name]) for case in cases]
+
+
+def _source(model: Model, name: str) -> str | None:
+    """The `code_key` of an implementation, or of a lift with both its specs."""
+    lift = lift_of(model, name)
+    if lift is None:
+        return code_key(model, name)
+    abstract = source_of(model)
+    return abstract and code_key(lift.target, lift.implementation, abstract, lift.entry)
+
+
+def _recalled(case: CodeCase, model: Model, limits: Limits, source: str | None) -> Judged | None:
+    entry = None if source is None else kept(_key(case, model, limits, source))
+    if entry is None:
+        return None
+    readings = tuple(Reading(Mark(mark), text) for mark, text in entry["readings"])
+    return _judged(case, document=entry["document"], readings=readings, cached=True)
+
+
+def _keep(key: str, judged: Judged) -> None:
+    """Cache an expected result of in-process code.
+
+    External programs are not cached: the imported files do not determine their behaviour.
+    """
+    document = judged.document
+    control = document.get("control") or document.get("with_flaws", {}).get("control")
+    if judged.standing is not Standing.EXPECTED or judged.counterexamples or control != _HERE:
+        return
+    readings = [(one.mark.value, one.text) for one in judged.readings]
+    keep_answer(key, {"document": dict(document), "readings": readings})
+
+
+_HERE = Control.IN_PROCESS.value
+
+
+def _key(case: CodeCase, model: Model, limits: Limits, source: str) -> str:
+    """The cache key: code, instance or counterexample, expectations and limits."""
+    entry, code = case.entry, case.code
+    trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
+    known = code.expected, code.mistakes.get(entry.name), _said(entry, code)
+    given = sorted(entry.parameters.items()), sorted(code.parameters.items())
+    far = limits.max_states, limits.time_limit
+    facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
+    return hashlib.sha256(repr((source, facts)).encode()).hexdigest()
+
+
+# -- driven through a state graph -----------------------------------------------------------------
+
+
+def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Judged:
+    given = assignments(case.code.parameters)
+    settings = settle(model, instance=case.entry.name, set_=given)
+    asked = conform.Asked(
+        case.code.name, max_states=limits.max_states, time_limit=limits.time_limit
+    )
+    report, unsaved = conform.run(model, settings, asked, trace_dir, quiet=True)
+    result = report.result
+    gaps = *unshown_lines(result.never_shown), *pending_lines(result.pending)
+    reason = "; ".join(result.reasons or gaps)
+    document = {**conform.document(report), "reason": reason}
+    if document["verdict"] == "error":
+        return case.failed(f"the adapter failed: {result.groups[0].first.reason}")
+    if document["verdict"] == "inconclusive":
+        wanted = counted(result.wanted, "step was driven", "steps were driven")
+        left = f"{result.covered:,} of {wanted}"
+        reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
+        if not result.groups:  # else it is the code that keeps steps from being judged
+            reasons.append("a smaller `instance` under [[implementations]] may help")
+        return _judged(case, document={**document, "reason": f"{left}: {'; '.join(reasons)}"})
+    diverged = document["verdict"] == "diverged"
+    if not diverged and case.code.expected == "diverges":
+        told = f"{case.code.name} conforms, but its manifest says that it diverges"
+        return _judged(case, document=document, surprises=(f"{told} ({case.code.because})",))
+    if not diverged:
+        return _judged(case, document=document)
+    group, saved = result.groups[0], report.saved[0]
+    instance = report.instance
+    assert instance is not None
+    found = _judged(
+        case,
+        document=document,
+        surprises=() if case.code.expected == "diverges" else tuple(differs(report)),
+        traces={} if saved is None else {case.code.name: saved},
+        unsaved=unsaved,
+        in_memory={case.code.name: in_memory(group.trace, instance)} if saved is None else {},
+    )
+    return _with_lines(found, model, case, instance, group.trace)
+
+
+def differs(report: conform.ConformanceReport) -> Iterator[str]:
+    """Describe the divergences from the spec, shortest first."""
+    result = report.result
+    yield conform.difference(report)
+    for number, group in enumerate(result.groups):
+        first = group.first
+        what = first.outcome.value.replace("_", " ")
+        where = "the start" if first.label is None else step_text(first.label)
+        yield f"{what} at {where}: {first.reason}"
+        if number == 0:
+            yield from first.diff
+
+
+# -- tried on the counterexamples of flaws --------------------------------------------------------
+
+
+def _replayed(case: CodeCase, model: Model, trace: Path | Document) -> Judged:
+    began = time.perf_counter()
+    loaded = replay.load(trace, anywhere=True)  # the manifest names the code
+    name, about = case.code.name, loaded.trace.meta
+    flawed = replay.run(loaded, name)
+    correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
+    readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
+    readings += [reading(about, flawed, correct)] if about.flaws else []
+    document: dict[str, Any] = {
+        "reason": "",
+        "command": replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
+        "seconds": time.perf_counter() - began,
+        "with_flaws": replay.describe(loaded, flawed, name),
+        "without_flaws": replay.describe(loaded, correct, f"{name}{CORRECT}"),
+    }
+    broken = [one.reason for one in (correct, flawed) if one.outcome is Outcome.ADAPTER_ERROR]
+    if broken:
+        return case.failed(f"the adapter failed: {broken[0]}")
+    surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
+    undecided = [one.text for one in readings if one.mark is Mark.OPEN]
+    wrong = any(one.mark is Mark.BAD for one in readings)  # expected or not
+    document["verdict"] = "differs" if correct.allowed else "mistaken" if wrong else "correct"
+    if undecided and not surprises and _said(case.entry, case.code) != "inconclusive":
+        document |= {"verdict": "inconclusive", "reason": undecided[0]}
+    found = _judged(
+        case,
+        document=document,
+        surprises=surprises,
+        traces={name: trace} if surprises and isinstance(trace, Path) else {},
+        in_memory={name: trace} if surprises and isinstance(trace, Document) else {},
+        readings=tuple(readings),
+    )
+    if not surprises:
+        return found
+    return _with_lines(found, model, case, loaded.instance, loaded.trace)
+
+
+def _surprises(
+    case: CodeCase, readings: Sequence[Reading], flawed: ReplayResult, correct: ReplayResult
+) -> Iterator[str]:
+    """Yield the replay outcomes that the manifest does not expect."""
+    said, known = _said(case.entry, case.code), case.code.mistakes.get(case.entry.name)
+    follows = correct.outcome is Outcome.REPRODUCED
+    if known is not None and not follows and readings[0].mark is Mark.GOOD:
+        yield f"{case.code.name} no longer has this mistake, but its manifest lists it: {known}"
+    if (known is None or not follows) and readings[0].mark is Mark.BAD:
+        yield readings[0].text
+    if said is not None and flawed.outcome.value != said:
+        yield f"expected {said} with the flaw, got {flawed.outcome.value}: {flawed.reason}"
+    elif said is None and not follows and readings[-1].mark is Mark.BAD:
+        yield readings[-1].text
+
+
+# -- both -----------------------------------------------------------------------------------------
+
+
+def _with_lines(
+    judged: Judged, model: Model, case: CodeCase, instance: Instance, trace: Trace
+) -> Judged:
+    """Attach the run's source lines, and locate the result at the function of its last step."""
+    code = code_lines(model, case.code.name, instance, trace, flaws=())
+    last = next(iter(code[-1]), None) if code else None
+    return replace(judged, actions=actions(model), code={case.code.name: code}, place=last)
+
+
+def _judged(case: CodeCase, **found: Any) -> Judged:
+    manifest, code = case.manifest, case.code
+    known: Mapping[str, Any] = {"claims": (), **found}
+    wrong = case.entry.name in code.mistakes if case.trace else code.expected == "diverges"
+    family = "lifts" if manifest.lift(code.name) else "implementations"
+    return Judged(
+        model=manifest.name,
+        title=manifest.title,
+        source=manifest.source,
+        instance=case.entry.name,
+        engine=case.engine,
+        expected="wrong" if wrong else "right",
+        violates=None,
+        implementation=code.name,
+        described=entry_in(manifest.path, family, code.name),
+        **known,
+    )

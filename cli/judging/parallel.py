@@ -1,0 +1,200 @@
+"""Judges many instances in parallel, within budgets.
+
+Each gets its own process, which isolates compiled code, user modules, peak memory and crashes. Two
+specs may, for example, import different files under the same name.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import math
+import re
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import zip_longest
+from pathlib import Path
+
+from ...checkers.memory import machine_memory
+from ...checkers.processes import Finished, Overdue, Pool, ProcessDied
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+from ...reports.judged import Judged
+from ..cache.verdicts import engine_version
+from ..catalog.loading import is_file, split
+from ..catalog.registry import spec_place
+from ..running.engines import Limits
+from ..terminal.outputs import DEFAULT_TRACE_DIR
+from .implementations import CodeCase, judge_code, recalled_code
+from .specs import Case, judge, recalled
+
+_SHARE = 0.6
+"""Fraction of the machine's memory for all searches together."""
+_PATIENCE = 30.0
+"""Extra seconds for translating, compiling and confirming counterexamples."""
+
+
+AnyCase = Case | CodeCase
+_TRIED = 8
+"""Replays per process; kept small so that a large model's are spread over workers."""
+
+
+@dataclass(frozen=True)
+class Budget:
+    """Limits for judging; None means no limit. Cases that exceed one are inconclusive.
+
+    `total` is in seconds, for everything; `seconds`, `max_states` and `max_depth` are for the
+    search of each instance.
+    """
+
+    total: float | None = None
+    seconds: float | None = None
+    max_states: int | None = None
+    max_depth: int | None = None
+
+
+def judge_all(
+    cases: Iterable[AnyCase],
+    *,
+    budget: Budget | None = None,
+    workers: int = 1,
+    trace_dir: Path = DEFAULT_TRACE_DIR,
+    cache: bool = True,
+) -> Iterator[Judged]:
+    """Judge the cases, `workers` at a time, and yield each result as it is ready.
+
+    With `cache`, cached verdicts come first. Errors are part of the results; only an interrupt is
+    raised, and it stops all workers.
+    """
+    waiting = list(cases)
+    run = _Run(budget or Budget(), workers, _folders(waiting, trace_dir))
+    if cache:
+        engine_version()  # cached here, so that it describes the code the workers inherit
+        groups, waiting = _by_manifest(waiting), []
+        for group in run.all(_recalled, groups):
+            for case, judged in zip_longest(group.task, group.value or ()):
+                if judged is None:
+                    waiting.append(case)
+                else:
+                    yield judged
+    if waiting:
+        _prepare()
+    for group in run.all(functools.partial(_judged, cache=cache), _together(waiting)):
+        for case, judged in zip_longest(group.task, group.value or ()):
+            yield judged or run.without_answer(case, group.error)
+
+
+def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
+    """Choose a trace folder for each manifest.
+
+    File names derive from the spec's file and class. If two clash, as `old/lock.py:Lock` and
+    `new/lock.py:Lock` do, the second gets a subfolder.
+    """
+    found: dict[Path, Path] = {}
+    called: set[tuple[str, str]] = set()
+    for manifest in {case.manifest.path: case.manifest for case in cases}.values():
+        found[manifest.path] = trace_dir
+        with contextlib.suppress(UsageError):  # reported when the case is judged
+            place, name = split(spec_place(manifest))
+            key = Path(place).stem if is_file(place) else place, name
+            if key in called:
+                found[manifest.path] = trace_dir / re.sub(r"[^\w=-]+", "-", manifest.name)
+            called.add(key)
+    return found
+
+
+@functools.cache
+def _prepare() -> None:
+    """Load the explorer once, so that forked workers inherit it."""
+    from ...checkers.explorer import check  # noqa: F401
+    from ...checkers.explorer.jit.cache import say_if_closed
+    from ...checkers.explorer.jit.kernel_code import load_kernels
+    from ...traces import itf  # noqa: F401
+
+    say_if_closed()
+    load_kernels(False)
+    load_kernels(True)
+
+
+def _by_manifest(cases: Iterable[AnyCase]) -> list[tuple[AnyCase, ...]]:
+    """Group cases by manifest: loading a model costs more than the cache lookups."""
+    found: dict[Path, list[AnyCase]] = {}
+    for case in cases:
+        found.setdefault(case.manifest.path, []).append(case)
+    return [tuple(group) for group in found.values()]
+
+
+def _together(cases: Iterable[AnyCase]) -> Iterator[tuple[AnyCase, ...]]:
+    """Give each case its own process, but batch replays: loading the code costs more than one."""
+    tried: dict[tuple[Path, str], list[AnyCase]] = {}
+    for case in cases:
+        if isinstance(case, CodeCase) and case.trace is not None:
+            tried.setdefault((case.manifest.path, case.code.name), []).append(case)
+        else:
+            yield (case,)
+    for group in tried.values():
+        yield from (tuple(group[at : at + _TRIED]) for at in range(0, len(group), _TRIED))
+
+
+_Group = tuple[AnyCase, ...]
+_Answers = Sequence[Judged | None]
+
+
+def _judged(cases: _Group, limits: Limits, trace_dir: Path, *, cache: bool) -> _Answers:
+    return [
+        judge_code(case, limits, trace_dir, cache=cache)
+        if isinstance(case, CodeCase)
+        else judge(case, limits, trace_dir, cache=cache)
+        for case in cases
+    ]
+
+
+def _recalled(cases: Sequence[AnyCase], limits: Limits, trace_dir: Path) -> list[Judged | None]:
+    specs = [case for case in cases if isinstance(case, Case)]
+    if specs:
+        return recalled(specs, limits, trace_dir)
+    return recalled_code([case for case in cases if isinstance(case, CodeCase)], limits)
+
+
+class _Run:
+    """Divides a budget among the workers."""
+
+    def __init__(self, budget: Budget, workers: int, folders: Mapping[Path, Path]) -> None:
+        self._budget, self._folders = budget, folders
+        each = math.inf if budget.seconds is None else 2 * budget.seconds + _PATIENCE
+        self._pool = Pool(
+            workers,
+            capture=True,
+            time_limit=lambda cases: each * len(cases),
+            deadline=math.inf if budget.total is None else time.monotonic() + budget.total,
+        )
+        self._limits = Limits(
+            max_states=budget.max_states,
+            max_depth=budget.max_depth,
+            time_limit=budget.seconds,
+            memory_bytes=int(machine_memory() * _SHARE / workers),
+        )
+
+    def all(
+        self, work: Callable[[_Group, Limits, Path], _Answers], groups: Iterable[_Group]
+    ) -> Iterator[Finished[_Group, _Answers]]:
+        """Apply `work` to each group in its own process."""
+        return self._pool.run(
+            lambda cases: work(cases, self._limits, self._folders[cases[0].manifest.path]), groups
+        )
+
+    def without_answer(self, case: AnyCase, error: Exception | None) -> Judged:
+        """Report a case whose worker failed."""
+        total, seconds = self._budget.total, self._budget.seconds or 0
+        match error:
+            case Overdue() if time.monotonic() >= self._pool.deadline:
+                return case.unanswered(f"the {total} seconds of the whole run were over")
+            case Overdue():
+                return case.unanswered(f"no answer within {counted(seconds, 'second')}")
+            case MemoryError():
+                return case.unanswered("out of memory")
+            case ProcessDied(last_line=line):
+                ended = f"the process that judged it ended ({error})"
+                return case.failed(f"{ended}: {line}" if line else ended)
+        return case.failed(f"internal error: {type(error).__name__}: {error}")

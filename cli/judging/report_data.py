@@ -1,0 +1,205 @@
+"""Gathers a model's report data beyond verdicts: replays, conformance and line coverage."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+import sys
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from ...checkers.errors import SpecProblem
+from ...language import Spec
+from ...language.base.failures import UsageError
+from ...language.instance import Instance
+from ...language.ir.capacity import RoomLimitError
+from ...language.ir.nodes import Kind
+from ...reports.contents import Case, Conformed, Fault, Flaw, OutOfReach, Protocol
+from ...reports.counterexample import Counterexample, counterexample
+from ...reports.implementations import implementations, instances
+from ...reports.judged import Judged, Standing
+from ...reports.listing import Listing, listing
+from ...traces.itf.document import Document
+from ...traces.judgement import of_correct, reading, same_end
+from ..catalog.flaws import named, source_of
+from ..catalog.manifest import Manifest
+from ..catalog.registry import Model, from_manifest, manifests
+from ..catalog.settings import settle
+from ..running import replay
+from ..running.conform import ENGINE
+from ..running.instances import CORRECT as WITHOUT_FLAWS
+from ..running.instances import runnable
+from .implementations import REPLAY
+from .locations import relative
+
+FLAWED, CORRECT, CODE = "code with the flaw", "code without the flaw", "code"
+"""Lanes beside a counterexample: the last where the code has no switch for the flaw."""
+_FAULTS = (
+    Kind.CRASH,
+    Kind.RESTART,
+    Kind.DROP,
+    Kind.DUPLICATE,
+    Kind.PARTITION,
+    Kind.HEAL,
+    Kind.TIMEOUT,
+)
+
+
+@dataclass(frozen=True)
+class Effort:
+    """Limits for measuring line coverage."""
+
+    max_states: int = 100_000
+    seconds: float = 10.0
+
+
+def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) -> Protocol:
+    """Everything about a model whose instances were judged. Raises UsageError, SpecErrors."""
+    model = from_manifest(manifest)
+    flaws = _flaws(model)
+    settings = settle(model)
+    instance = runnable(model, settings.parameters, settings.flaws)
+    entry = settings.entry.name if settings.entry else ""
+    cases = tuple(
+        _case(model, one, flaws, _code_of(model, one.instance, judged)) for one in instances(judged)
+    )
+    return Protocol(
+        name=manifest.name,
+        title=manifest.title,
+        source=manifest.source,
+        about=_about(model.spec),
+        cases=cases,
+        faults=tuple(_faults(instance, cases)),
+        assumptions=tuple(one.text for one in instance.assumptions),
+        conformed=tuple(_conformed(one) for one in judged if one.engine == ENGINE),
+        code=tuple(implementations(judged)),
+        out_of_reach=tuple(
+            OutOfReach(one.name, one.about, one.source, one.reason, one.tried)
+            for one in manifest.out_of_reach
+        ),
+        listing=_listing(model, instance, entry, effort),
+    )
+
+
+def without_more(manifest: Manifest, judged: Sequence[Judged], problem: str) -> Protocol:
+    """A protocol with verdicts only, for a model that fails to load or kills its process."""
+    return Protocol(
+        name=manifest.name,
+        title=manifest.title,
+        source=manifest.source,
+        about=(f"Only verdicts are available: {problem}",),
+        cases=tuple(Case(one) for one in instances(judged)),
+        code=tuple(implementations(judged)),
+    )
+
+
+def _about(spec: type[Spec]) -> tuple[str, ...]:
+    """The paragraphs of a spec's docstring, unless it is inherited from `Spec` itself."""
+    text = inspect.getdoc(spec) or ""
+    if text == inspect.getdoc(Spec):
+        return ()
+    return tuple(" ".join(part.split()) for part in text.split("\n\n") if part.strip())
+
+
+def _flaws(model: Model) -> dict[str, Flaw]:
+    """The flaws of a model. Their sources are its own manifest's, or that of a spec it extends."""
+    own = model.manifest.flaws if model.manifest else {}
+    others = [] if own.keys() >= model.flaws.keys() else map(from_manifest, manifests().values())
+    known = [model, *others]
+    found = {}
+    for switch, told in model.flaws.items():
+        identifier, text = named(told)
+        found[switch] = Flaw(identifier, switch, text, source_of(model, switch, known))
+    return found
+
+
+def _case(model: Model, judged: Judged, flaws: dict[str, Flaw], code: str | None) -> Case:
+    entry = model.instance(judged.instance)
+    found = judged.counterexamples
+    trace = found.get(judged.violates or "") or next(iter(found.values()), None)
+    return Case(
+        judged=judged,
+        flaws=tuple(flaws[name] for name in entry.flaws),
+        control=entry.control,
+        shown=None if trace is None else _shown(trace, code),
+    )
+
+
+def _code_of(model: Model, instance: str, judged: Iterable[Judged]) -> str | None:
+    """Choose the implementation to show: one with the bug, else the instance's, else the first."""
+    known = model.manifest.implementations if model.manifest else ()
+    tried = [one for one in judged if one.engine == REPLAY and one.instance == instance]
+    wrong = [one.implementation for one in tried if one.standing is Standing.SURPRISING]
+    names = [*wrong, model.instance(instance).implementation, *(one.name for one in known)]
+    return next((name for name in names if name), None)
+
+
+def _shown(trace: Path | Document, implementation: str | None) -> Counterexample:
+    """A counterexample, replayed on an implementation if there is one."""
+    loaded = replay.load(trace, anywhere=True)  # its code was judged just now
+    replays, readings = {}, {}
+    about = loaded.trace.meta
+    with contextlib.suppress(UsageError):  # reported with the implementation's verdict
+        if implementation is not None:
+            correct = replay.run(loaded, f"{implementation}{WITHOUT_FLAWS}")
+            flawed = replay.run(loaded, implementation) if about.flaws else correct
+            title = CODE if same_end(flawed, correct) else CORRECT
+            if title == CORRECT:
+                replays[FLAWED], readings[FLAWED] = flawed, reading(about, flawed, correct)
+            replays[title] = correct
+            readings[title] = of_correct(about, correct, accepted=replay.accepted(loaded))
+    replays = {title: one.along(loaded.trace) for title, one in replays.items()}
+    instance = loaded.instance
+    shown = counterexample(
+        loaded.trace, instance.evaluator(), instance.ir, instance.universe, replays, readings
+    )
+    return replace(shown, implementation=implementation or "")
+
+
+def _faults(instance: Instance, cases: Iterable[Case]) -> Iterator[Fault]:
+    """The kinds of environment steps that were taken in instances without flaws."""
+    taken = {
+        action
+        for one in cases
+        if not one.flaws
+        for action, times in one.judged.document.get("coverage", {}).items()
+        if times
+    }
+    for kind in _FAULTS:
+        actions = [one.name for one in instance.ir.actions if one.kind is kind]
+        if taken & set(actions):
+            yield Fault(kind.value, tuple(name for name in actions if name in taken))
+
+
+def _conformed(judged: Judged) -> Conformed:
+    """An implementation that was driven through a state graph, with the run to a difference."""
+    name, document = judged.implementation, judged.document
+    if judged.problem:
+        return Conformed(name, judged.instance, "not driven", 0, 0, (judged.problem,))
+    notes = [f"{group['count']} × {group['reason']}" for group in document.get("groups", ())]
+    notes += [document["reason"]] if document["reason"] else []
+    trace = judged.counterexamples.get(name)
+    return Conformed(
+        implementation=name,
+        instance=judged.instance,
+        answer=document["verdict"],
+        edges=document.get("edges", 0),
+        driven=document.get("edges_driven", 0),
+        notes=tuple(notes),
+        shown=None if trace is None else _shown(trace, name),
+    )
+
+
+def _listing(model: Model, instance: Instance, entry: str, effort: Effort) -> Listing | None:
+    """Measure line coverage; None if the spec is not compiled, or a step fails."""
+    from ...checkers.lines import lines_of
+
+    if not instance.compiled:
+        return None
+    path = Path(sys.modules[model.spec.__module__].__file__ or "")
+    try:
+        lines = lines_of(instance, max_states=effort.max_states, time_limit=effort.seconds)
+    except (SpecProblem, RoomLimitError):
+        return None
+    return listing(path, relative(str(path)), entry, lines)

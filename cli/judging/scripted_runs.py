@@ -1,0 +1,71 @@
+"""Follows the `[[runs]]` of manifests: counterexamples that are written down step by step."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from pathlib import Path
+
+from ...checkers.confirmation import Confirmation
+from ...checkers.errors import InternalDisagreement, UsageError
+from ...checkers.processes import apart
+from ...language.base.diagnostics import SpecErrors
+from ...language.instance import Instance
+from ...language.ir.capacity import LimitError
+from ...language.retries import growing
+from ...language.values.labels import Trap
+from ...traces.formatting import step_text
+from ...traces.trace import Trace, TraceError
+from ..catalog.manifest import Manifest, RunEntry
+from ..catalog.registry import Model, from_manifest
+from ..running.instances import build
+from ..terminal.suggest import unknown
+
+
+def follow(model: Model, entry: RunEntry) -> tuple[Trace, Instance]:
+    """Execute a scripted run; return its trace and instance.
+
+    Raises TraceError where a step is not possible, InternalDisagreement where nothing is violated.
+    """
+    return _scripted(build(model, entry.parameters, entry.flaws), model, entry)
+
+
+@growing
+def _scripted(instance: Instance, model: Model, entry: RunEntry) -> tuple[Trace, Instance]:
+    known = {one.name: one for one in instance.ir.properties}
+    if (item := known.get(entry.violates)) is None:
+        raise TraceError(f"{entry.name}: violates: {unknown('property', entry.violates, known)}")
+    if item.kind.of_runs:
+        raise TraceError(f"{entry.name}: only a lasso violates {item.name}; use [[instances]]")
+    confirmation = Confirmation(instance, "by hand", (item,))
+    run = confirmation.follow([lambda _: True])
+    for text in entry.steps:
+        steps = {step_text(one.label): one for one in confirmation.steps(run.last)}
+        found = steps.get(text)
+        if found is None or isinstance(found.target, Trap):
+            possible = ", ".join(sorted(steps))
+            raise TraceError(f"{entry.name}: {text} is not possible; possible: {possible}")
+        run = run.then(found.label, found.target)
+    trace = confirmation.state(run, item, holds=False)
+    meta = replace(trace.meta, model=model.name, instance=entry.name)
+    return replace(trace, meta=meta), instance
+
+
+def wrong_runs(described: Iterable[Manifest]) -> Iterator[tuple[Path, str]]:
+    """Follow the scripted runs of manifests; yield the file and the fault of each that is wrong."""
+    runs = [(manifest, entry) for manifest in described for entry in manifest.runs]
+    for at, fault in apart(lambda run: _fault(*run), runs, 1):
+        if fault:
+            yield runs[at][0].path, f"[[runs]] {fault}"
+
+
+def _fault(manifest: Manifest, entry: RunEntry) -> str:
+    try:
+        follow(from_manifest(manifest), entry)
+    except TraceError as error:
+        return str(error)
+    except InternalDisagreement:
+        return f"{entry.name}: its last state does not violate {entry.violates}"
+    except (UsageError, SpecErrors, LimitError) as error:
+        return f"{entry.name}: {error}"
+    return ""

@@ -1,0 +1,236 @@
+"""Judges one instance of a manifest, for reports and pipelines."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from ...checkers.errors import SpecProblem
+from ...checkers.explorer.compiled import chosen
+from ...checkers.explorer.queries.structure import Meaning, meaning
+from ...checkers.opinion.sharing import may_differ
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.failures import UsageError
+from ...language.declare.declarations import mark_of
+from ...language.instance import Instance
+from ...reports.judged import Claim, Judged, SourceLine
+from ...traces.itf.document import Document
+from ..cache.verdicts import (
+    Known,
+    Question,
+    keep,
+    keep_meaning,
+    meaning_of_source,
+    recall,
+    source_of,
+)
+from ..catalog.expectations import surprises
+from ..catalog.manifest import DEADLOCK, InstanceEntry, Manifest
+from ..catalog.registry import Model, from_manifest
+from ..catalog.settings import Settings, settle
+from ..running.check import run
+from ..running.engines import EXPLORE, Limits
+from ..running.instances import build, runnable
+from ..running.result_json import document, unanswered
+from ..running.results import CheckReport, status_of
+from ..running.saving import in_memory
+from ..terminal.status import Status
+from .locations import entry_in, place_of, relative
+
+
+@dataclass(frozen=True)
+class Case:
+    """An instance and the engine to check it with."""
+
+    manifest: Manifest
+    entry: InstanceEntry
+    engine: str = EXPLORE
+
+    @property
+    def name(self) -> str:
+        """Display name: model and instance."""
+        return f"{self.manifest.name}/{self.entry.name}"
+
+    def failed(self, problem: str, place: SourceLine | None = None) -> Judged:
+        """The result for a case that could not be run."""
+        return _judged(self, problem=problem, place=place)
+
+    def unanswered(self, reason: str) -> Judged:
+        """The result for a case that hit a limit."""
+        about = {
+            "model": self.manifest.name,
+            "instance": self.entry.name,
+            "parameters": dict(self.entry.parameters),
+            "flaws": list(self.entry.flaws),
+        }
+        return _judged(self, document=unanswered(about, reason, self.engine))
+
+
+def cases_of(manifests: Iterable[Manifest], *, slow: bool = False) -> list[Case]:
+    """All instances of manifests; those that are not `fast` only with `slow`."""
+    return [Case(m, entry) for m in manifests for entry in m.instances if entry.fast or slow]
+
+
+def unreadable(path: Path, problem: str) -> Judged:
+    """The result that represents an unusable manifest."""
+    return Judged(
+        model=str(path),
+        title="",
+        source="",
+        instance="",
+        engine=EXPLORE,
+        expected="",
+        violates=None,
+        claims=(),
+        problem=problem,
+        described=SourceLine(relative(str(path.absolute())), 1),
+    )
+
+
+def judge(case: Case, limits: Limits, trace_dir: Path, *, cache: bool = True) -> Judged:
+    """Check an instance as its manifest defines it; errors are returned in `problem`.
+
+    With `cache`, an earlier verdict for an equivalent spec is reused.
+    """
+    try:
+        question = _question(case, limits)
+        model, settings = question.model, question.settings
+        source = source_of(model) if cache else None
+        make = runnable if case.engine == EXPLORE else build
+        instance = make(model, settings.parameters, settings.flaws)
+        means = None
+        if cache and case.engine == EXPLORE and (means := _meaning(instance, settings, source)):
+            keep_meaning(question, means, source)
+            known = recall(question, means, trace_dir)
+            if known is not None:
+                return _told(case, question, known)
+        report = run(
+            model,
+            settings,
+            engine=case.engine,
+            limits=limits,
+            trace_dir=trace_dir,
+            quiet=True,
+            instance=instance,
+        )
+    except SpecErrors as error:
+        span = error.diagnostics[0].span
+        place = None if span is None else SourceLine(relative(span.file), span.line)
+        return case.failed(str(error), place)
+    except (UsageError, SpecProblem) as error:
+        return case.failed(str(error))
+    limited = status_of(report.result) is Status.INCONCLUSIVE
+    found = () if limited else tuple(surprises(case.entry, report.result))
+    if means is not None and not (limited or found or report.unsaved):
+        keep(question, means, report)
+    told = _told(case, question, Known(document(report), report.saved), found)
+    told = replace(told, unsaved=report.unsaved, in_memory=_not_saved(report))
+    return replace(told, code=_code(case, model, report)) if found else told
+
+
+def _meaning(instance: Instance, settings: Settings, source: str | None) -> Meaning | None:
+    """The key of a verdict. Where equal IR may hide a copy from Python, the source counts."""
+    if not instance.compiled:
+        return None
+    means = meaning(chosen(instance.ir, settings.properties))
+    if not may_differ(instance):
+        return means
+    return None if source is None else replace(means, structure=f"{means.structure} {source}")
+
+
+def _not_saved(report: CheckReport) -> dict[str, Document]:
+    """The unsaved counterexamples by property, so that they can still be replayed."""
+    found = {}
+    for one in (*report.result.unproved, *report.result.violations):
+        if one.trace is not None and one.property not in report.saved:
+            instance = report.instance
+            if instance.compiled:
+                instance = build(report.model, one.trace.meta.parameters, report.settings.flaws)
+            found[one.property] = in_memory(one.trace, instance)
+    return found
+
+
+def _code(
+    case: Case, model: Model, report: CheckReport
+) -> dict[str, tuple[tuple[SourceLine, ...], ...]]:
+    """The lines of code that counterexamples run through, by property, if there is code."""
+    names = [case.entry.implementation, *(one.name for one in case.manifest.implementations)]
+    name = next((name for name in names if name), None)
+    traces = {v.property: v.trace for v in report.result.violations if v.trace and name}
+    if name is None or not traces:
+        return {}
+    from .code_lines import code_lines
+
+    return {p: code_lines(model, name, report.instance, trace) for p, trace in traces.items()}
+
+
+def recalled(cases: Sequence[Case], limits: Limits, trace_dir: Path) -> list[Judged | None]:
+    """Return cached results for one manifest's instances if its sources are unchanged."""
+    try:
+        questions = [_question(case, limits) for case in cases]
+        source = source_of(questions[0].model)
+    except (UsageError, SpecErrors, SpecProblem):
+        return [None] * len(cases)  # reported when the cases are judged
+    found: list[Judged | None] = []
+    for case, question in zip(cases, questions, strict=True):
+        means = meaning_of_source(question, source) if case.engine == EXPLORE else None
+        known = None if means is None else recall(question, means, trace_dir)
+        found.append(None if known is None else _told(case, question, known))
+    return found
+
+
+def _question(case: Case, limits: Limits) -> Question:
+    model = from_manifest(case.manifest)
+    return Question(model, settle(model, instance=case.entry.name), case.entry, limits)
+
+
+def _told(case: Case, question: Question, known: Known, surprises: tuple[str, ...] = ()) -> Judged:
+    return _judged(
+        case,
+        claims=claims(question.model, question.settings),
+        actions=actions(question.model),
+        document=known.document,
+        surprises=surprises,
+        traces=dict(known.traces),
+        cached=known.earlier,
+    )
+
+
+def _judged(case: Case, **found: Any) -> Judged:
+    manifest, entry = case.manifest, case.entry
+    return Judged(
+        model=manifest.name,
+        title=manifest.title,
+        source=manifest.source,
+        instance=entry.name,
+        engine=case.engine,
+        expected=entry.expected,
+        violates=entry.violates,
+        described=entry_in(manifest.path, "instances", entry.name),
+        **{"claims": (), **found},
+    )
+
+
+def claims(model: Model, settings: Settings) -> tuple[Claim, ...]:
+    """The properties that a check is about, as their authors wrote them."""
+    names = settings.properties if settings.properties is not None else tuple(model.properties)
+    found = []
+    for name in names:
+        info, place = model.properties[name], place_of(model.definition(name).__code__)
+        found.append(Claim(name, info.kind, info.text, place.file, place.line))
+    if settings.deadlock:
+        found.append(Claim(DEADLOCK, DEADLOCK, "Some step is always possible.", "", 0))
+    return tuple(found)
+
+
+def actions(model: Model) -> Mapping[str, SourceLine]:
+    """The source line of each action."""
+    found = {}
+    for owner in reversed((*model.spec.__mro__, *model.flawed.__mro__)):
+        for name, function in vars(owner).items():
+            mark = mark_of(function)
+            if mark is not None and mark.role == "action":
+                found[name] = place_of(function.__code__)
+    return found

@@ -1,0 +1,1 @@
+"""Runs one check, conformance test or replay, and prints and saves its result."""

@@ -1,0 +1,58 @@
+"""Runs one check: builds the instance, starts the engine and finishes its result."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from ...checkers.result import NO_START, PYTHON, CheckResult, Verdict
+from ...language.base.failures import UsageError
+from ...language.instance import Instance
+from ..catalog.registry import Model
+from ..catalog.settings import Settings, stored
+from .engines import EXPLORE, Limits
+from .instances import build, runnable, under_python
+from .opinions import decided
+from .results import CheckReport, command_line, finished
+
+
+def run(
+    model: Model,
+    settings: Settings,
+    *,
+    engine: str = EXPLORE,
+    limits: Limits,
+    trace_dir: Path | None,
+    quiet: bool,
+    instance: Instance | None = None,
+) -> CheckReport:
+    """Build the instance, run the engine and finish the result. Raises UsageError, SpecErrors.
+
+    Pass `instance` if it has already been built from these settings.
+    """
+    make = {EXPLORE: runnable, PYTHON: under_python}.get(engine, build)
+    instance = instance or make(model, settings.parameters, settings.flaws)
+    instance, result = decided(engine, model, instance, settings, limits, quiet=quiet)
+    _require_start(model, result)
+    command = command_line(model, settings, stored(instance.parameters), limits, engine)
+    return finished(
+        model,
+        settings,
+        limits,
+        instance,
+        result,
+        engine=engine,
+        command=command,
+        trace_dir=trace_dir,
+    )
+
+
+def _require_start(model: Model, result: CheckResult) -> None:
+    """Raise UsageError if the spec has no initial state: every property would hold vacuously."""
+    # Solvers count no states, and search at least one level where there is a start.
+    solved = result.distinct_states is None and result.events is None
+    none = solved and not result.depth and result.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
+    failed = any(one.kind == "assertion" for one in result.violations)
+    if (none and not failed) or result.reason == NO_START:
+        raise UsageError(
+            f"{model.name} has no initial state: the conditions of @start are never true"
+        )

@@ -1,0 +1,258 @@
+"""Starts the engines of `quorate check`, and validates the options of each."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+from ...checkers.result import PYTHON, CheckResult
+from ...language.base.failures import UsageError
+from ...language.instance import Instance
+from ...language.ir.nodes import PropertyKind
+from ..catalog.manifest import DEADLOCK
+from ..catalog.registry import Model
+from ..catalog.settings import Settings
+from ..terminal.outputs import stdout_is_ours
+from ..terminal.progress import Progress
+from ..terminal.stages import doing
+from ..terminal.suggest import unknown
+from .instances import build, implementation
+
+EXPLORE, PROVE = "explore", "prove"
+
+
+@dataclass(frozen=True)
+class Limits:
+    """The budget of a check; None means no limit.
+
+    `k` is for k-induction. `runs`, `seed` and `against` (an implementation) are for random runs.
+    `memory_bytes` limits the explorer's data and defaults to a share of the machine's memory.
+    `confirm` has the seconds of the second opinion; see `opinions.budget`.
+    """
+
+    workers: int = 1
+    max_states: int | None = None
+    max_depth: int | None = None
+    time_limit: float | None = None
+    k: int | None = None
+    runs: int | None = None
+    seed: int | None = None
+    against: str | None = None
+    memory_bytes: int | None = None
+    confirm: float | None = None
+
+
+def require_options(engine: str, settings: Settings, limits: Limits) -> None:
+    """Raise UsageError for an unknown engine, or an option that the engine does not accept."""
+    if engine not in ENGINES:
+        raise unknown("engine", engine, ENGINES)
+    accepted = _ENGINES[engine].options.split()
+    switches = {
+        "--symmetry": settings.given.symmetry,
+        "--partial-order": settings.given.partial_order,
+    }
+    given = {
+        "--workers": limits.workers > 1,
+        **{option: value is not None for option, value in switches.items()},
+        "--max-states": limits.max_states is not None,
+        "--max-depth": limits.max_depth is not None,
+        "--time-limit": limits.time_limit is not None,
+        "--k": limits.k is not None,
+        "--runs": limits.runs is not None,
+        "--seed": limits.seed is not None,
+        "--against": limits.against is not None,
+    }
+    for option, is_given in given.items():
+        if is_given and option not in accepted:
+            shown = f"--no-{option[2:]}" if switches.get(option) is False else option
+            there = ", ".join(accepted)
+            raise UsageError(f"--engine {engine} has no {shown}; it has: {there}")
+    if engine not in (EXPLORE, PYTHON) and DEADLOCK in settings.given.properties:
+        raise UsageError(f"--engine {engine} does not look for deadlocks: --engine {EXPLORE} does")
+
+
+def answer(
+    engine: str,
+    model: Model,
+    instance: Instance,
+    settings: Settings,
+    limits: Limits,
+    *,
+    quiet: bool,
+) -> CheckResult:
+    """Run an engine. Raises UsageError, SpecErrors."""
+    with Progress(quiet=quiet) as progress:
+        return _ENGINES[engine].start(_Job(model, instance, settings, limits, progress))
+
+
+@dataclass(frozen=True)
+class _Job:
+    """The inputs of an engine."""
+
+    model: Model
+    instance: Instance
+    settings: Settings
+    limits: Limits
+    progress: Progress
+
+    @property
+    def named(self) -> tuple[str, ...]:
+        """The properties that the command names, without `assertions`: those are always checked."""
+        return tuple(n for n in self.settings.given.properties if n in self.model.properties)
+
+
+def _explore(job: _Job) -> CheckResult:
+    from ...checkers.explorer import explore
+
+    with doing("compiling the spec"):
+        return explore(
+            job.instance,
+            properties=job.settings.properties,
+            symmetry=job.settings.symmetry,
+            partial_order=job.settings.partial_order,
+            workers=job.limits.workers,
+            max_states=job.limits.max_states,
+            max_depth=job.limits.max_depth,
+            time_limit=job.limits.time_limit,
+            max_memory=job.limits.memory_bytes,
+            deadlock=job.settings.deadlock,
+            progress=job.progress.show,
+        )
+
+
+def _python(job: _Job) -> CheckResult:
+    from ...checkers.cpython.search import Limits as Budget
+    from ...checkers.opinion.verdict import under_python
+
+    limits, settings = job.limits, job.settings
+    result = under_python(
+        job.instance,
+        properties=settings.properties,
+        limits=Budget(limits.max_states, limits.max_depth, limits.time_limit, limits.memory_bytes),
+        deadlock=settings.deadlock,
+        progress=job.progress.say,
+        announce=job.progress.tell,
+    )
+    why = "the spec runs under CPython"
+    return replace(
+        result,
+        unreduced=(why,) if settings.symmetry else (),
+        unskipped=why if settings.partial_order else "",
+    )
+
+
+def _stateful(job: _Job) -> CheckResult:
+    from ...checkers.stateful.findings import Against
+    from ...checkers.stateful.search import Budget, search
+
+    limits, against = job.limits, None
+    if limits.against is not None:
+        against = Against(*implementation(job.model, limits.against, job.settings.flaws))
+    with stdout_is_ours():
+        return search(
+            job.instance,
+            properties=job.settings.properties,
+            named=job.named,
+            budget=Budget(limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0),
+            against=against,
+            progress=job.progress.say,
+        )
+
+
+def _simulate(job: _Job) -> CheckResult:
+    """Simulate the implementation if one is named, otherwise the spec."""
+    limits, seed = job.limits, job.limits.seed or 0
+    if limits.against is None:
+        if limits.workers > 1:
+            raise UsageError("--workers: parallel simulation needs --against")
+        from ...checkers.simulation import walk
+
+        return walk(
+            job.instance,
+            properties=job.settings.properties,
+            seed=seed,
+            max_depth=limits.max_depth,
+            time_limit=limits.time_limit,
+        )
+    from .simulate import Simulating
+
+    with stdout_is_ours():
+        return Simulating(job.model, job.settings, job.instance, limits.against).check(
+            seed=seed,
+            events=limits.max_depth,
+            time_limit=limits.time_limit,
+            workers=limits.workers,
+            progress=job.progress.say,
+        )
+
+
+def _bmc(job: _Job) -> CheckResult:
+    from ...checkers.symbolic.bmc import search
+
+    return search(
+        job.instance,
+        properties=job.settings.properties,
+        named=job.named,
+        max_depth=job.limits.max_depth,
+        time_limit=job.limits.time_limit,
+        progress=job.progress.say,
+    )
+
+
+def _induction(job: _Job) -> CheckResult:
+    from ...checkers.symbolic.induction import prove
+
+    named = job.named
+    return prove(
+        job.instance,
+        properties=named or job.model.inductive or job.settings.properties,
+        named=named,
+        k=job.limits.k or 1,
+        time_limit=job.limits.time_limit,
+        progress=job.progress.say,
+    )
+
+
+def _prove(job: _Job) -> CheckResult:
+    """The prover compares instances of several sizes to find the terms that depend on a size."""
+    from ...checkers.assertions import asserts
+    from ...checkers.symbolic.prove.engine import prove
+
+    model, settings = job.model, job.settings
+    invariants = [p.name for p in job.instance.ir.properties if p.kind is PropertyKind.ALWAYS]
+    claims = {p.name: p for p in job.instance.ir.properties if p.kind.of_runs}
+    names = job.named or tuple(name for name, claim in claims.items() if claim.ranking)
+    if all(name in claims for name in names):  # their proofs use the invariants
+        names = (*(model.inductive or invariants), *names)
+    if not names and not asserts(job.instance.ir):
+        names = tuple(claims)  # for the advice to give them a ranking
+    return prove(
+        job.instance,
+        lambda sizes: build(model, {**settings.parameters, **sizes}, settings.flaws),
+        properties=names,
+        time_limit=job.limits.time_limit,
+        progress=job.progress.say,
+        announce=job.progress.tell,
+    )
+
+
+class _Engine(NamedTuple):
+    """An engine's entry point and the options that it accepts."""
+
+    start: Callable[[_Job], CheckResult]
+    options: str
+
+
+_ENGINES = {
+    EXPLORE: _Engine(
+        _explore, "--workers --symmetry --partial-order --max-states --max-depth --time-limit"
+    ),
+    PYTHON: _Engine(_python, "--max-states --max-depth --time-limit"),
+    "simulate": _Engine(_simulate, "--against --workers --seed --max-depth --time-limit"),
+    "stateful": _Engine(_stateful, "--runs --max-depth --time-limit --seed --against"),
+    "bmc": _Engine(_bmc, "--max-depth --time-limit"),
+    "induction": _Engine(_induction, "--k --time-limit"),
+    PROVE: _Engine(_prove, "--time-limit"),
+}
+ENGINES = tuple(_ENGINES)

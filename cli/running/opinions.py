@@ -1,0 +1,92 @@
+"""Gives CPython the last word in a check: it runs what is not compiled, and confirms the rest."""
+
+from __future__ import annotations
+
+import os
+from dataclasses import replace
+from functools import partial
+
+import typer
+
+from ...checkers.errors import InternalDisagreement
+from ...checkers.opinion.second import Asking
+from ...checkers.result import INTERRUPTED, PYTHON, CheckResult, SecondOpinion, Verdict
+from ...language.base.diagnostics import Code, SpecErrors
+from ...language.base.failures import UsageError
+from ...language.instance import Instance
+from ..catalog.registry import Model
+from ..catalog.settings import Settings
+from ..terminal.options import parse_confirm
+from ..terminal.stages import doing
+from .engines import EXPLORE, Limits, answer
+from .instances import runnable, under_python
+
+_UNASKED = 60.0
+"""Seconds of the plain engine in place of an engine that does not have to visit all states."""
+
+
+def budget(given: float | None = None) -> float:
+    """The seconds of a second opinion: as given, or as the environment says, or one."""
+    return given if given is not None else _of_environment()
+
+
+def _of_environment() -> float:
+    try:
+        return parse_confirm(os.environ.get("QUORATE_CONFIRM") or "1")
+    except typer.BadParameter as error:
+        raise UsageError(f"QUORATE_CONFIRM: {error.message}") from None
+
+
+def decided(
+    engine: str,
+    model: Model,
+    instance: Instance,
+    settings: Settings,
+    limits: Limits,
+    *,
+    quiet: bool,
+) -> tuple[Instance, CheckResult]:
+    """Run an engine. Return the result, and the instance that its traces belong to.
+
+    Raises UsageError, SpecErrors.
+    """
+    python = partial(under_python, model, settings.parameters, settings.flaws)
+    if not instance.compiled:
+        return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
+    if limits.against is not None:  # The verdict is about code.
+        return instance, answer(engine, model, instance, settings, limits, quiet=quiet)
+    result = None
+    with Asking(instance, python, settings.properties, budget(limits.confirm)) as asking:
+        try:
+            result = answer(engine, model, instance, settings, limits, quiet=quiet)
+        except SpecErrors as errors:  # Some limits show only in native code.
+            if engine != EXPLORE or errors.diagnostics[0].code is not Code.SIZE:
+                raise
+            return decided(engine, model, python(refused=errors), settings, limits, quiet=quiet)
+        except InternalDisagreement:
+            if not (opinion := asking.opinion()).difference:
+                raise
+        else:
+            if result.reason.startswith(INTERRUPTED):
+                return instance, result
+            with doing("asking CPython for a second opinion"):
+                opinion = asking.opinion(result)
+    if result is not None and not opinion.difference:
+        return instance, replace(result, second_opinion=opinion)
+    if engine != EXPLORE:
+        limits = replace(limits, time_limit=limits.time_limit or _UNASKED)
+    other, own = decided(PYTHON, model, python(), settings, limits, quiet=quiet)
+    if result is not None and result.verdict is own.verdict is Verdict.ERROR:
+        return instance, replace(result, second_opinion=SecondOpinion(opinion.states, failed=True))
+    return other, replace(own, second_opinion=opinion)
+
+
+def trusted(model: Model, settings: Settings) -> tuple[Instance, list[str]]:
+    """An instance to compare code with, and the lines that say why if it is not compiled."""
+    instance = runnable(model, settings.parameters, settings.flaws)
+    if not instance.compiled:
+        return instance, [instance.not_compiled]
+    python = partial(under_python, model, settings.parameters, settings.flaws)
+    with Asking(instance, python, (), budget()) as asking:
+        opinion = asking.opinion()
+    return (python(), opinion.lines()) if opinion.difference else (instance, opinion.lines()[1:])

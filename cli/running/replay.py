@@ -1,0 +1,278 @@
+"""Loads a trace and replays it on its spec, then on an implementation."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, field, replace
+from functools import partial
+from pathlib import Path
+from typing import Any, TypeVar
+
+from ...checkers.lifting.engine import Lifting
+from ...language.base.failures import UsageError
+from ...language.instance import Instance
+from ...language.retries import with_room
+from ...traces import itf
+from ...traces.adapter import Adapter
+from ...traces.claims.continuation import goes_on, way_out
+from ...traces.claims.lifted import Lifted
+from ...traces.formatting import step_text
+from ...traces.itf.document import Document, read_document
+from ...traces.judgement import Reading, of_correct, reading
+from ...traces.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
+from ...traces.replaying.compare import state_differences
+from ...traces.trace import OF_RUNS, Outcome, Trace, TraceError, TraceMeta
+from ..catalog.named_code import named
+from ..catalog.registry import Model, find
+from ..terminal.outputs import stdout_is_ours
+from ..terminal.status import Status
+from .instances import CORRECT, build, implementation, under_python, without_flaws
+from .lifts import Lift, lift_of
+from .saving import SUFFIX
+
+_OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
+"""Kinds of claims that the states of a trace decide, whatever the code would do next."""
+_STUCK = ("always_possible", "deadlock")
+"""Kinds of property that are violated by getting stuck."""
+
+R = TypeVar("R")
+
+
+@dataclass(frozen=True)
+class Loaded:
+    """A trace with the model and the instance that it belongs to."""
+
+    path: Path
+    model: Model
+    instance: Instance
+    trace: Trace
+    searched: dict[str, tuple[Lifting, Lifted | str]] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+    """Searches by the name of their lift: one serves the code with and without the flaws."""
+
+
+def load(path: Path | Document, model: str | None = None, *, anywhere: bool = False) -> Loaded:
+    """Read a trace and build its instance; `model` overrides the model that it names.
+
+    Code named only by the trace must belong to this project or to Quorate, unless `anywhere` is
+    set. Raises UsageError (TraceError), SpecErrors.
+    """
+    document = path if isinstance(path, Document) else read_document(path)
+    path = Path(document.path)
+    header = document.required_header()
+    try:
+        known = _own(header.model, path, anywhere) if model is None else find(model)
+    except TraceError:
+        raise
+    except UsageError as error:
+        raise TraceError(f"{path}: {error}") from None
+    for flaw in header.flaws:
+        if flaw not in known.flaws:
+            raise TraceError(f"{path}: {known.name} has no flaw {flaw!r} (any more)")
+    try:
+        instance = (under_python if itf.is_untyped(document) else build)(
+            known, header.parameters, header.flaws
+        )
+    except UsageError as error:
+        raise TraceError(f"{path}: {error}") from None
+    return Loaded(path, known, instance, _decode(document, instance))
+
+
+def _own(model: str, path: Path, anywhere: bool) -> Model:
+    code = named(model, path)
+    if not (anywhere or code.is_own):
+        raise TraceError(
+            f"{path}: it names code outside this project, which runs only where the command "
+            f"names it, too: --model {shlex.quote(code.model)}"
+        )
+    return code.load()
+
+
+def run(loaded: Loaded, against: str | None) -> ReplayResult:
+    """Replay on the spec and, where one is named, on an implementation. Raises UsageError."""
+    if against is not None and (lift := lift_of(loaded.model, against)):
+        return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
+    return with_room(loaded.instance, lambda: _run(loaded, against))
+
+
+def _lifted(loaded: Loaded, lift: Lift, suffix: str) -> ReplayResult:
+    """Replay a trace on its spec, and a run that follows it on the code of a refining spec."""
+    ended = run(loaded, None)
+    if ended.outcome is not Outcome.REPRODUCED:
+        return ended
+    if lift.entry.name not in loaded.searched:
+        with stdout_is_ours():
+            loaded.searched[lift.entry.name] = lift.search(loaded.trace, loaded.instance)
+    lifting, found = loaded.searched[lift.entry.name]
+    if isinstance(found, str):
+        return ReplayResult(Outcome.INCONCLUSIVE, IMPLEMENTATION, 0, None, found, ended.expected, 0)
+    concrete = Loaded(loaded.path, lift.target, lifting.chain.concrete, found.run)
+    result = lifting.judged(run(concrete, lift.implementation + suffix))
+    return replace(result, expected=ended.expected, lifted=found)
+
+
+def _correct(loaded: Loaded, work: Callable[[Instance], R]) -> R:
+    """Do some work on the trace's instance without flaws."""
+    correct = without_flaws(loaded.model, loaded.instance)
+    return with_room(correct, lambda: work(correct))
+
+
+def _run(loaded: Loaded, against: str | None) -> ReplayResult:
+    adapter, flaws = None, loaded.trace.meta.flaws
+    if against is not None:
+        adapter, flaws = implementation(loaded.model, against, flaws)
+    with stdout_is_ours():
+        result = replay(
+            loaded.trace,
+            loaded.instance.reference(),
+            adapter,
+            ir=loaded.instance.ir,
+            universe=loaded.instance.universe,
+            flaws=flaws,
+        )
+        if adapter is None or flaws or result.on != IMPLEMENTATION:
+            return result
+        about = loaded.trace.meta
+        if about.property_kind in _STUCK and result.outcome is Outcome.INCONCLUSIVE:
+            return _gone_on(loaded, adapter, result)
+        followed = result.outcome in (Outcome.REPRODUCED, Outcome.INCONCLUSIVE)
+        if about.property_kind in OF_RUNS and about.flaws and followed:
+            result = _gone_on(loaded, adapter, result)
+        if about.flaws and result.outcome is Outcome.REPRODUCED:
+            return replace(result, blind=_correct(loaded, partial(_blind, loaded.trace, result)))
+        if about.flaws and result.outcome in PARTED:
+            return replace(result, allowed=_allowed(loaded, result.step))
+        return result
+
+
+def _blind(trace: Trace, result: ReplayResult, correct: Instance) -> str:
+    """Explain why code without the flaws may follow the whole trace too; else return ""."""
+    semantics = correct.evaluator()
+    if trace.meta.property_kind in _OF_STATES:
+        ended = replay(trace, semantics, ir=correct.ir, universe=correct.universe)
+        if ended.outcome is Outcome.NOT_REPRODUCED:
+            return (
+                "the design without the flaw takes the same steps; the flaw acts only in how "
+                f"{trace.meta.property} is judged"
+            )
+    return unproven(trace, result.shown, semantics)
+
+
+def read(loaded: Loaded, result: ReplayResult, against: str | None) -> Reading | None:
+    """Interpret a replay as a verdict on the code; None if the code was not reached.
+
+    A second replay without flaws distinguishes a switched-on flaw from a real bug.
+    """
+    about = loaded.trace.meta
+    if against is None or result.on != IMPLEMENTATION:
+        return None
+    if about.flaws and not against.endswith(CORRECT):
+        return reading(about, result, run(loaded, f"{against}{CORRECT}"))
+    return of_correct(about, result, accepted=accepted(loaded))
+
+
+def accepted(loaded: Loaded) -> bool:
+    """Return True if the manifest expects this violation in the design without flaws."""
+    about, manifest = loaded.trace.meta, loaded.model.manifest
+    entries = manifest.instances if manifest else ()
+    known = [one.violates for one in entries if one.name == about.instance and not one.flaws]
+    return bool(about.property) and not about.flaws and about.property in known
+
+
+def _allowed(loaded: Loaded, step: int) -> bool:
+    """Return True if the spec without flaws also allows the trace up to and including `step`."""
+    trace = loaded.trace
+    if step >= len(trace):  # the one that has no next state
+        return False
+    way = Trace(
+        trace.variables, trace.states[: step + 1], trace.labels[:step], TraceMeta(trace.meta.model)
+    )
+    ended = _correct(
+        loaded, lambda one: replay(way, one.reference(), ir=one.ir, universe=one.universe)
+    )
+    return ended.outcome is Outcome.REPRODUCED
+
+
+def _gone_on(loaded: Loaded, adapter: Adapter, result: ReplayResult) -> ReplayResult:
+    """For a flaw that gets the design stuck, test that the correct code can continue."""
+    trace = loaded.trace
+    correct = without_flaws(loaded.model, loaded.instance)
+    longer = with_room(correct, lambda: _continued(trace, correct))
+    if longer is None:
+        return result
+    followed = follow(longer, adapter, ir=correct.ir, flaws=())
+    if followed.outcome is not Outcome.REPRODUCED:
+        note = f"nor does it go on as the spec without flaws does: {followed.reason}"
+        return replace(result, notes=(*result.notes, note))
+    if trace.is_lasso and not state_differences(longer.named(-2), followed.shown[-1]):
+        hidden = f"the adapter does not show what {step_text(longer.labels[-1])} changes"
+        return replace(result, outcome=Outcome.INCONCLUSIVE, reason=hidden)
+    steps = ", ".join(step_text(one) for one in longer.labels[len(trace.labels) :])
+    to = f" to {trace.meta.property}" if trace.meta.property_kind == "always_possible" else ""
+    reason = f"all steps agree, but the implementation goes on{to}: {steps}"
+    return replace(result, outcome=Outcome.NOT_REPRODUCED, reason=reason)
+
+
+def _continued(trace: Trace, correct: Instance) -> Trace | None:
+    if trace.meta.property_kind in OF_RUNS:
+        return way_out(trace, correct.evaluator(), correct.ir, correct.universe)
+    return goes_on(trace, correct.evaluator(), correct.ir)
+
+
+def status_of(result: ReplayResult) -> Status:
+    """The exit status of one replay: 0 as the trace expects, 1 diverged, 3 not decided."""
+    if result.as_expected:
+        return Status.HOLDS
+    match result.outcome:
+        case Outcome.INCONCLUSIVE:
+            return Status.INCONCLUSIVE
+        case Outcome.ADAPTER_ERROR:
+            return Status.USAGE
+        case _:
+            return Status.VIOLATED
+
+
+def describe(loaded: Loaded, result: ReplayResult, against: str | None) -> dict[str, Any]:
+    """One replay as JSON data."""
+    meta = loaded.trace.meta
+    return {
+        "trace": str(loaded.path),
+        "model": meta.model,
+        "parameters": dict(meta.parameters),
+        "flaws": list(meta.flaws),
+        "property": meta.property,
+        "length": len(loaded.trace),
+        "loop": loaded.trace.loop,
+        "against": against,
+        "outcome": result.outcome.value,
+        "expected": result.expected.value,
+        "as_expected": result.as_expected,
+        "on": result.on,
+        "step": result.step,
+        "label": None if result.label is None else step_text(result.label),
+        "reason": result.reason,
+        "steps": result.steps,
+        "diff": list(result.diff),
+        "why_not": [] if result.why_not is None else list(result.why_not.lines()),
+        "control": None if result.control is None else result.control.value,
+        "notes": list(result.notes),
+        **({"lifted": result.lifted.document()} if result.lifted else {}),
+    }
+
+
+def files_of(given: Iterable[Path]) -> Iterator[Path]:
+    """Expand folders to the traces in them. Raises UsageError for a folder without traces."""
+    for path in given:
+        if not path.is_dir():
+            yield path
+            continue
+        found = sorted(path.rglob(f"*{SUFFIX}"))
+        if not found:
+            raise UsageError(f"{path}: no traces (*{SUFFIX}) in this folder")
+        yield from found
+
+
+def _decode(document: Document, instance: Instance) -> Trace:
+    return with_room(instance, lambda: itf.decode(document, instance.ir, instance.universe))

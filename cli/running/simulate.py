@@ -1,0 +1,334 @@
+"""`quorate check --engine simulate --against NAME`: an implementation, under faults."""
+
+from __future__ import annotations
+
+import itertools
+import math
+import time
+from collections import Counter
+from collections.abc import Mapping
+from contextlib import closing, suppress
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, Any
+
+from ...checkers.assertions import asserts, require_start
+from ...checkers.memory import peak_memory
+from ...checkers.result import (
+    INTERRUPTED,
+    CheckResult,
+    PropertyVerdict,
+    Verdict,
+    Violation,
+    of_random_runs,
+)
+from ...checkers.simulation import Followed, Judge, follow, tightened
+from ...implementations.simulation import (
+    RAISES,
+    SETTLES,
+    Failure,
+    Run,
+    Shrinking,
+    observe,
+    session_of,
+    settles,
+)
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+from ...language.instance import Instance
+from ...traces.trace import Trace, stored
+from ..catalog.registry import Model
+from ..catalog.settings import Settings, numbers
+from .instances import build
+from .seeds import Cluster, Tried, in_processes, judged
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Generator, Iterator
+
+    from ...traces.adapter import Adapter
+
+EVENTS, RUNS = 1000, 100
+"""Default events per run, and default number of runs."""
+MOST_RUNS = 2000
+"""Runs that end early are made up for by further ones, up to this number."""
+SHOWN = 40
+"""The number of events that are printed of a run that does not settle."""
+_UNASSERTED = "assertions in the spec's actions: only the implementation's steps are run"
+
+
+@dataclass
+class Done:
+    """Totals over the seeds so far; `last` is the latest seed."""
+
+    last: int
+    events: int = 0
+    happened: Counter[str] = field(default_factory=Counter)
+    violated: str | None = None
+    never: frozenset[str] | None = None
+    seconds: float = 0.0
+    began: float = field(default_factory=time.perf_counter)
+
+    def add(self, one: Tried) -> None:
+        """Add the result of a seed."""
+        self.last, self.violated = one.seed, one.violated
+        self.events += one.events
+        self.never = one.never if self.never is None else self.never & one.never
+        self.happened += one.happened
+        self.seconds = time.perf_counter() - self.began
+
+
+@dataclass(frozen=True)
+class Simulating:
+    """Simulates an implementation of a model, seed by seed."""
+
+    model: Model
+    settings: Settings
+    instance: Instance
+    against: str
+
+    def check(
+        self,
+        *,
+        seed: int,
+        events: int | None,
+        time_limit: float | None,
+        workers: int,
+        progress: Callable[[str], None],
+    ) -> CheckResult:
+        """Simulate until a run fails or the time is up. Raises UsageError."""
+        require_start(self.instance)
+        cluster = Cluster.of(self.model, self.settings, self.instance, self.against)
+        length = events or EVENTS
+        seeds = itertools.islice(itertools.count(seed), None if time_limit else MOST_RUNS)
+        done, reason = Done(seed), ""
+        violations: tuple[Violation, ...] = ()
+        try:
+            with closing(self._tried(cluster, seeds, length, time_limit, workers)) as tries:
+                for one in tries:
+                    done.add(one)
+                    cluster.judge.not_judged.update(one.not_judged)
+                    progress(f"seed {done.last}: {counted(done.events, 'event')}")
+                    over = done.seconds > time_limit if time_limit else done.events >= RUNS * length
+                    if one.violated or over:
+                        break
+        except KeyboardInterrupt:
+            reason = INTERRUPTED
+        if done.violated:
+            progress(f"seed {done.last} violates {done.violated}: shrinking the run")
+            run = cluster.run(done.last, length)
+            if run.violated != done.violated:  # the time limit had stopped its faults earlier
+                run = cluster.run(done.last, one.events)
+            if run.violated is None:
+                raise UsageError(
+                    f"seed {done.last} violates {done.violated}, but not when it is run again: "
+                    f"{self.against} depends on time, randomness or state shared between sessions"
+                )
+            stuck = run.violated == SETTLES
+            violations = (
+                _unsettled(cluster, run) if stuck else self._violation(run, cluster.adapter),
+            )
+        return self._result(cluster, done, reason, violations)
+
+    def _tried(
+        self,
+        cluster: Cluster,
+        seeds: Iterator[int],
+        events: int,
+        time_limit: float | None,
+        workers: int,
+    ) -> Generator[Tried]:
+        if workers == 1:
+            return (cluster.tried(seed, events, time_limit) for seed in seeds)
+        return in_processes(
+            self.model,
+            self.settings,
+            self.against,
+            seeds,
+            events=events,
+            time_limit=time_limit,
+            workers=workers,
+        )
+
+    def _built(self, parameters: Mapping[str, Any]) -> Instance:
+        """The instance with other parameters."""
+        chosen = stored({**self.settings.parameters, **parameters})
+        return build(self.model, chosen, self.settings.flaws)
+
+    # Violations
+
+    def _violation(self, run: Run, adapter: Adapter) -> Violation:
+        """Shrink a failing run; report it unshrunk after an interrupt."""
+        assert run.violated is not None
+        try:
+            return self._shrunk(run, adapter)
+        except KeyboardInterrupt:
+            story = (
+                f"seed {run.seed}: violated after {counted(len(run.steps), 'event')}; {INTERRUPTED}"
+            )
+            return Violation(run.violated, self._kind(run.violated), None, story)
+
+    def _kind(self, name: str) -> str:
+        """The kind of a property, or of what stands for one."""
+        if name == RAISES:
+            return "exception"
+        return next(p.kind for p in self.instance.ir.properties if p.name == name).value
+
+    def _shrunk(self, run: Run, adapter: Adapter) -> Violation:
+        """Shrink a failing run and convert it to a trace of the spec if possible."""
+        assert run.violated is not None
+        shrinking = Shrinking(
+            adapter,
+            self._built,
+            lambda one, name: None if name == RAISES else Judge(one.ir, one.universe, [name]),
+        )
+        steps = tuple(step for _, step in run.steps)
+        failure = shrinking.shrink(Failure(self.instance, steps, run.violated))
+        story = (
+            f"seed {run.seed}: {counted(len(steps), 'event')}, of which {len(failure.steps)} matter"
+        )
+        kind = self._kind(run.violated)
+        if run.violated == RAISES:
+            return Violation(RAISES, kind, None, _told(failure, f"{story}: {run.raised}"))
+        followed, trace = self._traced(shrinking, failure, adapter)
+        if trace is None:
+            return Violation(run.violated, kind, None, _told(failure, story, followed))
+        note = f"found in an implementation ({self.against}), {story}"
+        message = ""
+        if trace.meta.property_kind == "assertion":
+            kind, message = "assertion", trace.meta.note
+            note = f"{message}; {note}"
+        trace = replace(trace, meta=replace(trace.meta, note=note))
+        return Violation(run.violated, kind, trace, message)
+
+    def _traced(
+        self, shrinking: Shrinking, failure: Failure, adapter: Adapter
+    ) -> tuple[Followed, Trace | None]:
+        """Map a failure to a run of the spec and its trace.
+
+        An implementation ignores the spec's bounds, so they are first raised, then tightened as far
+        as the trace allows. Boolean parameters are switched on if the run needs their steps.
+        """
+        bounds = numbers(self.model)
+        failure = self._roomy(
+            shrinking, failure, {name: high for name, (_, high) in bounds.items()}
+        )
+        start, observed = observe(failure, adapter)
+        chosen = dict(failure.instance.parameters)
+        followed = follow(failure.instance, start, observed)
+        off = [n for n, p in self.model.parameters.items() if p.kind == "bool" and not chosen[n]]
+        while followed.parted is not None:
+            further = {n: follow(self._built({**chosen, n: True}), start, observed) for n in off}
+            name = max(off, key=lambda n: _reach(further[n]), default="")
+            if not name or _reach(further[name]) <= _reach(followed):
+                break
+            off.remove(name)
+            chosen[name], followed = True, further[name]
+        if followed.parted is not None:
+            return followed, None
+        near = {name: (low, chosen[name]) for name, (low, _) in bounds.items()}
+        labels = followed.run.labels
+        return followed, tightened(
+            lambda sizes: self._built({**chosen, **sizes}), near, failure.violated, labels
+        )
+
+    def _roomy(self, shrinking: Shrinking, failure: Failure, far: Mapping[str, int]) -> Failure:
+        """Raise every bound that can be raised without losing the failure."""
+        names = list(far)
+        for some in (names, *([name] for name in names)):
+            parameters = {**failure.instance.parameters, **{name: far[name] for name in some}}
+            with suppress(UsageError):  # not together with the others
+                wider = shrinking.tried(replace(failure, instance=self._built(parameters)))
+                if wider is not None and len(wider.steps) == len(failure.steps):
+                    failure = wider
+                    if some is names:
+                        break
+        return failure
+
+    def _result(
+        self,
+        cluster: Cluster,
+        done: Done,
+        reason: str,
+        violations: tuple[Violation, ...],
+    ) -> CheckResult:
+        """Build the result. `reason` explains an inconclusive one."""
+        judge = cluster.judge
+        answers = dict.fromkeys(judged(self.settings, self.instance), PropertyVerdict.INCONCLUSIVE)
+        events = f"{counted(done.events, 'event')} of {self.against}, up to seed {done.last}"
+        never = f"; never taken: {', '.join(sorted(done.never))}" if done.never else ""
+        reason = reason or self._unjudged(answers, judge) or f"nothing found in {events}{never}"
+        verdict, reason = of_random_runs(answers.values(), reason)
+        answers |= {one.property: PropertyVerdict.VIOLATED for one in violations}
+        trace = violations[0].trace if violations else None
+        return CheckResult(
+            engine="simulate",
+            verdict=Verdict.VIOLATED if violations else verdict,
+            reason="" if violations else reason,
+            distinct_states=None,
+            generated_states=None,
+            depth=len(trace) if trace else 0,
+            seconds=done.seconds,
+            peak_memory_bytes=peak_memory(),
+            engine_bytes=0,
+            properties=answers,
+            violations=violations,
+            coverage={name: times for name, times in sorted(done.happened.items()) if times},
+            not_checked=(
+                *(f"{name}: {reason}" for name, reason in judge.not_judged.items()),
+                *([_UNASSERTED] if asserts(self.instance.ir) else []),
+                *_not_simulated(cluster),
+                "states that no seed reached",
+            ),
+            covered=f"{events} were judged",
+            events=done.events,
+        )
+
+    def _unjudged(self, answers: Mapping[str, PropertyVerdict], judge: Judge) -> str:
+        """Name the requested properties that simulation cannot check; empty if there are none."""
+        seen = [name for name in answers if name not in judge.not_judged]
+        wanted = self.settings.given.properties or (() if seen else tuple(answers))
+        left = [name for name in wanted if name not in seen]
+        return f"a simulation does not judge {', '.join(left)}" if left else ""
+
+
+def _not_simulated(cluster: Cluster) -> Iterator[str]:
+    """The faults that the cores' contract excludes, and progress if it is not judged."""
+    for need in session_of(cluster.adapter).vocabulary.needs:
+        yield f"{need.value}: the cores need a network without them"
+    if not settles(cluster.adapter):
+        yield "progress once faults stop: the adapter has no method `unsettled`"
+    elif not cluster.settle:
+        yield "progress once faults stop: judged without --flaw and --property only"
+
+
+def _unsettled(cluster: Cluster, run: Run) -> Violation:
+    """A run that does not settle, with its faults stopped as early as bisection finds."""
+    seed, settled = run.seed, 0
+    while run.calm and (middle := (settled + run.calm) // 2) > settled:
+        shorter = cluster.run(seed, middle)
+        if shorter.violated == SETTLES and (shorter.calm or 0) < run.calm:
+            run = shorter
+        else:
+            settled = middle
+    calm = run.calm or 0
+    lines = [f"seed {seed}: faults stop after {counted(calm, 'event')}, yet {run.unsettled}"]
+    lines += (f"  {at + 1:>3}  {run.steps[at][1]}" for at in range(max(0, calm - SHOWN), calm))
+    lines.append(f"       faults stop; after that, {counted(len(run.steps) - calm, 'event')}")
+    return Violation(SETTLES, "progress", None, "\n".join(lines))
+
+
+def _reach(followed: Followed) -> float:
+    """The number of events that the spec followed."""
+    return math.inf if followed.parted is None else followed.parted
+
+
+def _told(failure: Failure, story: str, followed: Followed | None = None) -> str:
+    """Describe a failure without a trace: its steps, and where they diverge from the spec."""
+    lines = [story]
+    for number, step in enumerate(failure.steps):
+        lines.append(f"  {number + 1:>3}  {step}")
+        if followed is not None and followed.parted == number:
+            lines.append("       here the implementation diverges from the spec:")
+            lines += [f"       {reason}" for reason in followed.reasons]
+    if followed is not None and followed.parted is None:
+        lines.append("the spec takes the same steps, and does not violate it")
+    return "\n".join(lines)

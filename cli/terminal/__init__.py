@@ -1,0 +1,1 @@
+"""The command's surface: shared options, exit statuses, interrupts, progress and output files."""

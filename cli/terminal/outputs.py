@@ -1,0 +1,138 @@
+"""Output targets: validated before the work starts, and written atomically.
+
+A failed write is reported, but affects neither the other outputs nor the exit status.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from ...language.base.escaping import plain
+from ...language.base.failures import UsageError
+from ...language.base.files import write_whole
+from .interrupts import answered
+from .status import result_is_in, say, unread
+
+DEFAULT_TRACE_DIR = Path("quorate-traces")
+
+
+@contextlib.contextmanager
+def stdout_is_ours() -> Iterator[None]:
+    """Redirect the stdout of user code and its subprocesses to stderr; stdout is for results."""
+    handle = None
+    with contextlib.suppress(OSError, ValueError):  # a stream without a descriptor: in tests
+        if sys.stdout.fileno() == 1:
+            sys.stdout.flush()
+            handle = os.dup(1)
+            os.dup2(sys.stderr.fileno(), 1)
+    try:
+        with contextlib.redirect_stdout(sys.stderr):
+            yield
+    finally:
+        if handle is not None:
+            os.dup2(handle, 1)
+            os.close(handle)
+
+
+class Unwritable(UsageError):
+    """A location that cannot be written. Fatal only if it is the command's sole output."""
+
+
+class Output:
+    """The target of an option such as `--json`: None for none, `-` for stdout, else a file.
+
+    Raises UsageError where it cannot be written, but only warns where that is `excused`.
+    """
+
+    def __init__(
+        self,
+        target: str | None,
+        option: str,
+        *,
+        excused: type[UsageError] | tuple[()] = (),
+    ) -> None:
+        self._option = option
+        self.wanted = target is not None
+        self.on_stdout = target == "-"
+        self._path = None if target is None or self.on_stdout else Path(target)
+        if self._path is not None:
+            with warned(excused):
+                _require_file(self._path, f"{option} {target}")
+
+    def write_text(self, text: str) -> bool:
+        """Write the text. On failure, report the error and return False."""
+        answered()
+        if self.on_stdout:
+            with unread():
+                sys.stdout.write(plain(text) if sys.stdout.isatty() else text)
+        elif self._path is not None:
+            try:
+                write_whole(self._path, text)
+            except OSError as error:
+                say(f"error: {self._option} {self._path}: not written: {error.strerror}")
+                return False
+            result_is_in(str(self._path))
+        return True
+
+
+class JsonOutput(Output):
+    """The target of `--json`."""
+
+    def __init__(
+        self, target: str | None, *, excused: type[UsageError] | tuple[()] = Unwritable
+    ) -> None:
+        super().__init__(target, "--json", excused=excused)
+
+    def write(self, document: dict[str, Any]) -> bool:
+        """Write the one object, as `write_text` does."""
+        return self.write_text(json.dumps(document, indent=2) + "\n")
+
+
+@contextlib.contextmanager
+def warned(of: type[UsageError] | tuple[()] = Unwritable) -> Iterator[None]:
+    """Turn errors of the given type into warnings."""
+    try:
+        yield
+    except of as error:
+        say(f"warning: {error}")
+
+
+def _require_file(path: Path, what: str) -> None:
+    if path.is_dir():
+        raise UsageError(f"{what}: is a folder")
+    if path.is_file() or not path.exists():  # else a device, or a pipe
+        require_writable(path.parent, what)
+    if path.exists() and not os.access(path, os.W_OK):
+        raise Unwritable(f"{what}: the file is not writable")
+
+
+def require_trace_dir(folder: Path | None) -> None:
+    """Validate `--trace-dir` before the work starts. An unwritable folder only gets a warning."""
+    if folder is not None:
+        with warned():
+            require_writable(folder, f"--trace-dir {folder}", create=True)
+
+
+def require_writable(folder: Path, what: str, *, create: bool = False) -> None:
+    """Raise UsageError for a path that is not a folder, Unwritable for one that takes no files.
+
+    With `create`, the nearest existing parent is tested.
+    """
+    there = folder.absolute()
+    while create and not there.exists():
+        there = there.parent
+    if not there.is_dir():
+        problem = "is not a folder" if there.exists() else "does not exist"
+        raise UsageError(f"{what}: {there} {problem}")
+    try:
+        with tempfile.NamedTemporaryFile(dir=there, prefix=".quorate-"):
+            pass
+    except OSError as error:
+        raise Unwritable(f"{what}: cannot write in {there}: {error.strerror}") from None

@@ -1,0 +1,116 @@
+"""Prints the current stage on stderr after a second without other output.
+
+A thread watches the clock, because compilers and solvers block the main thread. It bypasses
+Python's streams, so that a forked process cannot inherit a locked one.
+"""
+
+from __future__ import annotations
+
+import _thread
+import contextlib
+import os
+import signal
+import sys
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from ...language.base.escaping import plain
+
+_SILENCE = 1.0  # seconds before a new stage is reported
+_AGAIN = 10.0  # seconds before it is repeated
+_LOOK = 0.1
+
+
+@dataclass
+class _Stage:
+    """A stage of the work. `read` is True once it has been displayed."""
+
+    text: str
+    since: float
+    read: bool = False
+
+
+_stages: list[_Stage] = []  # nested, outermost first
+_shown = _began = 0.0
+_speaks = False
+
+
+def begin(stage: str, since: float | None = None) -> None:
+    """Start reporting stages until `end`. Only for the command's own process.
+
+    `since` is the time of the last output; the default is now.
+    """
+    global _speaks, _shown, _began
+    _shown = _began = time.perf_counter() if since is None else since
+    _stages[:] = [_Stage(stage, _began)]
+    _speaks = True
+    # The watcher must not receive a signal that the main thread has blocked.
+    before = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
+    try:
+        _thread.start_new_thread(_watch, ())
+    finally:
+        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+
+def speaks() -> bool:
+    """Return True if this process reports stages."""
+    return _speaks
+
+
+def end() -> None:
+    """Stop reporting stages."""
+    global _speaks
+    _speaks = False
+
+
+@contextlib.contextmanager
+def doing(stage: str) -> Iterator[None]:
+    """Name the stage that runs inside the block."""
+    _stages.append(_Stage(stage, time.perf_counter()))
+    try:
+        yield
+    finally:
+        _stages.pop()
+
+
+def shown(text: str, *, read: bool) -> None:
+    """Update the text of the current stage. `read` means it is already on screen."""
+    if _stages:
+        _stages[-1].text = text
+        _stages[-1].read |= read
+    if read:
+        seen()
+
+
+def seen() -> None:
+    """Note that something was shown just now."""
+    global _shown
+    _shown = time.perf_counter()
+
+
+def _watch() -> None:
+    while _speaks:
+        time.sleep(_LOOK)
+        now = time.perf_counter()
+        stage = _current(now)
+        if _speaks and stage and now - _shown > (_AGAIN if stage.read else _SILENCE):
+            stage.read = True
+            seen()
+            _write(f"{plain(stage.text)} ({now - _began:.0f} s)")
+
+
+def _current(now: float) -> _Stage | None:
+    """The innermost stage to report. After the first line, short stages are skipped."""
+    first = _shown == _began
+    stages = [stage for stage in _stages if first or now - stage.since > _SILENCE]
+    return stages[-1] if stages else None
+
+
+def _write(text: str) -> None:
+    with contextlib.suppress(OSError, ValueError):  # stderr may be closed
+        above = "\r\x1b[K" if sys.stderr.isatty() else ""  # figures that are overwritten
+        os.write(sys.stderr.fileno(), f"{above}{text}\n".encode())
+
+
+os.register_at_fork(after_in_child=end)

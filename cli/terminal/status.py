@@ -1,0 +1,210 @@
+"""Exit statuses and error reporting. Scripts depend on both."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import functools
+import os
+import sys
+import traceback
+from collections.abc import Callable, Collection, Iterator
+from enum import IntEnum
+from typing import NoReturn, ParamSpec
+
+from ...checkers.errors import SpecProblem
+from ...checkers.memory import is_out_of_memory
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.escaping import plain
+from ...language.base.failures import UsageError
+from ...language.ir.capacity import LimitError, OutOfRoom
+from .interrupts import answered, began, ours, release
+from .stages import begin, end, seen
+
+P = ParamSpec("P")
+
+
+class Status(IntEnum):
+    """The exit status of a command."""
+
+    HOLDS = 0  # as expected
+    VIOLATED = 1  # or, of a replay, diverged
+    USAGE = 2  # a wrong command, a bad spec, a value outside its declared bounds
+    INCONCLUSIVE = 3  # a limit was reached, or the run was interrupted
+    INTERNAL = 4  # our bug
+
+
+def gravest(statuses: Collection[Status]) -> Status:
+    """The worst of several statuses; HOLDS if there are none."""
+    order = (Status.INTERNAL, Status.USAGE, Status.VIOLATED, Status.INCONCLUSIVE)
+    return next((status for status in order if status in statuses), Status.HOLDS)
+
+
+_FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO, errno.EROFS)
+
+
+def say(text: str) -> None:
+    """Print a message on stderr."""
+    with contextlib.suppress(OSError):  # the exit status still reports the outcome
+        sys.stderr.write(plain(text.rstrip("\n")) + "\n")
+
+
+def tell(
+    text: str = "", *, fg: str | None = None, bold: bool | None = None, nl: bool = True
+) -> None:
+    """Print part of the result on stdout, in colour on a terminal."""
+    import typer
+
+    typer.secho(plain(text), fg=fg, bold=bold, nl=nl)
+    if sys.stdout.isatty():
+        seen()
+
+
+def prepare_process() -> None:
+    """Reopen closed standard streams, so that a file opened later cannot become stdout."""
+    for number, name, mode in ((0, "stdin", "r"), (1, "stdout", "w"), (2, "stderr", "w")):
+        if getattr(sys, name) is None:
+            handle = os.open(os.devnull, os.O_RDWR)
+            if handle != number:
+                os.dup2(handle, number)
+                os.close(handle)
+            setattr(sys, name, open(number, mode, closefd=False))  # noqa: SIM115 - stays open
+
+
+_lost: list[OSError] = []
+"""Errors that lost output on stdout."""
+_files: list[str] = []
+"""Files that have the result of the command."""
+
+
+def result_is_in(file: str) -> None:
+    """Note that a file has the result: a lost stdout then leaves the exit status as it is."""
+    _files.append(file)
+
+
+@contextlib.contextmanager
+def unread() -> Iterator[None]:
+    """Drop output to a closed pipe (`| head`) silently, and to a full disk with a message."""
+    try:
+        yield
+    except BrokenPipeError:
+        _drop_stdout()
+    except OSError as error:
+        if error.errno not in _FULL or error.filename is not None:
+            raise
+        say(f"error: cannot write to stdout: {error.strerror}")
+        _lost.append(error)
+        _drop_stdout()
+
+
+def _drop_stdout() -> None:
+    """From here on stdout goes nowhere: Python would fail on it again at exit."""
+    null = os.open(os.devnull, os.O_WRONLY)
+    os.dup2(null, sys.stdout.fileno())
+    os.close(null)
+
+
+class _Quit(SystemExit):
+    """Ends the process with a `Status`. Any other SystemExit would give a status no meaning."""
+
+
+def quit_with(status: Status) -> NoReturn:
+    """Exit. Success becomes a usage error if the command's only output was lost."""
+    end()
+    answered()
+    with unread():
+        sys.stdout.flush()
+    if _lost and not _files and status is Status.HOLDS:
+        status = Status.USAGE
+    _lost.clear()
+    _files.clear()
+    raise _Quit(int(status))
+
+
+def guarded(
+    interrupted: Callable[..., None] | None = None,
+    *,
+    doing: str = "",
+) -> Callable[[Callable[P, Status]], Callable[P, None]]:
+    """Decorate a command so that it always exits with a `Status`.
+
+    `interrupted` receives the command's arguments if an interrupt leaves no result. `doing` is the
+    progress text; it is suppressed if a result goes to stdout and stderr is not a terminal.
+    """
+
+    def guard(command: Callable[P, Status]) -> Callable[P, None]:
+        @functools.wraps(command)
+        def run(*args: P.args, **kwargs: P.kwargs) -> None:
+            if doing and ours() and (sys.stderr.isatty() or "-" not in kwargs.values()):
+                begin(doing, began())
+
+            def heard() -> Status:
+                try:
+                    release()
+                    return command(*args, **kwargs)
+                except KeyboardInterrupt:
+                    if interrupted is not None:
+                        interrupted(*args, **kwargs)
+                    raise
+
+            quit_with(outcome(heard))
+
+        return run
+
+    return guard
+
+
+def outcome(command: Callable[[], Status]) -> Status:
+    """The status of a command; failures are reported on stderr, in three families."""
+    debug = bool(os.environ.get("QUORATE_DEBUG"))
+    try:
+        return command()
+    except SpecErrors as error:
+        if debug:
+            traceback.print_exc()
+        say(str(error))
+        return Status.USAGE
+    except (UsageError, SpecProblem) as error:
+        if debug:
+            traceback.print_exc()
+        say(f"error: {error}")
+        return Status.USAGE
+    except KeyboardInterrupt:
+        say("interrupted: inconclusive")
+        return Status.INCONCLUSIVE
+    except (LimitError, OutOfRoom) as limit:
+        say(f"inconclusive: {limit}")
+        return Status.INCONCLUSIVE
+    except BrokenPipeError:
+        return Status.HOLDS
+    except _Quit:
+        raise
+    except BaseException as error:  # noqa: BLE001 - the last resort: Python would exit with 1
+        if debug:
+            traceback.print_exc()
+        return _unexpected(error, debug=debug)
+
+
+def _unexpected(error: BaseException, *, debug: bool) -> Status:
+    """Report an exception that is of none of our classes."""
+    if is_out_of_memory(error):
+        traceback.clear_frames(error.__traceback__)  # the message needs some memory
+        say("out of memory: inconclusive")
+        return Status.INCONCLUSIVE
+    if isinstance(error, OSError) and error.errno in _FULL:  # the machine's fault, not ours
+        say(f"error: cannot write to {error.filename or 'stdout'}: {error.strerror}")
+        if error.filename is None:
+            _drop_stdout()
+        return Status.USAGE
+    frames = traceback.extract_tb(error.__traceback__)
+    place = f" at {frames[-1].filename}:{frames[-1].lineno}" if frames else ""
+    if isinstance(error, SystemExit):
+        if isinstance(error.__context__, BrokenPipeError):  # Typer, on `--help | head`
+            return Status.HOLDS
+        say(f"error: sys.exit({error.code!r}) was called{place}")
+        return Status.USAGE
+    say(f"internal error: {type(error).__name__}: {error}{place}")
+    say("This is a bug in Quorate, not in your spec: please report it.")
+    if not debug:
+        say("With QUORATE_DEBUG=1 in the environment the whole traceback is shown.")
+    return Status.INTERNAL

@@ -1,0 +1,1 @@
+"""The rules of Raft, one module for each part of the protocol. `rules.py` combines them."""

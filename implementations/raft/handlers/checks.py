@@ -1,0 +1,91 @@
+"""Validates incoming messages before they change any state."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import pairwise
+
+from ...contract import RemoteError
+from ..messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    InstallSnapshot,
+    InstallSnapshotReply,
+    Message,
+    RequestVote,
+    RequestVoteReply,
+    TimeoutNow,
+)
+from ..server import Role, Server
+
+
+class MessageChecks(Server):
+    """Checks that raise RemoteError."""
+
+    def check_message(self, sender: str, message: Message) -> None:
+        """Reject a message that no correct server can have sent to this one."""
+        if sender == self.name:
+            raise RemoteError(f"a message of {sender!r} to itself")
+        self.check_contents(sender, message)
+
+    def check_contents(self, sender: str, message: Message) -> None:
+        """Reject a message that is malformed or contradicts this server's state."""
+        if message.term < 0 or not _is_well_formed(message):
+            raise RemoteError(f"{sender!r} sends a malformed message: {message}")
+        match message:
+            case AppendEntries():
+                self._check_leader(sender, message.term)
+                if message.term >= self.current_term and self.overwrites_committed(message):
+                    raise RemoteError(f"{sender!r} overwrites committed entries")
+            case AppendEntriesReply() | InstallSnapshotReply():
+                self._check_reply(sender, message)
+            case InstallSnapshot() | TimeoutNow():
+                self._check_leader(sender, message.term)
+
+    def overwrites_committed(self, message: AppendEntries) -> bool:
+        """True if one of the entries conflicts with a committed entry."""
+        for index, entry in enumerate(message.entries, message.prev_log_index + 1):
+            if index > self.commit_index:
+                return False
+            if self.log.term_at(index) not in (None, entry.term):
+                return True
+        return False
+
+    def _check_leader(self, sender: str, term: int) -> None:
+        """A term has at most one leader (5.2)."""
+        if term == self.current_term and self.leader not in (None, sender):
+            raise RemoteError(f"{sender!r} and {self.leader!r} lead in term {term}")
+
+    def _check_reply(self, sender: str, reply: AppendEntriesReply | InstallSnapshotReply) -> None:
+        if reply.term != self.current_term or self.role is not Role.LEADER:
+            return
+        known = reply.match_index if isinstance(reply, AppendEntriesReply) else reply.last_index
+        if known > self.log.last_index:
+            raise RemoteError(f"{sender!r} acknowledges entry {known}, which we do not have")
+        if reply.round > self.round:
+            raise RemoteError(f"{sender!r} answers round {reply.round}, which has not begun")
+
+
+def _is_well_formed(message: Message) -> bool:
+    match message:
+        case RequestVote(term, index, last_term):
+            return index >= 0 and 0 <= last_term < term
+        case AppendEntries(term, index, previous, entries, commit):
+            return (
+                term > 0 and index >= 0 and commit >= 0 and _is_ascending(previous, entries, term)
+            )
+        case AppendEntriesReply(success=success, match_index=match, conflict=conflict):
+            return match >= 0 and (conflict is None or (not success and conflict.rejected > 0))
+        case InstallSnapshot(term, part, offset):
+            return 0 < part.last_term <= term and part.last_index > 0 and offset >= 0
+        case InstallSnapshotReply(last_index=index, offset=offset):
+            return index > 0 and offset >= 0
+        case RequestVoteReply() | TimeoutNow():
+            return True
+
+
+def _is_ascending(previous: int, entries: Sequence[Entry], term: int) -> bool:
+    """True if the terms never decrease and none exceeds the leader's."""
+    terms = [previous, *(entry.term for entry in entries), term]
+    return all(earlier <= later for earlier, later in pairwise(terms))

@@ -1,0 +1,164 @@
+"""`quorate ci`: what is configured, what is said, and how it ends."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from quorate.cli.commands import ci
+from quorate.cli.judging import parallel
+from quorate.tests.cli.conftest import Quorate
+from quorate.tests.cli.specs import LOCK, MANIFEST, write
+
+PROJECT = '[tool.quorate]\nmanifests = ["specs"]\nworkers = 1\n'
+
+
+@pytest.fixture(autouse=True)
+def project(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A project with one model in the current folder, outside any CI environment."""
+    for name in ("GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY"):
+        monkeypatch.delenv(name, raising=False)
+    write(Path(), "pyproject.toml", PROJECT)
+    write(Path(), "specs/lock/lock.py", LOCK)
+    write(Path(), "specs/lock/manifest.toml", MANIFEST)
+    write(Path(), "specs/other/manifest.toml", "[somebody]\nelse = true\n")
+
+
+def test_all_as_expected(quorate: Quorate) -> None:
+    ran = quorate("ci", "--no-cache", "--junit", "out.xml", "--json", "out.json")
+    assert ran.status == 0
+    assert ran.out.startswith("lock  2 as expected\n\n2 of 2 instances are as expected, ")
+    assert len(list(ElementTree.parse("out.xml").iter("testcase"))) == 3
+    document = json.loads(Path("out.json").read_text())
+    assert document["status"] == 0
+    assert [one["instance"] for one in document["instances"]] == ["three", "stolen"]
+    assert document["instances"][1]["result"]["violations"][0]["length"] == 3
+
+
+def test_a_flaw_that_is_not_found_is_a_failure(quorate: Quorate) -> None:
+    write(Path(), "specs/lock/manifest.toml", MANIFEST.replace('flaws = ["steal"]', ""))
+    ran = quorate("ci", "--no-cache")
+    assert ran.status == 1
+    assert "lock  1 of 2 as expected" in ran.out
+    assert "lock/stolen: exclusive\n  expected violated, got holds" in ran.out
+    assert "check again: quorate check specs/lock/lock.py:Lock --instance stolen" in ran.out
+
+
+def test_a_counterexample_is_shown_and_told_to_github(
+    quorate: Quorate, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("GITHUB_ACTIONS", "true")
+    monkeypatch.setenv("GITHUB_STEP_SUMMARY", "summary.md")
+    write(Path(), "summary.md", "what others said\n")
+    surprise = MANIFEST.replace('expected = "violated"\nviolates = "exclusive"\nlength = 3', "")
+    write(Path(), "specs/lock/manifest.toml", surprise)
+    ran = quorate("ci", "--no-cache")
+    assert ran.status == 1
+    assert "holds  {client1: False, client2: False}" in ran.out
+    assert "::error file=specs/lock/lock.py,line=41,title=lock/stolen%3A exclusive::" in ran.out
+    summary = Path("summary.md").read_text()
+    assert summary.startswith("what others said\n## Quorate: 1 of 2")
+    assert "```mermaid" in summary
+    assert quorate(*summary.partition("```sh\nquorate ")[2].partition("\n")[0].split()).status == 1
+
+
+@pytest.mark.parametrize(
+    ("change", "status", "said"),
+    [
+        (("specs/lock/lock.py", "def x(:\n"), 2, "lock/three\n  cannot be judged: error[Q101]"),
+        (("specs/lock/manifest.toml", "[model]\nname = 1\n"), 2, "'name' must be a string"),
+        (("pyproject.toml", PROJECT + "max_states = 1\n"), 3, "the limit of 1 state was reached"),
+        (("pyproject.toml", PROJECT + "total_time = 0\n"), 0, "2 of 2 instances"),
+    ],
+)
+def test_statuses(quorate: Quorate, change: tuple[str, str], status: int, said: str) -> None:
+    write(Path(), *change)
+    ran = quorate("ci", "--no-cache")
+    assert ran.status == status
+    assert said in ran.out
+
+
+@pytest.mark.parametrize(
+    ("text", "said"),
+    [
+        ("[tool.other]\n", "there is no [tool.quorate]"),
+        ("[tool.quorate]\nmanifest = []\n", "did you mean 'manifests'?"),
+        ("[tool.quorate]\n", "'manifests' is missing"),
+        ("[tool.quorate]\nmanifests = []\n", "`manifests` is empty"),
+        ('[tool.quorate]\nmanifests = ["nowhere/*"]\n', "'nowhere/*' matches no manifest"),
+        (PROJECT.replace("1", "0"), "workers = 0 (allowed: 1 to 64)"),
+        (PROJECT + 'slow = "yes"\n', "'slow' must be true or false"),
+        (PROJECT + 'trace_dir = "pyproject.toml/x"\n', "trace_dir = 'pyproject.toml/x'"),
+        ("[tool.quorate\n", "not TOML"),
+    ],
+)
+def test_a_configuration_that_cannot_be_meant(quorate: Quorate, text: str, said: str) -> None:
+    write(Path(), "pyproject.toml", text)
+    ran = quorate("ci", "--json", "out.json")
+    assert (ran.status, ran.out) == (2, "")
+    assert said in ran.err
+    assert not Path("out.json").exists()
+
+
+def test_the_configuration_may_be_elsewhere(
+    quorate: Quorate, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    write(Path(), "ci/nightly.toml", 'manifests = ["../specs/lock/manifest.toml"]\nslow = true\n')
+    assert quorate("ci", "--config", "ci/nightly.toml").status == 0
+    monkeypatch.chdir("specs")
+    assert quorate("ci").out.startswith("lock  2 as expected")
+    ran = quorate("ci", "--config", "nowhere.toml")
+    assert (ran.status, "nowhere.toml: No such file" in ran.err) == (2, True)
+
+
+def test_a_name_belongs_to_one_manifest(quorate: Quorate) -> None:
+    write(Path(), "specs/second/manifest.toml", MANIFEST)
+    ran = quorate("ci")
+    assert ran.status == 2
+    assert "specs/lock/manifest.toml has the same name, 'lock'" in ran.out
+    assert "2 of 3 instances are as expected, 1 failed" in ran.out
+
+
+def test_nothing_to_judge_is_no_success(quorate: Quorate) -> None:
+    write(Path(), "specs/lock/manifest.toml", MANIFEST.partition("[[instances]]")[0])
+    ran = quorate("ci")
+    assert (ran.status, ran.out) == (2, "")
+    assert "there is no instance to judge" in ran.err
+
+
+def test_parts_are_all_together(quorate: Quorate) -> None:
+    judged = []
+    for part in ("1/3", "2/3", "3/3"):
+        assert quorate("ci", "--part", part, "--json", "out.json").status == 0
+        document = json.loads(Path("out.json").read_text())
+        judged.append([one["instance"] for one in document["instances"]])
+    assert judged == [["three"], ["stolen"], []]
+    for wrong in ("0/3", "4/3", "2", "1/x"):
+        ran = quorate("ci", "--part", wrong)
+        assert (ran.status, "the K-th of N parts" in ran.err) == (2, True)
+
+
+def test_only_one_result_goes_to_stdout(quorate: Quorate) -> None:
+    assert quorate("ci", "--json", "-", "--junit", "-").status == 2
+    ran = quorate("ci", "--json", "out", "--junit", "./out")
+    assert (ran.status, "two of the results cannot go to" in ran.err) == (2, True)
+    ran = quorate("ci", "--markdown", "-")
+    assert ran.out.startswith("## Quorate: 2 of 2 instances are as expected")
+
+
+def test_an_interrupt_leaves_what_was_judged(
+    quorate: Quorate, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def interrupted(cases: object, **options: object) -> object:
+        for one in parallel.judge_all(cases, **options):  # type: ignore[arg-type]
+            yield one
+            raise KeyboardInterrupt
+
+    monkeypatch.setattr(ci, "judge_all", interrupted)
+    ran = quorate("ci", "--no-cache", "--json", "-")
+    assert ran.status == 3
+    standings = {one["instance"]: one["standing"] for one in ran.json["instances"]}
+    assert standings == {"three": "expected", "stolen": "inconclusive"}

@@ -1,0 +1,197 @@
+"""`quorate mutate`: what survives, the reasons for it, and the table of scores."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.mutation.judging import Judged
+from quorate.checkers.mutation.places import MutationSite
+from quorate.checkers.mutation.places import functions as functions_of
+from quorate.cli.catalog import registry
+from quorate.cli.catalog.manifest import Manifest, ManifestError, SurvivorEntry, load
+from quorate.cli.catalog.survivors import score
+from quorate.cli.commands.mutate import mutate
+from quorate.cli.judging import code_mutation
+from quorate.cli.judging.code_mutation import code_of
+from quorate.cli.terminal.status import Status
+from quorate.cli.tools import mutation_table
+from quorate.language.base.failures import UsageError
+from quorate.tests.cli.conftest import Quorate
+
+PLACE = MutationSite(
+    "spec.py", 7, "Ballot.count", "not self.passed", "require(not self.passed and True)"
+)
+SURVIVOR = Judged("a guard is missing", PLACE, (), hint="changes nothing")
+REASON = SurvivorEntry("Ballot.count", "not self.passed", "it is so", "a guard is missing")
+
+
+def test_a_survivor_is_explained_by_its_piece_or_its_line() -> None:
+    for text in (PLACE.text, PLACE.source):
+        found = score([SURVIVOR], [replace(REASON, text=text)], whole=True)
+        assert (len(found.explained), found.left, found.stale) == (1, (), ())
+
+
+def test_a_reason_may_be_about_all_mistakes_in_a_piece() -> None:
+    both = [SURVIVOR, replace(SURVIVOR, mistake="another")]
+    found = score(both, [replace(REASON, mistake="")], whole=True)
+    assert (len(found.explained), found.left, found.stale) == (2, (), ())
+
+
+@pytest.mark.parametrize(
+    "reason",
+    [
+        replace(REASON, within="Ballot.say_yes"),
+        replace(REASON, text="self.passed"),
+        replace(REASON, mistake="an update is left out"),
+    ],
+)
+def test_a_reason_for_another_mistake_is_none(reason: SurvivorEntry) -> None:
+    found = score([SURVIVOR], [reason], whole=True)
+    assert (found.left, found.stale) == ((SURVIVOR,), (reason,))
+
+
+def test_a_reason_is_out_of_date_where_somebody_notices() -> None:
+    noticed = replace(SURVIVOR, noticed=("by_most",))
+    assert score([noticed], [REASON], whole=True).stale == (REASON,)
+    assert score([noticed], [REASON], whole=False).stale == ()
+
+
+def test_a_reason_says_something(tmp_path: Path) -> None:
+    file = tmp_path / "manifest.toml"
+    entry = 'within = "A.b"\ntext = "c"\nmistake = "d"\nbecause = " "\n'
+    file.write_text(f'[model]\nname = "m"\nspec = "m:M"\ntitle = "M"\n[[survivors]]\n{entry}')
+    with pytest.raises(ManifestError, match="'because' is empty"):
+        load(file)
+
+
+EXPLAINED = [one for one in registry.manifests().values() if one.explained_mutants()]
+
+
+@pytest.mark.parametrize("manifest", EXPLAINED, ids=lambda manifest: manifest.name)
+def test_what_survives_in_our_specs_is_still_written_there(manifest: Manifest) -> None:
+    functions = set(_functions(manifest))
+    for entry in manifest.explained_mutants():
+        assert any(entry.text in text for name, text in functions if name == entry.within), entry
+
+
+def _functions(manifest: Manifest) -> Iterator[tuple[str, str]]:
+    """The functions of a model's folder, of the environment and of code, on one line each."""
+    root = manifest.path.parent.parent.parent
+    folders = (manifest.path.parent, root / "models" / "environment", root / "implementations")
+    for file in (file for folder in folders for file in folder.rglob("*.py")):
+        lines = file.read_text(encoding="utf-8").splitlines()
+        for name, first, last in functions_of(str(file)):
+            yield name, " ".join(" ".join(lines[first - 1 : last]).split())
+
+
+def test_an_interrupt_leaves_what_is_judged(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def survey(*_: object, **__: object) -> Iterator[Judged]:
+        yield SURVIVOR
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("quorate.checkers.mutation.judging.survey", survey)
+    file = tmp_path / "found.json"
+    status = mutate(registry.find("consensus"), instances=(), of_code=None, json=str(file))
+    found = json.loads(file.read_text())
+    assert (status, found["interrupted"], found["mistakes"]) == (Status.INCONCLUSIVE, True, 1)
+
+
+def test_tests_that_are_not_there_are_named() -> None:
+    with pytest.raises(UsageError, match="--tests nowhere: there is no such file"):
+        code_of(registry.find("paxos-system"), "paxos", ("nowhere",))
+
+
+def test_code_is_mutated_without_the_libraries_of_other_models(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    for name in [one for one in sys.modules if "pysyncobj" in one and ".models." not in one]:
+        monkeypatch.delitem(sys.modules, name)
+    monkeypatch.setitem(sys.modules, "pysyncobj", None)
+    model = registry.find("lock-service")
+    known = {name: registry.manifest_of(name) for name in ("lock-service", "pysyncobj")}
+    monkeypatch.setattr(code_mutation, "manifests", lambda: known)
+    assert list(code_mutation.together(model, "lock-service")) == [(model, "lock-service")]
+
+
+DOOR = {
+    "house/__init__.py": "",
+    "house/kinds.py": "import enum\nLeaf = enum.Enum('Leaf', 'SHUT OPEN')\n",
+    "house/spec.py": """
+from quorate.language import Spec, action
+from house.kinds import Leaf
+
+class Door(Spec):
+    leaf: Leaf = Leaf.SHUT
+
+    @action
+    def push(self) -> None:
+        self.leaf = Leaf.OPEN
+""",
+    "hinge.py": """
+import house.kinds
+from quorate.traces.direct import Direct
+
+class Hinge:
+    leaf = house.kinds.Leaf.SHUT
+
+    def push(self):
+        self.leaf = house.kinds.Leaf.OPEN
+
+adapter = Direct(Hinge)
+""",
+    "manifest.toml": """
+model = { name = "door", spec = "house.spec:Door", title = "A door" }
+instances = [{ name = "one", parameters = {} }]
+implementations = [{ name = "hinge", adapter = "hinge:adapter" }]
+""",
+}
+
+
+def test_code_may_share_an_enumeration_with_its_spec(
+    quorate: Quorate, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    Path("house").mkdir()
+    for name, text in DOOR.items():
+        Path(name).write_text(text)
+    monkeypatch.setattr(code_mutation, "manifests", dict)  # importing all adapters is slow
+    ran = quorate("mutate", "door", "--against", "hinge", "--workers", 1)
+    assert (ran.status, ran.err) == (0, "")
+    assert "1 of 1 mistake" in ran.out
+
+
+def test_the_table_adds_up_and_says_what_is_not_in_it() -> None:
+    text = mutation_table.DOCUMENT.read_text(encoding="utf-8")
+    found = mutation_table.rows(text)
+    explained = {manifest.name for manifest in EXPLAINED}
+    assert mutation_table.renewed(text, []) == text
+    assert len(found) > 20
+    for name, row in found.items():
+        made, *parts = (int(cell) for cell in row.split("|")[2:-1])
+        assert made == sum(parts), name
+        assert "--against" in name or bool(parts[3]) == (name in explained), name
+
+
+def test_a_new_result_takes_the_place_of_the_old_row() -> None:
+    text = mutation_table.DOCUMENT.read_text(encoding="utf-8")
+    result: dict[str, object] = {"model": "consensus", "against": None, "mutants": []}
+    new = mutation_table.renewed(text, [result])
+    assert mutation_table.rows(new)["consensus"] == "| `consensus` | 0 | 0 | 0 | 0 | 0 | 0 |"
+    assert len(mutation_table.rows(new)) == len(mutation_table.rows(text))
+    with pytest.raises(UsageError, match="interrupted and is incomplete"):
+        mutation_table.renewed(text, [{**result, "interrupted": True}])
+
+
+def test_the_row_of_a_core_does_not_cover_one_that_is_built_on_it() -> None:
+    lines = mutation_table.DOCUMENT.read_text(encoding="utf-8").splitlines()
+    kept = (line for line in lines if "--against" not in line or line.startswith("| `raft "))
+    missing = mutation_table.renewed("\n".join(kept), []).partition("Not judged yet")[2]
+    assert "`--against chubby`" in missing
+    assert "`--against raft-prevote`" not in missing

@@ -1,0 +1,136 @@
+"""`quorate validate`: the examples of docs/validation.md, and what else it answers."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from typer.testing import CliRunner
+
+from quorate.cli.commands.app import app
+from quorate.tests.cli.conftest import Quorate
+from quorate.tests.cli.documents import block
+from quorate.tests.cli.specs import write
+
+PAGE = Path(__file__).parents[3] / "docs" / "validation.md"
+
+
+def files() -> dict[str, str]:
+    """The files of the page, and what the command prints about one."""
+    pattern = r"<!-- (?:file|output): (.*?) -->\n```\w*\n(.*?)```"
+    return dict(re.findall(pattern, PAGE.read_text(encoding="utf-8"), re.DOTALL))
+
+
+@pytest.fixture
+def lease(quorate: Quorate) -> list[str]:
+    """The lock server's spec and log in the folder of the test; the words that name them."""
+    write(Path(), *block("spec"))
+    write(Path(), "lock.ndjson", files()["lock.ndjson"])
+    return ["--model", "lease.py:Lease", "--set", "clients=3"]
+
+
+def without_measurements(text: str) -> str:
+    return re.sub(r"[\d.]+ s \([\d,]+/s\)", "...", text)
+
+
+def test_the_example_of_the_page(quorate: Quorate, lease: list[str]) -> None:
+    ((words, shown),) = [item for item in files().items() if item[0].startswith("lock.ndjson ")]
+    command, _, output = shown.partition("\n")
+    assert command == f"$ quorate validate {words}"
+    ran = quorate("validate", *words.split())
+    assert (ran.status, ran.err) == (1, "")
+    assert without_measurements(ran.out) == without_measurements(output)
+    assert quorate("validate", "lock.ndjson", *lease, "--unlogged", "give_back").status == 0
+
+
+def test_a_log_with_words_of_its_own(lease: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    for name in ("server.py", "lock_log.py"):
+        write(Path(), name, files()[name])
+    log = subprocess.run([sys.executable, "server.py"], capture_output=True, text=True, check=True)
+    words = ["validate", "-", *lease, "--map", "lock_log.py:log_map", "--json", "-"]
+    ran = CliRunner().invoke(app, words, input=log.stdout)
+    found = json.loads(ran.stdout)
+    assert (ran.exit_code, found["verdict"], found["order"]) == (0, "valid", "clock")
+    assert (found["events"], found["passed"]) == (1, 1)
+
+
+def test_the_answer_as_json(quorate: Quorate, lease: list[str]) -> None:
+    ran = quorate("validate", "lock.ndjson", *lease, "--json", "-")
+    found = ran.json
+    assert (ran.status, found["verdict"], found["passed"]) == (1, "invalid", 3)
+    assert found["next"] == {"line": 4, "event": "lend", "node": "client3"}
+    (reason,) = found["why_not"]
+    (guard,) = reason["guards"]
+    assert guard["guard"] == "self.owner is None"
+    assert guard["values"] == {"owner": "client2"}
+    assert found["states"] == [{"owner": "client2", "holders": "{client2}"}]
+
+
+def test_limits_make_it_inconclusive(quorate: Quorate, lease: list[str]) -> None:
+    words = ["validate", "lock.ndjson", *lease, "--unlogged", "give_back"]
+    ran = quorate(*words, "--max-unlogged", "0")
+    assert ran.status == 3
+    assert "inconclusive: more than 0 unlogged steps may come in a row" in ran.out
+    assert "next is lock.ndjson:4, lend at client3" in ran.out
+
+
+@pytest.mark.parametrize(
+    ("words", "complaint"),
+    [
+        (["none.ndjson"], "none.ndjson: No such file or directory"),
+        (["empty.ndjson"], "empty.ndjson: no line is an event of lease.py:Lease"),
+        (["wrong.ndjson"], "wrong.ndjson:2:1: not a JSON object: Expecting value"),
+        (["lock.ndjson", "--order", "clock"], "--order clock: line 1 has no clock"),
+        (["lock.ndjson", "--order", "files"], "unknown order 'files'"),
+        (["lock.ndjson", "--map", "raft"], "unknown log of lease.py:Lease 'raft'"),
+        (["lock.ndjson", "--map", "lease.py:Lease"], "is not a LogMap"),
+        (["lock.ndjson", "--unlogged", "steal"], "no action steal to be unlogged (actions: lend,"),
+    ],
+)
+def test_wrong_input_is_named(
+    quorate: Quorate, lease: list[str], words: list[str], complaint: str
+) -> None:
+    write(Path(), "empty.ndjson", "\n")
+    write(Path(), "wrong.ndjson", '{"event": "lend"}\nlend\n')
+    ran = quorate("validate", *words, *lease, "--json", "out.json")
+    assert (ran.status, ran.out) == (2, "")
+    assert complaint in ran.err
+    assert not Path("out.json").exists()
+
+
+def test_a_line_without_end_is_refused_before_it_is_read(quorate, lease) -> None:
+    with open("huge.ndjson", "wb") as file:
+        file.truncate(50_000_000)
+    ran = quorate("validate", "huge.ndjson", *lease)
+    assert (ran.status, ran.err) == (2, "error: huge.ndjson: line 1 is longer than 20 MB\n")
+
+
+def lent_and_given_back(first, second) -> str:
+    lines = [
+        {"event": event, "node": "client1", "clock": {"client1": count}, "time": count}
+        for event, count in (("lend", first), ("give_back", second))
+    ]
+    return str(write(Path(), "two.ndjson", "\n".join(map(json.dumps, lines))))
+
+
+def test_a_clock_that_goes_back_is_not_valid(quorate, lease) -> None:
+    ran = quorate("validate", lent_and_given_back(2, 1), *lease)
+    assert (ran.status, "two.ndjson:2" in ran.out) == (1, True)
+    assert "the clock of client1 goes back to 1" in ran.out
+
+
+def test_times_that_clocks_take_precedence_over_are_said_to_be_unchecked(quorate, lease) -> None:
+    words = "validate", lent_and_given_back(1, 2), *lease
+    assert "the order by time (--order time)" in quorate(*words).out
+    assert "the order by clock (--order clock)" in quorate(*words, "--order", "time").out
+
+
+def test_too_many_open_values_are_inconclusive(quorate, lease, monkeypatch) -> None:
+    monkeypatch.setattr("quorate.checkers.validation.moves.LISTED", 2)
+    write(Path(), "open.ndjson", '{"event": "lend", "global": {"owner": "client3"}}')
+    ran = quorate("validate", "open.ndjson", *lease)
+    assert (ran.status, "client has 3 values: log its value" in ran.out) == (3, True)

@@ -1,0 +1,45 @@
+"""Each command is declared in its own module, which is loaded on demand."""
+
+from __future__ import annotations
+
+import re
+
+from quorate.cli.commands import (
+    bisect,
+    check,
+    ci,
+    conform,
+    export,
+    importing,
+    infer,
+    listing,
+    mutate,
+    replay,
+    report,
+    validate,
+)
+from quorate.cli.commands.app import load_command
+from quorate.tests.cli.conftest import Quorate
+
+MODULES = (
+    listing,
+    check,
+    infer,
+    conform,
+    mutate,
+    ci,
+    replay,
+    validate,
+    report,
+    bisect,
+    export,
+    importing,
+)
+
+
+def test_every_listed_command_has_its_own_help(quorate: Quorate) -> None:
+    listed = re.findall(r"^  ([a-z]+)  +(.*)", quorate("--help").out, re.MULTILINE)
+    for (name, summary), module in zip(listed, MODULES, strict=True):
+        assert not summary.endswith("...")
+        assert module.command.__doc__ in " ".join(quorate(name, "-h").out.split())
+        assert all(option.help for option in load_command(name).params)

@@ -1,0 +1,80 @@
+"""Continues a stuck trace (deadlock, goal out of reach, lasso) on the spec without the flaw."""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import replace
+
+from ...language.ir.nodes import SpecIR
+from ...language.semantics import Semantics
+from ...language.values.core import State, Universe
+from ...language.values.labels import Transition, Trap
+from ..trace import Trace
+from .lassos import judge
+
+
+def goes_on(
+    trace: Trace, semantics: Semantics, ir: SpecIR, *, max_states: int = 20_000
+) -> Trace | None:
+    """Extend a trace by a shortest path to a state in which its property holds; drop its claim.
+
+    The path uses the actions that the property names, on `semantics`: the trace's spec with other
+    flaws. Any step resolves a deadlock. Returns None if no path is found within the state limit.
+    """
+    if trace.meta.property_kind == "deadlock":
+        return _one_more(trace, semantics)
+    name = trace.meta.property
+    by = next((one.by for one in ir.properties if one.name == name), ())
+    start = trace.states[-1]
+    came: dict[State, tuple[State, Transition] | None] = {start: None}
+    waiting = deque([start])
+    while waiting and len(came) < max_states:
+        state = waiting.popleft()
+        if semantics.holds(name, state):
+            return _longer(trace, came, state)
+        for step in semantics.successors(state):
+            target = step.target
+            if step.label.action in by and not isinstance(target, Trap) and target not in came:
+                came[target] = (state, step)
+                waiting.append(target)
+    return None
+
+
+def way_out(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Trace | None:
+    """Extend a lasso by a step that the fairness of `ir` demands in its loop; drop its claim."""
+    neglected = judge(trace, semantics, ir, universe).neglected
+    if neglected is None or trace.loop is None:
+        return None
+    for at, label in list(enumerate(trace.labels))[trace.loop :]:
+        if trace.states[at + 1] not in (t.target for t in semantics.taken(trace.states[at], label)):
+            return None  # the loop itself is flawed, so code that follows it is, too
+    at, label = neglected
+    states = (*trace.states, *trace.states[trace.loop + 1 : at + 1])
+    labels = (*trace.labels, *trace.labels[trace.loop : at])
+    for step in semantics.taken(states[-1], label):
+        if not isinstance(step.target, Trap) and step.target != states[-1]:
+            meta = replace(trace.meta, property="", property_kind="")
+            return Trace(trace.variables, (*states, step.target), (*labels, step.label), meta)
+    return None
+
+
+def _one_more(trace: Trace, semantics: Semantics) -> Trace | None:
+    for step in semantics.successors(trace.states[-1]):
+        if not isinstance(step.target, Trap):
+            states, labels = (*trace.states, step.target), (*trace.labels, step.label)
+            meta = replace(trace.meta, property="", property_kind="")
+            return Trace(trace.variables, states, labels, meta)
+    return None
+
+
+def _longer(trace: Trace, came: dict[State, tuple[State, Transition] | None], last: State) -> Trace:
+    states, labels = [last], []
+    while (step := came[states[-1]]) is not None:
+        states.append(step[0])
+        labels.append(step[1].label)
+    return Trace(
+        trace.variables,
+        (*trace.states, *reversed(states[:-1])),
+        (*trace.labels, *reversed(labels)),
+        replace(trace.meta, property="", property_kind=""),
+    )

@@ -1,0 +1,222 @@
+"""Judges a lasso, a run that repeats its end for ever, against a claim of progress.
+
+Fairness is that of TLA+. A step that changes nothing neither counts as taken nor as enabled, and a
+step counts for every action that connects its two states, whatever its label.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from ...language.ir.nodes import Fairness, Property, PropertyKind, SpecIR
+from ...language.progress import Duty, assumed, cases, duties
+from ...language.semantics import Semantics
+from ...language.values.core import Universe, Value
+from ...language.values.labels import Label, Transition, Trapped
+from ..formatting import show, step_text
+from ..trace import Trace
+
+Duties = dict[Duty, Label]
+"""Conditions that one declaration of fairness stands for, each with a step that would meet it."""
+
+
+@dataclass(frozen=True)
+class Judgement:
+    """True in `answer` if a lasso refutes its claim; None if that cannot be decided.
+
+    `arguments` are the first for which the claim fails. `fair` has a sentence for each assumption
+    that the run meets. `neglected` is a step that an unfair run owes, with its state's index.
+    """
+
+    answer: bool | None
+    reason: str
+    arguments: tuple[Value, ...] = ()
+    fair: tuple[str, ...] = ()
+    neglected: tuple[int, Label] | None = None
+
+    @property
+    def note(self) -> str:
+        """The text for the header of a confirmed lasso."""
+        return "\n".join([self.reason, "the run is fair:", *(f"  {one}" for one in self.fair)])
+
+
+def judge(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Judgement:
+    """Check that a trace closes its loop, violates its claim and meets the claim's assumptions.
+
+    The steps are known to be valid, and `meta.property` is a claim of progress of the spec.
+    """
+    name = trace.meta.property
+    if trace.loop is None:
+        return Judgement(None, f"the run has no loop, so {name} may still be met")
+    if not trace.is_lasso:
+        return Judgement(False, f"the loop is not closed: the last state is not state {trace.loop}")
+    loop = Loop(trace, semantics, ir)
+    try:
+        for arguments, _, _ in cases(loop.claim, universe):
+            if reason := loop.failure(arguments):
+                return loop.objection() or Judgement(True, reason, arguments, (*loop.excuses(),))
+    except Trapped as trapped:
+        return Judgement(None, f"{name} has no value on this run: {trapped.trap.message}")
+    return Judgement(False, f"{name} holds on this run")
+
+
+def refuting(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Trace | None:
+    """The lasso with the first claim of progress that it refutes; None if there is none."""
+    for item in ir.properties:
+        if item.kind.of_runs:
+            meta = replace(trace.meta, property=item.name, property_kind=item.kind.value)
+            found = judge(replace(trace, meta=meta), semantics, ir, universe)
+            if found.answer:
+                return replace(trace, meta=replace(meta, note=f"{meta.note}\n{found.note}".strip()))
+    return None
+
+
+def case_text(name: str, arguments: tuple[Value, ...]) -> str:
+    """A claim with its arguments, as people read it."""
+    return f"{name}({', '.join(map(show, arguments))})" if arguments else name
+
+
+def unjudged(ir: SpecIR) -> list[str]:
+    """The note, if one is due, of a command that looks at finite runs only."""
+    names = ", ".join(item.name for item in ir.properties if item.kind.of_runs)
+    return [f"fairness and progress, which finite runs cannot show: {names}"] if names else []
+
+
+def duties_of(fairness: Fairness, labels: Iterable[Label]) -> Duties:
+    """The conditions that some steps would meet."""
+    found: Duties = {}
+    for label in labels:
+        for duty in duties((fairness,), label):
+            found.setdefault(duty, label)
+    return found
+
+
+class Loop:
+    """The repeated part of a lasso. `places` are the indices of its states, each visit once."""
+
+    def __init__(self, trace: Trace, semantics: Semantics, ir: SpecIR) -> None:
+        assert trace.loop is not None
+        self.trace, self.semantics, self.ir = trace, semantics, ir
+        self.claim: Property = next(p for p in ir.properties if p.name == trace.meta.property)
+        self.fairness = assumed(ir, self.claim)
+        self.places = range(trace.loop, max(trace.loop + 1, len(trace.labels)))
+
+    @cached_property
+    def _changes(self) -> dict[int, tuple[list[Transition], list[Label]]]:
+        """The steps that change each state, and those that a bound cuts there."""
+        found = {}
+        for at in self.places:
+            state = self.trace.states[at]
+            steps = [one for one in self.semantics.successors(state) if one.target != state]
+            found[at] = steps, list(self.semantics.cut(state))
+        return found
+
+    @cached_property
+    def enabled(self) -> dict[int, list[Label]]:
+        """The steps that leave each state. Those that a bound cuts count: a bound ends no run."""
+        return {
+            at: [*(one.label for one in steps), *cut] for at, (steps, cut) in self._changes.items()
+        }
+
+    @cached_property
+    def _taken(self) -> dict[int, list[Label]]:
+        """All labels that fit the step out of each state; none if it changes nothing."""
+        return {
+            at: [one.label for one in steps if one.target in self.trace.states[at + 1 : at + 2]]
+            for at, (steps, _) in self._changes.items()
+        }
+
+    def met(self, fairness: Fairness) -> Duties:
+        """The conditions that a step of the loop meets."""
+        return duties_of(fairness, (one for labels in self._taken.values() for one in labels))
+
+    def failure(self, arguments: tuple[Value, ...]) -> str:
+        """Describe how the claim fails for these arguments; empty if it holds."""
+        name, states, start = self.claim.name, self.trace.states, self.places.start
+        goal = case_text(name, arguments)
+        true = [self.semantics.holds(name, state, arguments=arguments) for state in states]
+        if self.claim.kind is PropertyKind.EVENTUALLY_ALWAYS and any(true[start:]):
+            false = [at for at in self.places if not true[at]]
+            return f"{goal} is false in state {false[0]}, each time around" if false else ""
+        if any(true[start:]):
+            return ""
+        since = max((at + 1 for at, value in enumerate(true) if value), default=0)
+        if self.claim.kind is PropertyKind.LEADS_TO:
+            for at in range(since, len(states)):
+                if self.semantics.demands(name, states[at], arguments=arguments):
+                    return f"{goal} is awaited from state {at} on, and never becomes true"
+            return ""
+        if not since:
+            return f"{goal} is never true"
+        if self.claim.kind is PropertyKind.EVENTUALLY:
+            return ""
+        return f"{goal} is false for ever from state {since} on"
+
+    def objection(self) -> Judgement | None:
+        """Find an assumption of the claim that the run does not meet."""
+        claim, states = self.claim, self.trace.states
+        for at in self.places:
+            if claim.once is not None and not self.semantics.settled(claim.name, states[at]):
+                return Judgement(False, f"{claim.once_name} is false in state {at} of the loop")
+            labels = self._taken[at] if claim.faults_stop else []
+            if labels and all(one.kind.is_fault for one in labels):
+                return Judgement(False, f"faults do not stop: the loop has {step_text(labels[0])}")
+        for fairness in self.fairness:
+            for at, label, pause in self._passed_over(fairness):
+                if fairness.strong or pause is None:
+                    how = "stays enabled" if pause is None else "is enabled each time around"
+                    told = f"{step_text(label)} {how} and is never taken"
+                    reason = f"the run is not fair ({fairness.name}): {told}"
+                    return Judgement(False, reason, neglected=(at, label))
+        return None
+
+    def _passed_over(self, fairness: Fairness) -> Iterator[tuple[int, Label, int | None]]:
+        """Yield untaken steps: a state that enables it, its label, a state that does not."""
+        met = self.met(fairness)
+        due = {at: duties_of(fairness, labels) for at, labels in self.enabled.items()}
+        for at, here in due.items():
+            for duty, label in here.items():
+                if duty not in met:
+                    yield at, label, next((other for other in due if duty not in due[other]), None)
+
+    @property
+    def _moves(self) -> list[int]:
+        """The places whose step changes the state."""
+        return [at for at in self.places if self._taken[at]]
+
+    def _stand_ins(self, fairness: Fairness, shown: Duties) -> Iterator[str]:
+        """Describe the steps that meet a condition only under another label than their own."""
+        for at in self._moves:
+            for duty, label in duties_of(fairness, self._taken[at]).items():
+                if duty not in shown:
+                    own = f"step {at + 1}, {step_text(self.trace.labels[at])},"
+                    yield f"{own} has the same effect as {step_text(label)}, and so counts for it"
+
+    def excuses(self) -> Iterator[str]:
+        """Explain for each assumption how a run without an objection meets it."""
+        where = "in the last state" if self.trace.stops else "in the loop"
+        for fairness in self.fairness:
+            shown = duties_of(fairness, (self.trace.labels[at] for at in self._moves))
+            taken = dict.fromkeys(one.action for one in shown.values())
+            told = [f"the loop takes {', '.join(taken)}"] if taken else []
+            told += list(self._stand_ins(fairness, shown))[:1]
+            if passed := next(self._passed_over(fairness), None):
+                _, label, pause = passed
+                told.append(
+                    f"{step_text(label)} is never taken, which weak fairness allows: "
+                    f"it is disabled in state {pause}"
+                )
+            idle = f"none of its steps can change anything {where}"
+            yield f"{fairness.name}: {'; '.join(told) or idle}"
+        if not self.fairness:
+            yield "the claim assumes no fairness, so no step has to be taken"
+        elif self.trace.stops and (free := self.enabled[self.places.start]):
+            actions = ", ".join(dict.fromkeys(one.action for one in free))
+            yield f"enabled, but not assumed to happen: {actions}"
+        if self.claim.faults_stop:
+            faults = (one for labels in self._taken.values() for one in labels if one.kind.is_fault)
+            yield "faults have stopped" + (": the loop needs none" if any(faults) else "")
+        if self.claim.once is not None:
+            yield f"{self.claim.once_name} holds {where}"

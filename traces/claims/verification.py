@@ -1,0 +1,324 @@
+"""Checks a trace's claim against the semantics of its spec."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from ...language.cpython.semantics import CPython, ExactState
+from ...language.evaluation.evaluator import Evaluator
+from ...language.evaluation.traps import is_limit
+from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
+from ...language.ir.walk import state_read
+from ...language.outline import semantics_of
+from ...language.progress import cases
+from ...language.semantics import Semantics
+from ...language.values.core import State, Universe
+from ...language.values.labels import Trap, Trapped
+from ..formatting import step_text
+from ..trace import OF_RUNS, Trace, TraceError
+from . import lassos
+
+SEARCH_LIMIT = 100_000
+"""States looked at to see that a property has become impossible."""
+
+
+@dataclass(frozen=True)
+class Shown:
+    """The result of checking a claim, with its reason. `answer` is None if undecided."""
+
+    answer: bool | None
+    reason: str
+
+
+@dataclass(frozen=True)
+class _Subject:
+    trace: Trace
+    semantics: Semantics
+    ir: SpecIR
+    universe: Universe
+
+    @property
+    def name(self) -> str:
+        return self.trace.meta.property
+
+    @property
+    def last(self) -> State:
+        return self.trace.states[-1]
+
+
+def shows(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -> Shown:
+    """Check the claim of a trace whose steps are known to be valid.
+
+    Raises TraceError where the spec has no such property.
+    """
+    kind, name = trace.meta.property_kind, trace.meta.property
+    judge = _JUDGES.get(kind)
+    if judge is None:
+        return Shown(True, "the trace makes no claim")
+    if kind not in ("deadlock", "bounds", "assertion"):
+        _check_name(name, kind, ir)
+    try:
+        return judge(_Subject(trace, semantics, ir, universe))
+    except Trapped as trapped:
+        if trapped.trap.kind is TrapKind.ASSERT and kind in ("always", "step"):
+            return Shown(True, f"{name} fails: {trapped.trap.message}")
+        return Shown(None, f"{name} has no value in the last state: {trapped.trap.message}")
+
+
+def valueless(
+    semantics: Semantics,
+    universe: Universe,
+    properties: Sequence[Property],
+    refinements: Sequence[Refinement],
+    state: State,
+    after: State | None = None,
+) -> tuple[str, Trap] | None:
+    """Find a property that traps in a state or, with `after`, on a step; return it with the trap.
+
+    Mappings to abstract specs are evaluated too and, in a state, the constraint.
+    """
+    where = state if after is None else after
+    tries: list[tuple[str, Callable[[], object]]] = [
+        (item.name, partial(semantics.holds, item.name, state, after))
+        for item in properties
+        if item.kind.of_steps is (after is not None) and not item.kind.of_runs
+    ]
+    tries += [(one.name, partial(semantics.abstract, one.name, where)) for one in refinements]
+    if after is None:
+        for item in properties:
+            tries += [(item.name, partial(_conditions, semantics, item, state, universe))]
+        tries.append(("the constraint", partial(semantics.allowed, state)))
+    for name, attempt in tries:
+        try:
+            attempt()
+        except Trapped as trapped:
+            return name, trapped.trap
+    return None
+
+
+def _conditions(semantics: Semantics, item: Property, state: State, universe: Universe) -> None:
+    """Evaluate `when`, `once` and the goal of a claim of progress. Raises `Trapped`."""
+    for arguments, _, _ in cases(item, universe):
+        if item.kind.of_runs:
+            semantics.holds(item.name, state, arguments=arguments)
+        if item.when is not None:
+            semantics.demands(item.name, state, arguments=arguments)
+    if item.once is not None:
+        semantics.settled(item.name, state)
+
+
+def variables_read(name: str, ir: SpecIR) -> frozenset[str]:
+    """The variables that a property reads; empty where the spec has no such property."""
+    for item in ir.properties:
+        if item.name == name:
+            return state_read(item.predicate)
+    return frozenset()
+
+
+def _check_name(name: str, kind: str, ir: SpecIR) -> None:
+    kinds = {one.name: one.kind.value for one in ir.properties}
+    kinds |= {one.name: "refinement" for one in ir.refinements}
+    if name not in kinds:
+        allowed = ", ".join(kinds) or "none"
+        raise TraceError(f"{ir.name} has no property {name!r}; it has: {allowed}")
+    if kinds[name] != ("always" if kind == "inductive" else kind):
+        raise TraceError(f"the trace has {name} as {kind!r}; in {ir.name} it is {kinds[name]!r}")
+
+
+def _always(subject: _Subject) -> Shown:
+    name = subject.name
+    if subject.semantics.holds(name, subject.last):
+        return Shown(False, f"{name} holds in the last state")
+    return Shown(True, f"{name} is violated in the last state")
+
+
+def _inductive(subject: _Subject) -> Shown:
+    name, states = subject.name, subject.trace.states
+    if not all(subject.semantics.holds(name, state) for state in states[:-1]):
+        return Shown(False, f"{name} is violated before the last step")
+    try:
+        kept = subject.semantics.holds(name, subject.last)
+    except Trapped:
+        kept = False
+    if kept:
+        return Shown(False, f"{name} is kept by the last step")
+    return Shown(
+        True, f"the last step breaks {name}; whether the first state is reachable is not looked at"
+    )
+
+
+def _sometimes(subject: _Subject) -> Shown:
+    name = subject.name
+    if subject.semantics.holds(name, subject.last):
+        return Shown(True, f"{name} holds in the last state")
+    return Shown(False, f"{name} does not hold in the last state")
+
+
+def _step(subject: _Subject, wanted: bool = False) -> Shown:
+    name = subject.name
+    if len(subject.trace.states) < 2:
+        return Shown(False, "the trace has no step")
+    holds = subject.semantics.holds(name, subject.trace.states[-2], subject.last)
+    found = "holds on" if holds else "is violated by"
+    return Shown(holds is wanted, f"{name} {found} the last step")
+
+
+def _deadlock(subject: _Subject) -> Shown:
+    enabled = subject.semantics.successors(subject.last)
+    if enabled:
+        return Shown(False, f"{step_text(enabled[0].label)} is enabled in the last state")
+    if subject.semantics.cut(subject.last):
+        for step in semantics_of(subject.ir, subject.universe, bounded=False).successors(
+            subject.last
+        ):
+            return Shown(False, f"only a bound keeps {step_text(step.label)} from the last state")
+    return Shown(True, "no step is enabled in the last state")
+
+
+def _bounds(subject: _Subject) -> Shown:
+    step = subject.trace.meta.trap
+    if step is None:
+        return _valueless(subject)
+    for transition in subject.semantics.successors(subject.last):
+        if transition.label.is_told_as(step.label) and isinstance(transition.target, Trap):
+            return Shown(True, f"{step_text(step.label)}: {transition.target.message}")
+    return Shown(False, f"{step_text(step.label)} does not fail in the last state")
+
+
+def _assertion(subject: _Subject) -> Shown:
+    """Check that an assertion fails: in the trace's last step, or else in a property."""
+    ir, semantics, step = subject.ir, subject.semantics, subject.trace.meta.trap
+    found: list[tuple[str, State | Trap] | None]
+    if step is None:
+        items = [one for one in ir.properties if one.name == subject.name] or ir.properties
+        ends = (subject.trace.states[-1:], subject.trace.states[-2:])
+        found = [
+            valueless(semantics, subject.universe, items, ir.refinements, *states)
+            for states in ends
+        ]
+    else:
+        taken = semantics.taken(subject.last, step.label)
+        found = [(step_text(t.label), t.target) for t in taken if t.label.is_told_as(step.label)]
+    for name, trap in filter(None, found):
+        if isinstance(trap, Trap) and trap.kind is TrapKind.ASSERT:
+            return Shown(True, f"{name} fails: {trap.message}")
+    return Shown(False, "no assertion fails at the end of the trace")
+
+
+def _valueless(subject: _Subject) -> Shown:
+    """Check that a property traps at the end of a `bounds` trace that has no failing step."""
+    ir, semantics, states = subject.ir, subject.semantics, subject.trace.states
+    found = valueless(semantics, subject.universe, ir.properties, ir.refinements, states[-1])
+    if found is None and len(states) > 1:
+        found = valueless(semantics, subject.universe, ir.properties, ir.refinements, *states[-2:])
+    if found is None:
+        return Shown(False, "every property has a value in the last state")
+    name, trap = found
+    return Shown(True, f"{name} cannot be evaluated: {trap.message}")
+
+
+def _refinement(subject: _Subject) -> Shown:
+    name, states = subject.name, subject.trace.states
+    refinement = next(one for one in subject.ir.refinements if one.name == name)
+    before = states[-2] if len(states) > 1 else None
+    fit = fits(refinement, subject.semantics, subject.universe, before, states[-1])
+    if isinstance(fit, Trap):
+        return Shown(None, f"{name} cannot be decided: in the abstract spec, {fit.message}")
+    if before is None:
+        return Shown(not fit, f"the first state is {'' if fit else 'not '}initial in {name}")
+    return Shown(not fit, f"the last step is {'a' if fit else 'no'} step of {name}")
+
+
+def fits(
+    refinement: Refinement,
+    semantics: Semantics,
+    universe: Universe,
+    before: State | None,
+    after: State,
+) -> bool | Trap:
+    """Return True if a step maps to an abstract step or a stutter.
+
+    Without `before`, check for an abstract initial state. Raises `Trapped` if the mapping traps.
+    A `Trap` is the limit that kept the abstract spec from showing all its steps.
+    """
+    image = semantics.abstract(refinement.name, after)
+    target: Semantics = Evaluator(refinement.abstract, universe)
+    if isinstance(image, ExactState):  # Only its values count.
+        target, image = CPython(image.machine), tuple(image)
+    if before is None:
+        ends = target.initial_states()
+    elif (start := semantics.abstract(refinement.name, before)) == image:
+        return True
+    else:
+        ends = [one.target for one in target.successors(start)]
+    limits = (end for end in ends if isinstance(end, Trap) and is_limit(end))
+    return image in ends or next(limits, False)
+
+
+def _always_possible(subject: _Subject) -> Shown:
+    name = subject.name
+    if not subject.semantics.demands(name, subject.last):
+        return Shown(False, f"{name} does not have to stay in reach from the last state")
+    by = next(one.by for one in subject.ir.properties if one.name == name)
+    found = _reachable(subject, by, lambda one: subject.semantics.holds(name, one))
+    if found is None:
+        return Shown(None, f"more than {SEARCH_LIMIT} states to look at for {name}")
+    if found:
+        return Shown(False, f"{name} can still be reached from the last state")
+    return Shown(True, f"no state with {name} can be reached from the last state")
+
+
+def _reachable(
+    subject: _Subject, by: tuple[str, ...], wanted: Callable[[State], bool]
+) -> bool | None:
+    """Return True if these actions can reach a wanted state; None beyond SEARCH_LIMIT."""
+    semantics, start = subject.semantics, subject.last
+    seen, queue = {start}, deque([start])
+    # The evaluator says which steps there are: the reference takes long to try all.
+    evaluator = semantics_of(subject.ir, subject.universe)
+    while queue:
+        state = queue.popleft()
+        if wanted(state):
+            return True
+        if not semantics.allowed(state):
+            # Beyond the state constraint: looked at, but not left.
+            continue
+        labels = {
+            (s.label.action, s.label.parameters): s.label for s in evaluator.successors(state)
+        }
+        for label in labels.values():
+            if label.action not in by:
+                continue
+            for transition in semantics.taken(state, label):
+                if not isinstance(transition.target, Trap) and transition.target not in seen:
+                    seen.add(transition.target)
+                    queue.append(transition.target)
+        if len(seen) > SEARCH_LIMIT:
+            return None
+    return False
+
+
+def _lasso(subject: _Subject) -> Shown:
+    found = lassos.judge(subject.trace, subject.semantics, subject.ir, subject.universe)
+    if not found.answer:
+        return Shown(found.answer, found.reason)
+    return Shown(True, f"{found.reason}; the run {subject.trace.ending}, and is fair")
+
+
+_Judge = Callable[[_Subject], Shown]
+_JUDGES: dict[str, _Judge] = {
+    "always": _always,
+    "inductive": _inductive,
+    "sometimes": _sometimes,
+    "step": _step,
+    "sometimes_step": partial(_step, wanted=True),
+    "deadlock": _deadlock,
+    "bounds": _bounds,
+    "assertion": _assertion,
+    "refinement": _refinement,
+    "always_possible": _always_possible,
+    **dict.fromkeys(OF_RUNS, _lasso),
+}

@@ -1,0 +1,180 @@
+"""Interprets the steps of a trace as events at processes and messages between them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from ...language.ir.nodes import Kind
+from ...language.values.core import FrozenBag, Node, Text, Value
+from ...language.values.labels import Label
+from ..formatting import is_record, record_fields, show, step_text
+from ..trace import Trace
+
+SYSTEM = "system"
+"""The process of a step that names none: the spec's single coordinator, server or environment."""
+
+_SENDERS = ("source", "sender", "src", "origin", "from_")
+_RECEIVERS = ("target", "receiver", "destination", "recipient", "dest", "dst", "to")
+_CONTENTS = ("value", "command")
+"""Message fields whose nodes are payload, not sender or receiver."""
+_MESSAGES = (Kind.DELIVER, Kind.DROP, Kind.DUPLICATE)
+
+
+@dataclass(frozen=True)
+class Event:
+    """A step in a diagram: at `target` alone, or a message from `source` to `target`."""
+
+    target: str
+    text: str
+    kind: Kind
+    source: str | None = None
+
+
+Participants = Callable[[Label], Event | None]
+"""A spec-specific mapping from labels to events. Returning None falls back to `derive`."""
+
+
+def events(labels: Iterable[Label], participants: Participants | None = None) -> list[Event]:
+    """Return the event of each label, from `participants` or else from `derive`."""
+    labels = list(labels)
+    names = _names_of_processes(labels)
+    return [(participants and participants(label)) or derive(label, names) for label in labels]
+
+
+def events_of(trace: Trace, participants: Participants | None = None) -> list[Event]:
+    """The events of a trace, with its failing step.
+
+    A message that does not name its sender comes from the process whose step sent it.
+    """
+    labels = [*trace.labels, *([] if trace.meta.trap is None else [trace.meta.trap.label])]
+    found = events(labels, participants)
+    if any(one.source == SYSTEM for one in found):
+        for at, step in enumerate(sent_in(trace, labels)):
+            if step is not None and found[at].source == SYSTEM and not _route(labels[at]):
+                source = found[step - 1].target
+                found[at] = replace(
+                    found[at], source=source if source != found[at].target else None
+                )
+    return found
+
+
+def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
+    """For each step, the last one before it that sent the message which it is about."""
+    sent: dict[Value, int] = {}
+    found = []
+    for number, label in enumerate(labels, start=1):
+        found.append(sent.get(_message(label)))
+        if number < len(trace):
+            for before, after in zip(trace.states[number - 1], trace.states[number], strict=True):
+                sent |= dict.fromkeys(filter(is_record, _added(before, after)), number)
+    return found
+
+
+def _added(before: Value, after: Value) -> Iterator[Value]:
+    """Yield the elements that a step added to collections, which include its messages."""
+    match before, after:
+        case FrozenBag(), FrozenBag():
+            yield from (one for one in after if after[one] > before.get(one, 0))
+        case frozenset(), frozenset():
+            yield from after - before
+        case tuple(), tuple():
+            yield from after[len(before) :]
+        case Mapping(), Mapping():
+            for key, value in after.items():
+                empty = type(value)() if type(value) in (tuple, frozenset) else None
+                yield from _added(before.get(key, empty), value)
+
+
+def _message(label: Label) -> Value | None:
+    return next((value for _, value in label.parameters if is_record(value)), None)
+
+
+def _names_of_processes(labels: Iterable[Label]) -> set[str]:
+    """The strings that stand for processes; all others are payload.
+
+    They are those that a step calls sender or receiver. A trace without types has plain strings for
+    nodes, so there the parameters of steps count too.
+    """
+    found = set()
+    for label in labels:
+        found |= {value for _, value in label.parameters if type(value) is str}
+        named = (*label.parameters, *_fields(_message(label)))
+        found |= {v for name, v in named if name in _SENDERS + _RECEIVERS and isinstance(v, str)}
+    return found
+
+
+def lanes(found: Iterable[Event]) -> list[str]:
+    """The processes that take part, the system first, then by name with numbers in order."""
+    names = {name for one in found for name in (one.source, one.target) if name is not None}
+    return sorted(names, key=lambda name: (name != SYSTEM, _natural(name)))
+
+
+def derive(label: Label, names: Container[str] | None = None) -> Event:
+    """Infer a label's event from the nodes in its parameters and its message.
+
+    A delivery has a record parameter, the message, or names both ends in its own parameters. The
+    sender is a field, else a parameter, called `source`, `sender` or similar. The receiver is
+    `target` or `receiver`, else the node among the parameters. If a message holds only one node,
+    that is the sender. `names` are the strings that stand for nodes; by default all without a type.
+    A message with a method `route` says itself from where to where it goes.
+    """
+    nodes = {name: show(value) for name, value in label.parameters if _is_node(value, names)}
+    message = _message(label)
+    if label.kind in _MESSAGES and (message is not None or _both_ends(nodes)):
+        source, target = _route(label) or _ends(message, nodes, names)
+        return Event(target, step_text(label), label.kind, None if source == target else source)
+    return Event(next(iter(nodes.values()), SYSTEM), step_text(label), label.kind)
+
+
+def _route(label: Label) -> tuple[str, str] | None:
+    """The ends that a message's method `route` returns, where None is the system."""
+    try:
+        source, target = _message(label).route()  # type: ignore[union-attr]
+    except Exception:  # noqa: BLE001 - there is none, or the user's means something else
+        return None
+    if not all(one is None or isinstance(one, Node) for one in (source, target)):
+        return None
+    return SYSTEM if source is None else show(source), SYSTEM if target is None else show(target)
+
+
+def _ends(
+    message: Value | None, nodes: dict[str, str], names: Container[str] | None
+) -> tuple[str, str]:
+    held = () if message is None else _fields(message)
+    fields = {name: show(value) for name, value in held if _is_node(value, names)}
+    source = _first(_SENDERS, fields) or _first(_SENDERS, nodes)
+    target = _first(_RECEIVERS, fields) or _first(_RECEIVERS, nodes)
+    if target is None:
+        target = next((one for one in nodes.values() if one != source), SYSTEM)
+    if source is None:
+        others = [n for name, n in fields.items() if n != target and name not in _CONTENTS]
+        source = others[0] if len(others) == 1 else SYSTEM
+    return source, target
+
+
+def _fields(message: Value) -> tuple[tuple[str, Value], ...]:
+    """The fields of a message, after those of a message that it carries."""
+    own = record_fields(message)
+    carried = (field for _, value in own if is_record(value) for field in record_fields(value))
+    return (*carried, *own)
+
+
+def _both_ends(nodes: dict[str, str]) -> bool:
+    return _first(_SENDERS, nodes) is not None and _first(_RECEIVERS, nodes) is not None
+
+
+def _first(names: tuple[str, ...], nodes: dict[str, str]) -> str | None:
+    return next((nodes[name] for name in names if name in nodes), None)
+
+
+def _is_node(value: Value, names: Container[str] | None) -> bool:
+    if not isinstance(value, str):
+        return isinstance(value, Node)
+    return not isinstance(value, Text) if names is None else value in names
+
+
+def _natural(name: str) -> list[tuple[int, str]]:
+    parts = re.findall(r"\d+|\D+", name)
+    return [(int(part), "") if part.isdigit() else (-1, part) for part in parts]

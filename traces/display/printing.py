@@ -1,0 +1,22 @@
+"""Collects what a spec prints along a trace."""
+
+from __future__ import annotations
+
+from ...language.base.escaping import plain
+from ...language.cpython.semantics import CPython
+from ...language.instance import Instance
+from ...language.reference.interpreter import Reference
+from ..trace import Trace
+
+
+def printed(trace: Trace, instance: Instance) -> dict[int, list[str]]:
+    """The printed lines by step, with 0 for the start. Silent steps are left out."""
+    reference = instance.reference()
+    if not isinstance(reference, Reference | CPython):
+        return {}
+    labels = [*trace.labels, *([trace.meta.trap.label] if trace.meta.trap else [])]
+    texts = [
+        reference.printed(trace.states[0], None),
+        *map(reference.printed, trace.states, labels),
+    ]
+    return {step: plain(text).splitlines() for step, text in enumerate(texts) if text}

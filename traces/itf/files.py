@@ -1,0 +1,221 @@
+"""Traces on disk: ITF JSON (`*.itf.json`; Apalache ADR-015), ours only under `#meta`.
+
+Reading has two layers: `document.read_document` checks a file's form and says which spec it
+belongs to; `decode` makes a `Trace` of the document, given the IR of that spec.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+
+from ...language.ir.nodes import Action, Kind, SpecIR
+from ...language.outline import Outline
+from ...language.values.core import State, Universe
+from ...language.values.labels import Label
+from ..trace import Trace, TraceError, TraceMeta
+from .document import FORMAT, VERSION, Document, object_at
+from .values import Json, ValueCodec, fail
+from .var_types import apalache_type
+
+FORMAT_DESCRIPTION = "https://apalache-mc.org/docs/adr/015adr-trace.html"
+UNTYPED = "selfDescribing"
+
+
+def write(trace: Trace, path: str | Path, ir: SpecIR, universe: Universe) -> None:
+    """Write a trace; the file appears complete or not at all. Raises TraceError."""
+    trace.validate()
+    _write_atomically(Path(path), render_json(encode(trace, ir, universe)))
+
+
+def encode(trace: Trace, ir: SpecIR, universe: Universe) -> dict[str, Json]:
+    """The ITF document of a trace of the spec `ir`."""
+    codec = ValueCodec(universe)
+    types = [ir.variable(name).type for name in trace.variables]
+    states = []
+    for index, state in enumerate(trace.states):
+        about: dict[str, Json] = {"index": index}
+        if index:
+            about |= _encode_label(trace.labels[index - 1], ir, codec)
+        values = {
+            name: codec.encode(value, kind)
+            for name, value, kind in zip(trace.variables, state, types, strict=True)
+        }
+        states.append({"#meta": about} | values)
+    document: dict[str, Json] = {"#meta": _encode_meta(trace.meta, ir, codec)}
+    document["vars"] = list(trace.variables)
+    document["states"] = states
+    if trace.loop is not None:
+        document["loop"] = trace.loop
+    return document
+
+
+def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Json]:
+    item: dict[str, Json] = {
+        "format": FORMAT,
+        "version": VERSION,
+        "format-description": FORMAT_DESCRIPTION,
+        "model": meta.model,
+        "instance": meta.instance,
+        "parameters": dict(meta.parameters),
+        "flaws": list(meta.flaws),
+        "property": meta.property,
+        "propertyKind": meta.property_kind,
+        "outcome": meta.outcome.value,
+        "engine": meta.engine,
+        "versions": dict(meta.versions),
+        "command": meta.command,
+        "note": meta.note,
+    }
+    if meta.explored is not None:
+        item["explored"] = meta.explored
+    if meta.trap is not None:
+        trap = meta.trap.trap
+        about = {"kind": trap.kind.value, "subject": trap.subject, "message": trap.message}
+        step = _encode_label(meta.trap.label, ir, codec)
+        item["trap"] = {"step": step, **about, "line": trap.line}
+    if meta.forbidden is not None:
+        item["forbidden"] = _encode_label(meta.forbidden, ir, codec)
+    if isinstance(ir, Outline):  # Its values describe themselves.
+        return item | {UNTYPED: True}
+    item["varTypes"] = {one.name: apalache_type(one.type) for one in ir.variables}
+    return item
+
+
+def _encode_label(label: Label, ir: SpecIR, codec: ValueCodec) -> dict[str, Json]:
+    types = {parameter.name: parameter.type for parameter in _action(ir, label.action).parameters}
+    return {
+        "action": label.action,
+        "kind": label.kind.value,
+        "parameters": {name: codec.encode(one, types[name]) for name, one in label.parameters},
+        "choices": [codec.describe(one) for one in label.choices],
+    }
+
+
+def _action(ir: SpecIR, name: str) -> Action:
+    for action in ir.actions:
+        if action.name == name:
+            return action
+    allowed = ", ".join(action.name for action in ir.actions)
+    raise TraceError(f"{ir.name} has no action {name!r}; it has: {allowed}")
+
+
+def render_json(document: Mapping[str, Json]) -> str:
+    """The text of a document: a line for each entry, so that diffs are small."""
+    parts = [f'  "#meta": {_block(document["#meta"], "    ")}']
+    parts.append(f'  "vars": {_compact(document["vars"])}')
+    states = ",\n".join("    " + _block(state, "      ") for state in document["states"])
+    parts.append(f'  "states": [\n{states}\n  ]')
+    if "loop" in document:
+        parts.append(f'  "loop": {document["loop"]}')
+    return "{\n" + ",\n".join(parts) + "\n}\n"
+
+
+def _block(item: Mapping[str, Json], indent: str) -> str:
+    lines = [f"{indent}{_compact(key)}: {_compact(value)}" for key, value in item.items()]
+    return "{\n" + ",\n".join(lines) + f"\n{indent[:-2]}}}"
+
+
+def _compact(item: Json) -> str:
+    return json.dumps(item, ensure_ascii=False)
+
+
+def _write_atomically(path: Path, text: str) -> None:
+    temporary = path.with_name(f".{path.name}.{os.getpid()}.tmp")
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        if path.exists() and not path.is_file():  # a pipe or a device, which a file would replace
+            path.write_text(text, encoding="utf-8")
+            return
+        with open(temporary, "x", encoding="utf-8", newline="\n") as file:
+            file.write(text)
+            file.flush()
+            os.fsync(file.fileno())
+        os.replace(temporary, path)
+    except (OSError, UnicodeError) as error:
+        with contextlib.suppress(OSError):
+            temporary.unlink()
+        reason = error.strerror if isinstance(error, OSError) else str(error)
+        raise TraceError(f"cannot write the trace {path}: {reason}") from None
+
+
+def decode(document: Document, ir: SpecIR, universe: Universe) -> Trace:
+    """The trace in a document of the spec `ir`; raises TraceError."""
+    header = document.required_header()
+    _same_variables(document, ir)
+    codec = ValueCodec(universe)
+    states = [
+        _decode_state(state, f"{document.path}: state {index}", ir, codec)
+        for index, state in enumerate(document.states)
+    ]
+    labels = []
+    for index, about in enumerate(document.state_meta):
+        where = f"{document.path}: state {index}, #meta"
+        if "index" in about and (about["index"] != index or isinstance(about["index"], bool)):
+            raise fail(f"{where}, index", f"{index} (a state is missing or moved)", about["index"])
+        if index:
+            labels.append(_decode_label(about, where, ir, codec))
+    meta = document.with_end(header, lambda item, where: _decode_label(item, where, ir, codec))
+    names = tuple(variable.name for variable in ir.variables)
+    trace = Trace(names, tuple(states), tuple(labels), meta, document.loop)
+    trace.validate()
+    if isinstance(ir, Outline):
+        return replace(trace, states=tuple(ir.semantics.restored(states, labels, trace.loop)))
+    return trace
+
+
+def is_untyped(document: Document) -> bool:
+    """True for a trace of a spec that ran under CPython."""
+    return document.meta.get(UNTYPED) is True
+
+
+def _same_variables(document: Document, ir: SpecIR) -> None:
+    wanted = {variable.name for variable in ir.variables}
+    given = set(document.variables)
+    problems = []
+    if wanted - given:
+        problems.append(f"missing: {', '.join(sorted(wanted - given))}")
+    if given - wanted:
+        problems.append(f"unknown: {', '.join(sorted(given - wanted))}")
+    if problems:
+        raise TraceError(
+            f"{document.path}: its variables are not those of {ir.name} ({'; '.join(problems)}). "
+            "The spec has changed since the trace was written, or the trace is of another spec."
+        )
+
+
+def _decode_state(item: Mapping[str, Json], where: str, ir: SpecIR, codec: ValueCodec) -> State:
+    return tuple(
+        codec.decode(item[one.name], one.type, f"{where}, {one.name}") for one in ir.variables
+    )
+
+
+def _decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Label:
+    about = object_at(item, where)
+    name = about.get("action")
+    if not isinstance(name, str):
+        raise fail(f"{where}, action", "the name of the action that led here", name)
+    try:
+        action = _action(ir, name)
+    except TraceError as error:
+        raise TraceError(f"{where}, action: {error}") from None
+    kind = about.get("kind", action.kind.value)
+    if kind != action.kind.value:
+        raise fail(f"{where}, kind", f"{action.kind.value!r}, the kind of {name}", kind)
+    given = object_at(about.get("parameters", {}), f"{where}, parameters")
+    if set(given) != {one.name for one in action.parameters}:
+        allowed = ", ".join(one.name for one in action.parameters) or "no parameters"
+        raise fail(f"{where}, parameters of {name}", allowed, given)
+    parameters = tuple(
+        (one.name, codec.decode(given[one.name], one.type, f"{where}, parameter {one.name}"))
+        for one in action.parameters
+    )
+    choices = about.get("choices", [])
+    if not isinstance(choices, list):
+        raise fail(f"{where}, choices", "an array", choices)
+    chosen = tuple(codec.recognise(one, f"{where}, choices") for one in choices)
+    return Label(name, Kind(kind), parameters, chosen)
