@@ -1,4 +1,4 @@
-"""The site: every page of the repository, and references made from docstrings. `make site`."""
+"""The site: every page of the repository. `make site`."""
 
 from __future__ import annotations
 
@@ -12,19 +12,13 @@ include_patterns = [
     "README.md",
     "ARCHITECTURE.md",
     "CONTRIBUTING.md",
-    "benchmarks/README.md",
+    "benchmarks/*.md",
     "docs/**",
     "models/*/*.md",
 ]
 # Whole folders that are not looked into; the environment has a link back to the repository.
 exclude_patterns = [".*", "build", "out", "quorate-traces", "tests", "traces", "**/__pycache__"]
-extensions = ["myst_parser", "sphinx.ext.autodoc"]
+extensions = ["myst_parser"]
 myst_heading_anchors = 3
-default_role = "code"  # names stand between single backticks in docstrings
-autodoc_typehints = "signature"
-autodoc_typehints_format = "short"
-python_use_unqualified_type_names = True
-autodoc_member_order = "bysource"
-nitpicky = False
 html_theme = "furo"
 html_copy_source = False

@@ -42,33 +42,36 @@ class ManifestError(FileError):
 
 @dataclass(frozen=True)
 class PropertyEntry:
-    """A property that lives outside the spec: `target` is `module:function`."""
+    """A property that lives outside the spec."""
 
     name: str
+    """The name in commands and reports."""
     target: str
+    """`module:function`; the function takes the spec as its first parameter."""
 
 
 @dataclass(frozen=True)
 class ImplementationEntry:
-    """An implementation of the model; `adapter` is `module:name`.
-
-    `package` is its name in the package index, which enables `NAME@VERSION`.
-
-    `quorate ci` drives it through `instance` (default: see `driven_on`) with `parameters`
-    overridden, and replays every flaw's counterexample on it. Known bugs are declared with reasons:
-    `expected = "diverges"` needs `because`, and `mistakes` maps the instances whose counterexamples
-    it reproduces without a flaw switched on. If not `fast`, it runs only with slow instances.
-    """
+    """An implementation of the model, which `quorate ci` tests."""
 
     name: str
+    """The name for `--against`."""
     adapter: str = _ADAPTER
+    """`module:name` of its adapter."""
     package: str = ""
+    """Its name in the package index, which enables `--against NAME@VERSION`."""
     instance: str = ""
+    """The instance for conformance; by default the largest that holds with at most 1,000 states."""
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """Overrides of that instance's parameters."""
     expected: str = "conforms"
+    """`conforms`, or `diverges` for a known bug."""
     because: str = ""
+    """The reason for `diverges`."""
     mistakes: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """Known bugs: instances whose counterexamples the correct code reproduces, with reasons."""
     fast: bool = True
+    """If false, it is tested only with `--slow`."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""
@@ -84,51 +87,58 @@ class ImplementationEntry:
 
 @dataclass(frozen=True)
 class LiftEntry:
-    """The code of a `model` that refines this one, on which counterexamples are replayed.
-
-    `name` stands where that of an implementation would. `implementation` is one of that model's
-    (default: the first). Parameters and flaws pass on by name, unless `parameters` or `flaws` say
-    otherwise. `through` names the mappings where there is a choice. The run need not follow the
-    variables in `ignore`; with `detour` it may leave the trace where no run can follow it.
-    """
+    """The code of a model that refines this one, on which counterexamples are replayed."""
 
     name: str
+    """The name for `--against` and for an instance's `implementation`."""
     model: str
+    """The model with the code: a name, or `file.py:Class` from the manifest's folder."""
     implementation: str = ""
+    """One of that model's implementations; by default its first."""
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """That model's parameters. A string that names an abstract parameter stands for its value, and
+    parameters of the same name pass on by themselves."""
     flaws: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """`{ abstract = "concrete, another" }`; by default the flaw of the same name."""
     through: tuple[str, ...] = ()
+    """The mappings, from `model` upwards; by default the shortest chain, if there is only one."""
     ignore: tuple[str, ...] = ()
+    """Abstract variables that the run need not follow."""
     detour: bool = False
+    """If no run follows every step, follow as many as possible and then any way to the
+    violation."""
     max_states: int = 20_000
+    """The most states to expand."""
 
 
 @dataclass(frozen=True)
 class LogEntry:
-    """Logs that `quorate validate` reads: `map` is the `module:name` of a `LogMap`.
-
-    `parameters` are for an instance as large as real runs are: those of checks are too small.
-    `model` names another model that judges these logs, if this one covers only some real runs.
-    """
+    """Logs that `quorate validate` reads."""
 
     name: str
+    """The name for `--map`."""
     map: str
+    """`module:name` of a `LogMap`."""
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """An instance as large as real runs are."""
     model: str = ""
+    """Another model that judges these logs, if this one covers only some real runs."""
 
 
 @dataclass(frozen=True)
 class OutOfReachEntry:
-    """A known flaw that no instance of the model shows.
-
-    `reason` explains why, and `tried` records the bounds, states and time spent. No field is empty.
-    """
+    """A known flaw that no instance of the model shows. No field is empty."""
 
     name: str
+    """The flaw's name."""
     about: str
+    """A description of the mistake."""
     source: str
+    """The paper or report that it is known from."""
     reason: str
+    """The reason why no instance shows it."""
     tried: str
+    """The bounds, states and time spent."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariant holds."""
@@ -139,18 +149,18 @@ class OutOfReachEntry:
 
 @dataclass(frozen=True)
 class SurvivorEntry:
-    """A mutant that no check detects, with the reason in `because`.
-
-    `within` (`Class.method`), `text` (the source fragment or its line) and `mistake` are as
-    `quorate mutate` prints them. An empty `mistake` covers all mutants of the fragment; an empty
-    `implementation` means the spec.
-    """
+    """A mutant that no check detects, named as `quorate mutate` prints it."""
 
     within: str
+    """`Class.method`."""
     text: str
+    """The mutated expression, or its first line."""
     because: str
+    """The reason why it is harmless."""
     mistake: str = ""
+    """The change; by default all mutants of the expression."""
     implementation: str = ""
+    """The implementation, for a mutant of code."""
 
     def validate(self) -> None:
         """Raise ManifestError unless there is a reason."""
@@ -160,42 +170,47 @@ class SurvivorEntry:
 
 @dataclass(frozen=True)
 class InstanceEntry:
-    """A bounded instance and what a check of it must say.
-
-    `properties` are those to check, None for all. `violates` names the broken property and
-    `length` the states of its shortest counterexample. `distinct`, `generated` and `depth` are
-    counts from `provenance`, with or without `symmetry`. `witnesses` must be reached. `replay` is
-    the outcome of replaying the counterexample on `implementation`. `control` says why nothing
-    breaks where a reader would expect it: with a flaw on, or without a rule of the paper.
-    With `partial_order` the counts are those of the reduced search.
-
-    1. `expected` is one of `EXPECTED`; other than `holds`, `violates` is given.
-    2. `length` is given only with `violates`, `replay` only with `implementation`.
-    3. Counts have a `provenance`.
-    4. `control` is given only where the instance is expected to hold.
-    5. `loop`, the index of the state that a lasso returns to, needs `violates` and is less than
-       `length`. That counts the state which closes the loop, too; a lasso need not be a shortest.
-    """
+    """A bounded instance and what a check of it must say."""
 
     name: str
+    """The name for `--instance`."""
     parameters: Mapping[str, Setting]
+    """Values of the parameters; a node set is given by its size."""
     flaws: tuple[str, ...] = ()
+    """The flaws that are switched on."""
     properties: tuple[str, ...] | None = None
+    """The properties to check, perhaps with `deadlock`; by default all."""
     expected: str = "holds"
+    """`holds`, `violated` or `error`."""
     violates: str | None = None
+    """The broken property. It is given if and only if the instance is not expected to hold."""
     length: int | None = None
+    """The states of the shortest counterexample. For a lasso, those of the explorer's, including
+    the one that closes the loop. Needs `violates`."""
     distinct: int | None = None
+    """The expected number of distinct states."""
     generated: int | None = None
+    """The expected number of generated states."""
     depth: int | None = None
+    """The expected depth."""
     provenance: str = ""
+    """The source of the counts, such as TLC. Required with any count."""
     symmetry: bool | None = None
+    """Search with `--symmetry`; the counts are then those of the reduced search."""
     fast: bool = True
+    """If false, it is checked only with `--slow`."""
     witnesses: tuple[str, ...] = ()
+    """Witnesses that must be reached."""
     implementation: str | None = None
+    """The implementation or lift on which the counterexample is replayed."""
     replay: str | None = None
+    """The expected outcome of that replay, such as `reproduced`. Needs `implementation`."""
     control: str = ""
+    """The reason why the instance holds although a flaw is on, or a rule of the paper is off."""
     loop: int | None = None
+    """The index of the state that the explorer's lasso returns to; less than `length`."""
     partial_order: bool = False
+    """Search with `--partial-order`; the counts are then those of the reduced search."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""
@@ -224,34 +239,38 @@ class InstanceEntry:
 
 @dataclass(frozen=True)
 class RunEntry:
-    """A scripted run, for a violation that a search would take too long to find.
-
-    `steps` are as a trace shows them, from the initial state to one that breaks `violates`.
-    """
+    """A scripted run, for a violation that a search would take too long to find."""
 
     name: str
+    """The run's name."""
     parameters: Mapping[str, Setting]
+    """Values of the parameters."""
     steps: tuple[str, ...]
+    """The steps as a trace shows them, from the initial state."""
     violates: str
+    """The property that the last state breaks."""
     flaws: tuple[str, ...] = ()
+    """The flaws that are switched on."""
 
 
 @dataclass(frozen=True)
 class DefectEntry:
-    """A defect of an implementation that has versions, shown by the trace of an instance or a run.
-
-    `name` is that of the instance or run; `report` says where it is known from, if it is. `since`
-    is the first version in which the trace is reproduced, `fixed` the first after it in which it is
-    not, empty where the newest has it; `shown` is a version to see it in.
-    """
+    """A defect of an implementation that has versions, shown by a trace."""
 
     name: str
+    """The instance or run whose trace shows it."""
     implementation: str
+    """An implementation with a `package`."""
     about: str
+    """A description of the defect."""
     since: str
+    """The first version that reproduces the trace."""
     shown: str
+    """A version to see it in."""
     fixed: str = ""
+    """The first later version that does not reproduce it, if there is one."""
     report: str = ""
+    """The report that it is known from, if there is one."""
 
 
 @dataclass(frozen=True)
@@ -406,16 +425,28 @@ def _manifest(path: Path, text: str) -> Manifest:
 
 @dataclass(frozen=True)
 class _ModelEntry:
+    """The table `[model]`."""
+
     name: str
+    """The name in commands."""
     spec: str
+    """`module:Class`."""
     title: str
+    """One line about the model."""
     source: str = ""
+    """Its paper."""
     asked_for: tuple[str, ...] = ()
+    """Properties that are checked only where an instance or `--property` names them."""
     inductive: tuple[str, ...] = ()
+    """Invariants that the engines `induction` and `prove` prove together."""
     flawed: str = ""
+    """`module:Class` of a subclass with the known mistakes; the module is beside the manifest."""
     invariants: tuple[str, ...] = ()
+    """Modules whose property functions are all claimed, under their `@named` name or their own."""
     without: tuple[str, ...] = ()
+    """Exceptions to `invariants`: a property, or the type of the first parameter of several."""
     own_bounds: bool = False
+    """If true, `--flaw` takes no parameters from the instances of base specs."""
 
 
 def _implementations(

@@ -21,7 +21,9 @@ from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 __all__ = ["own_imports", "quorate"]
 
 DOCS = Path(__file__).parents[2] / "docs"
-BLOCK = re.compile(r"(?:<!-- file: (\S+) -->\n)?^```(\w+)\n(.*?)^```", re.DOTALL | re.MULTILINE)
+BLOCK = re.compile(
+    r"(?:<!-- (?:file|spec): (\S+) -->\n)?^```(\w+)\n(.*?)^```", re.DOTALL | re.MULTILINE
+)
 MEASURED = re.compile(r"\d[\d.,]* ?(?:s|MiB|steps/s|/s)\b")
 
 
@@ -73,7 +75,12 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
 
 @pytest.mark.parametrize(
     ("page", "before"),
-    [("tutorial.md", None), ("how-to/read-a-counterexample.md", "tutorial.md")],
+    [
+        ("tutorial.md", None),
+        ("how-to/read-a-counterexample.md", "tutorial.md"),
+        ("reference/api.md", "../README.md"),
+        ("progress.md", None),
+    ],
 )
 def test_a_page_is_true(page: str, before: str | None, quorate: Quorate, monkeypatch) -> None:
     monkeypatch.delenv("QUORATE_CONFIRM")

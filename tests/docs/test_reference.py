@@ -1,20 +1,68 @@
-"""The reference of the language has every name, and each says what it is."""
+"""The reference pages say what the source says, and leave nothing out."""
 
 from __future__ import annotations
 
+import dataclasses
+import pkgutil
 import re
 from pathlib import Path
 
-import quorate.language
+import pytest
 
-PAGE = Path(__file__).parents[2] / "docs" / "reference" / "language.md"
-SUBSCRIPTED = {"Map", "Nodes", "OrderedNodes", "Seq", "Set"}
-"""Types that are only written in annotations: the page names them in a sentence."""
+import quorate.language
+from quorate.cli import manifest
+from quorate.docs.generate import PAGES, renewed
+from quorate.traces import adapter
+
+REFERENCE = Path(__file__).parents[2] / "docs" / "reference"
+
+
+def text_of(page: str) -> str:
+    return (REFERENCE / page).read_text(encoding="utf-8")
+
+
+def entries(page: str) -> list[str]:
+    return re.findall(r"^### `(\w+)`$", text_of(page), re.MULTILINE)
+
+
+@pytest.mark.parametrize("page", [page.name for page in PAGES])
+def test_a_page_is_current(page: str) -> None:
+    assert renewed(text_of(page)) == text_of(page), "run `python -m quorate.docs.generate`"
+
+
+def test_an_outdated_region_is_replaced_and_the_rest_is_kept() -> None:
+    marker = "<!-- reference: quorate.language require -->"
+    new = renewed(f"before\n{marker}\noutdated\n<!-- end -->\nafter\n")
+    assert new.startswith(f"before\n{marker}\n")
+    assert new.endswith("<!-- end -->\nafter\n")
+    assert "outdated" not in new
+    assert "`require(condition: object, reason: str" in new
 
 
 def test_every_name_of_the_language_is_there_once() -> None:
-    text = PAGE.read_text(encoding="utf-8")
-    listed = re.findall(r"^\.\. auto(?:class|function):: (\w+)$", text, re.MULTILINE)
-    assert sorted(listed) == sorted({*quorate.language.__all__} - SUBSCRIPTED)
-    assert all(f"`{name}`" in text for name in SUBSCRIPTED)
+    listed = entries("language.md")
+    assert sorted(listed) == sorted(quorate.language.__all__)
     assert all(getattr(quorate.language, name).__doc__ for name in listed)
+
+
+def test_every_key_of_a_manifest_is_there() -> None:
+    tables = [one for name, one in vars(manifest).items() if name.endswith("Entry")]
+    keys = [field.name for table in tables for field in dataclasses.fields(table)]
+    listed = re.findall(r"^\| `(\w+)` \|", text_of("manifest.md"), re.MULTILINE)
+    assert sorted(listed) == sorted(keys) != []
+
+
+def test_every_optional_method_of_an_adapter_is_there() -> None:
+    optional = {
+        name for name, one in vars(adapter).items() if getattr(one, "_is_runtime_protocol", False)
+    }
+    assert "Forks" in optional
+    assert optional <= {*entries("adapters.md")}
+
+
+def test_the_codecs_of_the_cores_exist() -> None:
+    table = text_of("cores.md").partition("## The contract")[0]
+    names = re.findall(r"`((?!quorate)\w+\.[\w.]+)`", table)
+    assert "gfs.CODEC" in names
+    for name in names:
+        assert pkgutil.resolve_name(f"quorate.implementations.{name}")
