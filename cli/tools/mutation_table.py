@@ -1,4 +1,4 @@
-"""Updates the table of mutation scores in `docs/mutation.md`.
+"""Updates the table of mutation scores in `benchmarks/mutation.md`.
 
 `python -m quorate.cli.tools.mutation_table FILE...` reads the output of `quorate mutate --json
 FILE` and replaces the matching rows. Survivors are matched against the current reasons.
@@ -22,7 +22,7 @@ from ..catalog.survivors import reasons, score
 from ..judging.code_mutation import together
 from ..terminal.status import Status, outcome, quit_with
 
-DOCUMENT = Path(__file__).resolve().parents[2] / "docs" / "mutation.md"
+DOCUMENT = Path(__file__).resolve().parents[2] / "benchmarks" / "mutation.md"
 
 _COLUMNS = (
     "judged",

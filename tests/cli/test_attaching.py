@@ -1,4 +1,4 @@
-"""The examples of docs/implementations.md, run as a user would."""
+"""The examples of docs/implementations.md and docs/conformance.md, run as a user would."""
 
 from __future__ import annotations
 
@@ -13,7 +13,8 @@ import pytest
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import write
 
-PAGE = (Path(__file__).parents[2] / "docs" / "implementations.md").read_text()
+DOCS = Path(__file__).parents[2] / "docs"
+PAGE = (DOCS / "implementations.md").read_text() + (DOCS / "conformance.md").read_text()
 MIRROR = ("mirror.py:Mirror", "--set", "servers=2")
 TURNS = ("turns.py:Turns", "--set", "clients=3", "--against", "turns_adapter.py:Adapter")
 
@@ -81,7 +82,7 @@ def test_a_server_that_is_never_quiet_is_inconclusive(
 
 
 def test_the_example_is_simulated(quorate: Quorate) -> None:
-    text = (Path(__file__).parents[2] / "docs" / "simulation.md").read_text(encoding="utf-8")
+    text = (DOCS / "simulation.md").read_text(encoding="utf-8")
     ((name, content),) = re.findall(r"<!-- file: (\S+) -->\n```python\n(.*?)```", text, re.DOTALL)
     write(Path(), name, content)
     shown = re.search(r"<!-- commands -->\n```\n(.*?)```", text, re.DOTALL)

@@ -1,4 +1,4 @@
-"""docs/diagnostics.md: every code is there, and means what its examples show."""
+"""docs/diagnostics.md: every code is there, and is given for the mistake that it names."""
 
 from __future__ import annotations
 
@@ -11,29 +11,24 @@ from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.language import SpecErrors
 from quorate.language.base.diagnostics import Code
+from quorate.tests.docs.diagnostic_examples import EXAMPLES, HEAD
 
 PAGE = (Path(__file__).parents[2] / "docs" / "diagnostics.md").read_text(encoding="utf-8")
-SECTIONS = dict(re.findall(r"^### (Q\d+): [^\n]*\n(.*?)(?=^##|\Z)", PAGE, re.DOTALL | re.MULTILINE))
-EXAMPLES = {
-    code: examples
-    for code, text in SECTIONS.items()
-    if (examples := re.findall(r"```python\n(.*?)```", text, re.DOTALL))
-}
 
 
-def test_every_code_has_its_section() -> None:
-    assert list(SECTIONS) == [code.value for code in Code]
-    assert SECTIONS.keys() - EXAMPLES.keys() == {"Q102"}  # what has no source stands in no file
+def test_every_code_has_its_row() -> None:
+    listed = re.findall(r"^\| (Q\d+) \|", PAGE, re.MULTILINE)
+    assert listed == [code.value for code in Code]
+    assert {*listed} - EXAMPLES.keys() == {"Q102"}  # what has no source stands in no file
 
 
 @pytest.mark.parametrize("code", EXAMPLES)
 def test_the_first_example_is_wrong_and_the_second_right(code: str, tmp_path: Path) -> None:
-    _, head = re.findall(r"<!-- file: (\S+) -->\n```python\n(.*?)```", PAGE, re.DOTALL)[0]
     wrong, right = EXAMPLES[code]
     found: list[set[str]] = []
     for name, text in (("wrong", wrong), ("right", right)):
         file = tmp_path / f"{name}_{code}.py"
-        file.write_text(f"{head}\n{text}", encoding="utf-8")
+        file.write_text(f"{HEAD}\n{text}", encoding="utf-8")
         try:
             build(find(f"{file}:Example"), {"nodes": 2}, ())
             found.append(set())
