@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import quorate.language
-from quorate.cli import manifest
+from quorate.cli.catalog import manifest
 from quorate.docs.generate import PAGES, renewed
 from quorate.traces import adapter
 
