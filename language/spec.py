@@ -54,7 +54,7 @@ class Spec:
         )
         if unknown := state.keys() - program.variables.keys():
             program_of(type(self), {name: values[name] for name in unknown}, inferred_hint)
-        object.__setattr__(self, "__class__", program.spec)  # another one, if a flaw is on
+        object.__setattr__(self, "__class__", program.by_hand)  # another one, if a flaw is on
         vars(self).update(program.parameters, _Spec__shape=program)
         vars(self).update(program.initial([one for one in program.variables if one not in state]))
         for name, value in state.items():

@@ -13,6 +13,7 @@ from ...language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
 from ...language.base.plurals import counted
 from ...language.cpython.machine import Machine
 from ...language.cpython.semantics import ExactState
+from ...language.cpython.trials import PERMUTED
 from ...traces.trace import Trace, TraceMeta, TrapStep
 from .. import growth
 from ..memory import peak_memory
@@ -113,7 +114,7 @@ class _Check:
             engine=PYTHON,
             verdict=verdict,
             reason=why,
-            distinct_states=len(search.states),
+            distinct_states=len(set(search.states) if search.refinements else search.states),
             generated_states=search.generated,
             depth=len(search.levels),
             levels=tuple(search.levels),
@@ -233,6 +234,8 @@ class _Check:
         ]
         if guessed:
             yield f"strings other than those that the spec names in {', '.join(guessed)}"
+        if self._machine.objects.trials.sampled:
+            yield f"every order of a set with more than {PERMUTED} elements: some were tried"
         if not any(one.kind.of_runs for one in search.claims):
             yield "liveness: that something happens in the end"
 

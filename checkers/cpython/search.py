@@ -10,10 +10,10 @@ from typing import NamedTuple
 
 from ...language.base.kinds import PropertyKind
 from ...language.base.plurals import counted
+from ...language.cpython.abstraction import Abstraction, Image
 from ...language.cpython.machine import Cut, Machine, Step
 from ...language.cpython.rules import Claim
-from ...language.cpython.snapshots import Snapshot
-from ...language.values.core import State
+from ...language.cpython.snapshots import NestingError, Snapshot
 from ...language.values.labels import Label, Trap, Trapped
 from ..memory import free_memory
 from ..result import INTERRUPTED
@@ -25,6 +25,10 @@ NO_MEMORY = "the memory limit was reached"
 
 _RESERVE = 128 << 20  # bytes that are left for the result
 _LOOK_EVERY = 0.2  # seconds between looks at the memory
+
+
+Images = tuple[Image, ...]
+"""The image of a run under each refinement."""
 
 
 class Limits(NamedTuple):
@@ -69,7 +73,8 @@ class Edges:
 class Search:
     """A search, which `run` makes. It finishes the level on which it finds something.
 
-    States are numbered as they are met. `edges` are kept only with `graph`.
+    States are numbered as they are met, once for each image that runs to them have. `edges` are
+    kept only with `graph`.
     """
 
     def __init__(
@@ -98,13 +103,13 @@ class Search:
         self.witnesses: dict[str, Finding] = {}
         self.on_look: Callable[[], None] = lambda: None
         self.begun = self._looked = time.perf_counter()
-        self._numbers: dict[Snapshot, int] = {}
+        self._numbers: dict[Snapshot | tuple[Snapshot, Images], int] = {}
         self._parents: list[int | None] = []
         self._labels: list[Label | None] = []
         self._of_states = self._of(PropertyKind.ALWAYS, PropertyKind.SOMETIMES)
         self._of_steps = self._of(PropertyKind.STEP, PropertyKind.SOMETIMES_STEP)
-        self._images: dict[str, dict[Snapshot, _Image]] = {name: {} for name in self.refinements}
-        self._abstract: dict[tuple[Machine, Snapshot], _Image] = {}
+        self._abstractions = {name: Abstraction(machine, name) for name in self.refinements}
+        self._images: list[Images] = []
         self._free = free_memory()
 
     def _of(self, *kinds: PropertyKind) -> list[Claim]:
@@ -153,14 +158,11 @@ class Search:
                 self._fail(Finding("", "trap", None, one))
                 continue
             path = Path(None, ((None, one),))
-            number = self._numbers.get(one)
-            if number is None:
-                number = self._store(one, path)
+            images = self._mapped(None, one, path)
+            if ((one, images) if images else one) not in self._numbers:
+                number = self._store(one, images, path)
                 self.initial += [number] if number != OUTSIDE else []
                 self.unexpanded += [one] if number == OUTSIDE else []
-            for name in self.refinements:
-                if (image := self._image(name, one, path)) and image.state not in image.starts():
-                    self._fail(Finding(name, "refinement", path))
         self.left_out.update(one.beyond for one in cuts)
 
     def _expand(self, number: int) -> None:
@@ -168,16 +170,18 @@ class Search:
         steps = self.machine.steps(state, cuts=edges.cut)
         self.generated += len(steps)
         for step in steps:
-            label, target, _ = step
+            label, target = step
             self.coverage[label.action] += 1
             if isinstance(target, Trap):
                 self._fail(Finding("", "trap", Path(number), target, label))
                 continue
-            found = self._numbers.get(target)
+            path = Path(number, ((label, target),))
+            images = self._mapped(number, target, path) if self.refinements else ()
+            found = self._numbers.get((target, images) if images else target)
             if found is None:
-                found = self._store(target, Path(number, ((label, target),)))
-            if self._of_steps or (self.refinements and found != number):
-                self._judge_step(state, target, Path(number, ((label, target),)))
+                found = self._store(target, images, path)
+            for claim in self._of_steps:
+                self._judge(claim, [state, target], path)
             if self.edges is not None:
                 edges.leaving.append(step) if found == OUTSIDE else edges.steps.append(
                     (found, label)
@@ -192,7 +196,7 @@ class Search:
         ):
             self._fail(Finding("deadlock", "deadlock", Path(number)))
 
-    def _store(self, state: Snapshot, path: Path) -> int:
+    def _store(self, state: Snapshot, images: Images, path: Path) -> int:
         """Judge a new state, and give it a number."""
         for claim in self._of_states:
             self._judge(claim, [state], path)
@@ -201,11 +205,13 @@ class Search:
         except Trapped as trapped:
             self._fail(Finding("the constraint", "trap", path, trapped.trap))
             allowed = False
-        number = self._numbers[state] = len(self.states) if allowed else OUTSIDE
+        number = len(self.states) if allowed else OUTSIDE
+        self._numbers[(state, images) if images else state] = number
         self.outside += not allowed
         if allowed:
             self._parents.append(path.state)
             self._labels.append(path.beyond[0][0])
+            self._images.append(images)
             self.states.append(state)
         return number
 
@@ -218,26 +224,24 @@ class Search:
         except Trapped as trapped:
             self._fail(Finding(claim.name, "trap", path, trapped.trap))
 
-    def _judge_step(self, state: Snapshot, target: Snapshot, path: Path) -> None:
-        for claim in self._of_steps:
-            self._judge(claim, [state, target], path)
-        for name in self.refinements:
-            before, after = self._images[name].get(state), self._image(name, target, path)
-            if before and after and after is not before and not before.leads_to(after):
-                self._fail(Finding(name, "refinement", path))
-
-    def _image(self, name: str, state: Snapshot, path: Path) -> _Image | None:
-        known = self._images[name]
-        if state not in known:
+    def _mapped(self, before: int | None, state: Snapshot, path: Path) -> Images:
+        """Judge the refinements on a step, or in an initial state."""
+        if before is not None and state == self.states[before]:
+            return self._images[before]
+        found: list[Image] = []
+        for at, (name, abstraction) in enumerate(self._abstractions.items()):
             try:
-                found = self.machine.abstract(name, state)
+                image = abstraction.after(
+                    None if before is None else self._images[before][at], state
+                )
             except Trapped as trapped:
                 self._fail(Finding(name, "trap", path, trapped.trap))
-                return None
-            known[state] = self._abstract.get(found) or self._abstract.setdefault(
-                found, _Image(*found)
-            )
-        return known[state]
+                image = frozenset()
+            else:
+                if not image:
+                    self._fail(Finding(name, "refinement", path))
+            found.append(image)
+        return tuple(found)
 
     def _fail(self, finding: Finding) -> None:
         trap = finding.trap
@@ -254,37 +258,10 @@ class Search:
         return [state for _, state in steps[::-1]], [one for one, _ in steps[::-1] if one]
 
 
-class _Image:
-    """A state of an abstract spec. Its values count, and not what they share."""
-
-    def __init__(self, machine: Machine, snapshot: Snapshot) -> None:
-        self._machine, self._snapshot = machine, snapshot
-        self.state = machine.objects.state(snapshot)
-        self._next: set[State] | None = None
-        self._known: dict[_Image, bool] = {}
-
-    def starts(self) -> set[State]:
-        """The initial states of its spec."""
-        with self._machine.entered():
-            return self._states(self._machine.initial_states())
-
-    def leads_to(self, other: _Image) -> bool:
-        """True if the other state is the same, or the next one after some step."""
-        if other not in self._known:
-            if self._next is None:
-                with self._machine.entered():
-                    self._next = self._states(
-                        [one.target for one in self._machine.steps(self._snapshot)]
-                    )
-            self._known[other] = other.state == self.state or other.state in self._next
-        return self._known[other]
-
-    def _states(self, ends: list[Snapshot | Trap]) -> set[State]:
-        return {self._machine.objects.state(one) for one in ends if not isinstance(one, Trap)}
-
-
 def reason_for(stop: BaseException) -> str:
     """The reason to give for an exception that has ended a search."""
     if isinstance(stop, LimitReached):
         return str(stop)
+    if isinstance(stop, NestingError):
+        return "the limit of objects inside one another was reached"
     return NO_MEMORY if isinstance(stop, MemoryError) else INTERRUPTED

@@ -9,8 +9,9 @@ from functools import partial
 from typing import Any
 
 from ...language.base.kinds import PropertyKind
-from ...language.cpython.machine import Machine, OutsideError
+from ...language.cpython.machine import Machine
 from ...language.cpython.rules import Claim, Function
+from ...language.cpython.runner import OutsideError
 from ...language.cpython.snapshots import Snapshot
 from ...language.declare.members import DeclarationError
 from ...language.evaluation.evaluator import Evaluator
@@ -25,7 +26,7 @@ from ...traces.trace import Trace
 from ..result import SecondOpinion
 from .compiled import Compiled, Numbers
 from .sharing import cause_of
-from .sides import Differs, NoOpinion, Sides, Visit
+from .sides import Differs, Images, NoOpinion, Sides, Visit
 
 _BY_LEVELS = 0.8  # of the time; random runs get the rest
 _LONGEST_RUN = 200
@@ -45,8 +46,7 @@ class Comparison:
         self._fair = any(one.fairness for one in claims)
         self._refinements = [one for one in instance.ir.refinements if one.name in asked]
         self._compiled = Compiled(instance.ir, partial(self._grown, Growing(instance, instance)))
-        self._abstract: dict[str, Sides] = {}
-        self._images: set[Snapshot] = set()
+        self._abstract: dict[str, Images] = {}
         self._allowed: dict[Snapshot, bool] = {}
         self._states: set[Numbers] = set()
         self._at: Visit | None = None
@@ -186,26 +186,23 @@ class Comparison:
             self._failed |= self._agreed(claim.name, own, theirs) is False and claim.kind in _CLAIMS
 
     def _compare_image(self, refinement: Refinement, visit: Visit) -> None:
-        """Compare a refinement's mapping and, once for each abstract state, the steps out of it."""
-        name, found = refinement.name, []
+        """Compare a refinement's mapping, and the abstract spec in the state that it gives."""
+        name = refinement.name
 
         def own() -> State:
             machine, snapshot = self._machine.abstract(name, visit.snapshot)
             if name not in self._abstract:
                 evaluator = Evaluator(refinement.abstract, self._instance.universe)
                 compiled = Compiled(refinement.abstract, lambda work: work(evaluator))
-                self._abstract[name] = Sides(machine, compiled)
-                with machine.entered():
-                    machine.initial_states()
-            found.append(snapshot)
-            return self._abstract[name].values(snapshot)
+                self._abstract[name] = Images(Sides(machine, compiled))
+            return self._abstract[name].sides.values(snapshot)
 
         image = self._agreed(name, own, self._compiled.value("abstract", name, [visit.state]))
-        if image is not None and found[0] not in self._images:
-            self._images.add(found[0])
-            sides = self._abstract[name]
-            with sides.machine.entered():
-                sides.successors(Visit(found[0], sides.compiled.numbered(image)))
+        if image is not None:
+            try:
+                self._abstract[name].compare(image)
+            except Differs as differs:
+                raise Differs(f"in {refinement.abstract.name}, {differs}") from None
 
     def _agreed(self, name: str, own: Callable[[], Any], theirs: Any) -> Any:
         """The value that both sides give, or None if both fail. Raises Differs."""

@@ -54,7 +54,7 @@ def python_graph(
     first, steps = [0], []
     for edges in search.edges or ():
         steps += [one for one in edges.steps if one[0] != OUTSIDE]
-        steps += [(numbers.setdefault(to, len(numbers)), label) for label, to, _ in edges.leaving]  # type: ignore[arg-type]
+        steps += [(numbers.setdefault(to, len(numbers)), label) for label, to in edges.leaving]  # type: ignore[arg-type]
         first.append(len(steps))
     full = max_states is not None and len(search.states) > max_states
     limit = Reason.MAX_STATES if full else Reason.MEMORY if stop == NO_MEMORY else Reason.TIME_LIMIT

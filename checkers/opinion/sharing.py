@@ -28,7 +28,7 @@ def may_differ(instance: Instance) -> list[str]:
     """The variables in which a store may share a mutable object, or change its class.
 
     That takes a place for one of Python's own collections or mutable records: inside a variable,
-    or a variable itself that some code assigns.
+    or a variable itself that some code assigns, or that is an abstract spec's.
     """
     if instance.shape is None:
         return []
@@ -42,7 +42,13 @@ def may_differ(instance: Instance) -> list[str]:
         stored |= {name for name in whole if counts[id(instance.shape.variables[name].initial)] > 1}
         stored |= {one.name for one in computed_attributes(instance.shape.spec)}
         found |= whole if {"setattr", "__dict__", "vars"} & reach.names else whole & stored
-    return [name for name in kinds if name in found]
+    abstract = (
+        f"{one.abstract.name}.{variable.name}"
+        for one in instance.ir.refinements
+        for variable in one.abstract.variables
+        if _is_object(variable.type) or any(map(_is_object, _inner(variable.type)))
+    )
+    return [*(name for name in kinds if name in found), *abstract]
 
 
 def _is_object(kind: Type) -> bool:

@@ -17,8 +17,6 @@ from ...traces.formatting import show_briefly, step_text
 from ...traces.replaying.compare import state_differences
 from .compiled import Compiled, Numbers
 
-_LIBRARY_VALUES = "'FrozenSeq'", "'FrozenSet'", "'FrozenMap'", "'Empty'", "'Each'", "are fixed"
-"""Words of the errors that a change of one of the library's immutable values raises."""
 _START = Label("start", Kind.INTERNAL)
 
 
@@ -127,8 +125,6 @@ class Sides:
         elif self.same_failure(traps, others, again):
             self.ended = True
             return []
-        if any(step.blurred for step in own):
-            raise NoOpinion("a step keeps one Set, Seq, Map or Bag in two places of Python's own")
         where = f"after {step_text(replace(label, choices=()))}" if before else "at the start"
         if traps or others:
             side, trap = ("under CPython", traps[0]) if traps else ("when compiled", others[0])
@@ -144,8 +140,6 @@ class Sides:
         if own and theirs:
             asserted = [{one.kind is TrapKind.ASSERT for one in side} for side in (own, theirs)]
             return bool(asserted[0] & asserted[1]) or any(map(_is_bound, theirs))
-        if any(words in one.message for one in own for words in _LIBRARY_VALUES):
-            raise NoOpinion("a step changes a value of the library inside a collection of Python's")
         if any(map(_is_bound, theirs)):
             return True
         # Compiled code fails if some order of a set does, and CPython has taken one order.
@@ -164,6 +158,39 @@ class Sides:
             verb = "has" if found.elements else "is"
             return f"{found.field} {verb} {left} under CPython and {right} when compiled"
         return f"the state is {show_briefly(ours)} under CPython, and another when compiled"
+
+
+class Images:
+    """The two sides of an abstract spec, compared in every state that has mapped values.
+
+    Several states under CPython can have the same values, and share different objects.
+    """
+
+    def __init__(self, sides: Sides) -> None:
+        self.sides = sides
+        self._mapped: set[Numbers] = set()
+        self._met: set[Snapshot] = set()
+        self._waiting: dict[Numbers, list[Visit]] = {}
+
+    def compare(self, image: State) -> None:
+        """Take up the values that a mapping has given. Raises Differs."""
+        state = self.sides.compiled.numbered(image)
+        if state in self._mapped:
+            return
+        with self.sides.machine.entered():
+            todo = self._waiting.pop(state, []) if self._mapped else self._new(self.sides.starts())
+            self._mapped.add(state)
+            while todo:
+                visit = todo.pop()
+                if visit.state in self._mapped:
+                    todo += self._new(self.sides.successors(visit))
+                else:
+                    self._waiting.setdefault(visit.state, []).append(visit)
+
+    def _new(self, visits: list[Visit]) -> list[Visit]:
+        found = {one.snapshot: one for one in visits if one.snapshot not in self._met}
+        self._met.update(found)
+        return list(found.values())
 
 
 def _is_bound(trap: Trap) -> bool:

@@ -21,7 +21,17 @@ from ..runtime.conversion import Each, Empty, freeze, out_of_bound
 from ..runtime.frozen import FrozenSeq, FrozenSet
 from ..values.core import FrozenBag, FrozenMap, Node
 from ..values.tuples import assembled, is_row
-from .library import LIBRARY, Home, StateBag, StateMap, StateSeq, StateSet, held, in_order
+from .library import (
+    LIBRARY,
+    Home,
+    StateBag,
+    StateMap,
+    StateSeq,
+    StateSet,
+    held,
+    in_order,
+    is_frozen,
+)
 
 _SCALARS = int, str, float, bytes, Enum, Node, type(None)
 _SETS = Set, set, frozenset
@@ -41,6 +51,20 @@ class Declared:
 
     count: float = math.inf
     """The number of its values."""
+    is_library = False
+    """True for a `Set`, `Seq`, `Map` or `Bag`."""
+
+    def parts(self) -> Iterable[Declared]:
+        """Its variants, and the types of the places in it that can change."""
+        return ()
+
+    def variant(self, value: Any) -> Declared:
+        """The variant that a value belongs to."""
+        return self
+
+    def inner(self, key: Any) -> Declared:
+        """The type of the place with a key, index or name."""
+        return next(iter(self.parts()), ANYTHING)
 
     def values(self) -> Iterable[Any]:
         """All values, if their `count` is finite."""
@@ -153,13 +177,19 @@ class OneOf(Declared):
         """True for a value of some variant."""
         return any(one.has(value) for one in self.variants)
 
-    def stored(self, value: Any, subject: str, way: Way) -> Any:
-        """The value as its variant stores it."""
-        if value is None:
-            return None
+    def parts(self) -> Iterable[Declared]:
+        """The variants."""
+        return self.variants
+
+    def variant(self, value: Any) -> Declared:
+        """The only variant besides None, or that of the value's class."""
         others = self._others
         found = others[0] if len(others) == 1 else self._classes.get(type(value), ANYTHING)
-        return found.stored(value, subject, way)
+        return found.variant(value)
+
+    def stored(self, value: Any, subject: str, way: Way) -> Any:
+        """The value as its variant stores it."""
+        return None if value is None else self.variant(value).stored(value, subject, way)
 
     @cached_property
     def _others(self) -> list[Declared]:
@@ -192,6 +222,14 @@ class Record(Declared):
             return math.inf
         self._counting = True
         return math.prod(one.count for one in self.fields.values())
+
+    def parts(self) -> Iterable[Declared]:
+        """The fields, unless they are frozen."""
+        return () if hasattr(self.cls, "__quorate_record__") else self.fields.values()
+
+    def inner(self, key: Any) -> Declared:
+        """The type of a field."""
+        return self.fields.get(key, ANYTHING)
 
     @property
     def is_mutable(self) -> bool:
@@ -279,12 +317,6 @@ class Record(Declared):
         return value
 
 
-def is_frozen(cls: type) -> bool:
-    """True for a dataclass whose objects neither change nor have an identity."""
-    options = getattr(cls, "__dataclass_params__", None)
-    return options is not None and options.frozen and options.eq
-
-
 @dataclasses.dataclass(eq=False)
 class Many(Declared):
     """A set, sequence or bag of some class, with at `most` so many distinct elements."""
@@ -293,6 +325,13 @@ class Many(Declared):
     element: Declared
     most: int | None = None
     copies: int = 1
+
+    def __post_init__(self) -> None:
+        self.is_library = self.cls in (Set, Seq, Bag)
+
+    def parts(self) -> Iterable[Declared]:
+        """The elements, unless they are frozen."""
+        return () if self.cls is Bag or self.cls in _SETS else [self.element]
 
     @cached_property
     def count(self) -> float:  # type: ignore[override]
@@ -332,8 +371,7 @@ class Many(Declared):
 
     def stored(self, value: Any, subject: str, way: Way) -> Any:
         """Python's collection itself in a place for Python's; otherwise a copy."""
-        ours = self.cls in (Set, Seq, Bag)
-        if way is Way.SHARED and not ours and not isinstance(value, LIBRARY):
+        if way is Way.SHARED and not self.is_library and not isinstance(value, LIBRARY):
             return self._shared(value, subject)
         if not isinstance(value, Iterable) or isinstance(value, str):
             return value
@@ -342,7 +380,7 @@ class Many(Declared):
         if way is Way.FROZEN:
             frozen = (self.element.stored(item, subject, way) for item in value)
             made: Any = FrozenSet(frozen) if self.cls in _SETS else FrozenSeq(frozen)
-        elif ours:
+        elif self.is_library:
             items = (set if self.cls is Set else list)(self.admitted(x, subject) for x in value)
             made = held(StateSet if self.cls is Set else StateSeq, Home(self, subject), items)
         else:
@@ -381,6 +419,15 @@ class Keyed(Declared):
     key: Declared
     value: Declared
     most: int | None = None
+    copied: Callable[[Any], Any] = copy.deepcopy
+    """Makes the object of a key from the argument of `each`."""
+
+    def __post_init__(self) -> None:
+        self.is_library = self.cls is Map
+
+    def parts(self) -> Iterable[Declared]:
+        """The values."""
+        return [self.value]
 
     @cached_property
     def count(self) -> float:  # type: ignore[override]
@@ -428,7 +475,7 @@ class Keyed(Declared):
             return value
         if isinstance(value, Each):
             # Each key gets an object of its own, which is otherwise as it was written.
-            value = {key: copy.deepcopy(value.value) for key in self.keys}
+            value = {key: self.copied(value.value) for key in self.keys}
             if way is Way.SHARED and self.cls is not Map:
                 return self.stored(self._dict(value, None), subject, way)
         if not isinstance(value, Mapping | Map | Empty):
@@ -462,3 +509,16 @@ class Keyed(Declared):
             case Many(cls) | Keyed(cls) if cls is not Map:
                 return cls  # type: ignore[no-any-return]
         return type(None)
+
+
+def holds_library(whole: Declared) -> bool:
+    """True if one of Python's own collections or objects has a place for one of the library's."""
+    todo, seen = [(whole, False)], set()
+    while todo:
+        one, inside = todo.pop()
+        if one.is_library and inside:
+            return True
+        if not one.is_library and (one, inside) not in seen:
+            seen.add((one, inside))
+            todo += [(part, inside or not isinstance(one, OneOf)) for part in one.parts()]
+    return False

@@ -9,7 +9,7 @@ import sys
 import types
 import typing
 from collections import Counter, OrderedDict, abc, defaultdict, deque
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any
 
@@ -45,10 +45,12 @@ Variables = Mapping[Any, Any]
 
 
 class Hints:
-    """The annotations of a spec whose parameters have values."""
+    """The annotations of a spec whose parameters have values. `copied` copies an initial value."""
 
-    def __init__(self, spec: type, parameters: Mapping[str, Any]) -> None:
-        self._spec = spec
+    def __init__(
+        self, spec: type, parameters: Mapping[str, Any], copied: Callable[[Any], Any]
+    ) -> None:
+        self._copied = copied
         self._parameters = parameters
         self._variables = type_variables(spec)
         self._records: dict[Any, Record] = {}
@@ -83,7 +85,7 @@ class Hints:
         if origin in _MANY:
             return Many(_MANY[origin], inner[0])
         if origin in _KEYED:
-            return Keyed(_KEYED[origin], inner[0], inner[1])
+            return Keyed(_KEYED[origin], inner[0], inner[1], copied=self._copied)
         if issubclass(origin, Nodes):
             return Many(Set, self._read(member_class(hint), {}))
         given = [

@@ -32,6 +32,12 @@ class Home(NamedTuple):
     subject: str
 
 
+def is_frozen(cls: type) -> bool:
+    """True for a dataclass whose objects neither change nor have an identity."""
+    options = getattr(cls, "__dataclass_params__", None)
+    return options is not None and options.frozen and options.eq
+
+
 def in_order(items: Iterable[Any]) -> list[Any]:
     """Values in the canonical order; by their text if they have none."""
     items = list(items)
@@ -78,7 +84,24 @@ class StateSet(Set[Any]):
         return iter(_listed(self.home, frozenset(self._items)))
 
 
-class StateSeq(Seq[Any]):
+class DerivedSeq(Seq[Any]):
+    """A `Seq` that comes from a variable's. Joined with a list, it takes the elements as values."""
+
+    __slots__ = ()
+
+    def _new(self, items: Iterable[Any]) -> Seq[Any]:
+        return held(DerivedSeq, None, list(map(_as_value, items)))  # type: ignore[no-any-return]
+
+    def __radd__(self, other: Iterable[Any]) -> Seq[Any]:
+        made = self._new([*other, *self._items])
+        return made.frozen() if isinstance(other, tuple) else made
+
+
+def _as_value(item: Any) -> Any:
+    return Seq(item) if type(item) is list else Set(item) if type(item) is set else item
+
+
+class StateSeq(DerivedSeq):
     """A variable's `Seq`."""
 
     __slots__ = ("home",)
@@ -101,7 +124,7 @@ class StateSeq(Seq[Any]):
         )
 
     def _new(self, items: Iterable[Any]) -> Seq[Any]:
-        return held(Seq, None, list(self._copies(items)))  # type: ignore[no-any-return]
+        return super()._new(self._copies(items))
 
     def _copies(self, items: Iterable[Any]) -> Iterator[Any]:
         contents, subject = self.home

@@ -7,10 +7,11 @@ from typing import Any, NamedTuple
 
 from ..declare.members import MISSING
 from ..values.core import State, Value, order_key
+from .copies import Copies
 from .probes import probing
 from .program import Program
 from .reach import Reach
-from .snapshots import Frozen, Snapshot, Store, Thawing, first_places
+from .snapshots import Frozen, Snapshot, Store, Thawing, first_places, is_written_in_python
 from .trials import Trials
 from .views import Viewer
 
@@ -56,6 +57,7 @@ class Objects:
         self.trials = Trials(reach, self.rank)
         outside = (one for one, _ in reach.objects.values())
         self.store = Store((MISSING, *reach.functions, *outside), self.trials.same)
+        self.store.holds_library = program.holds_library
         self._unset = self.store.variable(0, MISSING)
         self._settled: list[set[Frozen]] = [{self._unset} for _ in self._names]
         # The attributes as they are, since `vars()` restores all of them first.
@@ -63,7 +65,7 @@ class Objects:
             vars(c)["__dict__"] for c in program.spec.__mro__ if "__dict__" in vars(c)
         ).__get__
         self._cls = self._subclass()
-        self._latest: object = None
+        self._thawing = Thawing((), None, None)  # of the latest object
         self.read: set[int] = set()
 
     def _subclass(self) -> Any:
@@ -112,12 +114,16 @@ class Objects:
 
         The positions of the variables that it uses are added to `read`, behind an `offset`.
         """
-        live = self._latest = object.__new__(self._cls)
-        self._attributes(live)[THAWING] = thawing = Thawing(snapshot, live, sets)
+        live = object.__new__(self._cls)
+        self._attributes(live)[THAWING] = thawing = self._thawing = Thawing(snapshot, live, sets)
         thawing.read = (lambda at: self.read.add(at + offset)) if offset else self.read.add
         if self.is_linked(snapshot):  # A change through one variable may show in another.
             self.complete(live)
         return live, thawing
+
+    def copies(self, live: Any, thawing: Thawing) -> Copies:
+        """The collections of the library that Python's objects hold in a live spec."""
+        return Copies(self._attributes(live), self.program.declared, thawing.values)
 
     def is_linked(self, snapshot: Snapshot) -> bool:
         """True if a state has one mutable object in several places."""
@@ -129,11 +135,9 @@ class Objects:
         found = self._frozen(live, own)
         pairs = enumerate(zip(found, self._settled, strict=True))
         if fresh := [at for at, (one, settled) in pairs if one not in settled]:
-            blurred = self.store.blurred
             for name in filter(own.__contains__, (self._names[at] for at in fresh)):
                 own[name] = self.program.stored(name, own[name])
             found = self._frozen(live, own)
-            self.store.blurred = blurred
             for at in fresh:
                 if not found[at].linked:
                     self._settled[at].add(found[at])
@@ -151,7 +155,7 @@ class Objects:
 
     def under_way(self) -> Snapshot:
         """The state of the latest object, in the middle of its step."""
-        return self._frozen(self._latest, self._attributes(self._latest))
+        return self._frozen(self._thawing.live, self._attributes(self._thawing.live))
 
     def shared(self, snapshot: Snapshot) -> list[tuple[str, str]]:
         """For each further place of an object: the variable of its first place, and of this one."""
@@ -180,7 +184,9 @@ class Objects:
     def value(self, frozen: Frozen, snapshot: Snapshot, index: int | None = None) -> Value:
         """The view of a variable or, without `index`, of an argument."""
         if frozen.linked:
+            outer = self._thawing
             _, thawing = self.live(snapshot)
+            self._thawing = outer
             return self.view(thawing.one(frozen) if index is None else thawing.variable(index))
         if not hasattr(frozen, "view"):
             unset = frozen is self._unset
@@ -196,9 +202,15 @@ class Objects:
         return id(value)
 
     def rank(self, value: object) -> tuple[object, ...]:
-        """A sort key that is the same in every process."""
-        view = self.view(value)
+        """A sort key that is the same in every process. Equal objects go by their places."""
+        view, places = self.view(value), self._places(value)
         try:
-            return 0, order_key(view)
+            return 0, order_key(view), places
         except TypeError:
-            return 1, repr(view)
+            return 1, repr(view), places
+
+    def _places(self, value: object) -> list[tuple[int, int]]:
+        if isinstance(value, tuple):
+            return [place for one in value for place in self._places(one)]
+        found = self._thawing.places().get(id(value)) if is_written_in_python(value) else None
+        return [found[1:]] if found else []

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import contextlib
-import copy
 import dataclasses
 import dis
 import inspect
+import sys
 import typing
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import cached_property, lru_cache
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property, lru_cache, wraps
 from typing import Any
 
 from ..base.kinds import Durability, Span
@@ -36,9 +36,11 @@ from ..declare.temporal import FairnessDeclaration
 from ..runtime.conversion import Each, Empty
 from ..values.core import Node, State
 from ..values.labels import Trapped
-from .declared import ANYTHING, Declared, Keyed, Way
+from .copies import Copies
+from .declared import ANYTHING, Declared, Keyed, Way, holds_library
 from .hints import Hints
-from .reach import Reach, has_identity, span_in
+from .reach import Reach, span_in
+from .snapshots import Store, Thawing
 from .views import Viewer
 
 Inferred = Callable[[Any, str], Any]
@@ -67,7 +69,7 @@ class Program:
         values = bind(spec, declared, given)
         self.spec: Any = with_flaws(spec) if needs_flaws(spec, values) else spec
         self.sorts, self.parameters = node_sets(declared, values, lambda _: False)
-        self.hints = Hints(with_flaws(spec), self.parameters)
+        self.hints = Hints(with_flaws(spec), self.parameters, self._copied)
         self.inferred = inferred
         self._computed: dict[int, Any] = {}
         errors = list(overridden(self.spec))
@@ -158,25 +160,71 @@ class Program:
         return Reach(self.spec, ())
 
     @cached_property
-    def _sentinels(self) -> dict[int, Any]:
-        """The objects that initial values keep, since code compares them with `is`."""
+    def _constants(self) -> list[Any]:
+        """The objects that initial values keep, since code can compare them with `is`."""
         parts = [part for one in self.variables.values() for part in parts_of(one.initial)]
-        plain = [part for part in parts if has_identity(part)]
-        return {id(one): one for one in plain if type(one) is object or id(one) in self.reach.named}
+        plain = [one for one in self.reach.functions if not one.__closure__]
+        return [*plain, *self.reach.named.values(), *(one for one in parts if type(one) is object)]
 
-    def initial(self, names: Mapping[str, object] | list[str]) -> dict[str, Any]:
+    def _copied(self, value: Any) -> Any:
+        store = Store(self._constants, {})
+        store.begin(self)
+        return Thawing((store.variable(0, value),), None, None).variable(0)
+
+    def initial(self, names: Iterable[str]) -> dict[str, Any]:
         """New objects for some variables. They share what the class body has them share."""
-        memo = dict(self._sentinels)
-        found = {}
+        given = {}
         for one in (self.variables[name] for name in names):
             value = one.initial
             if isinstance(value, dataclasses.Field):
                 made = value.default_factory
                 value = value.default if made is dataclasses.MISSING else made()
             if value is not MISSING and value is not dataclasses.MISSING:
-                with _blaming(one.owner, one.name):
-                    found[one.name] = self.stored(one.name, copy.deepcopy(value, memo))
+                given[one.name] = value
+        store, frozen, found = Store(self._constants, {}), [], {}
+        store.begin(self)
+        for at, (name, value) in enumerate(given.items()):
+            with _blaming(self.variables[name].owner, name):
+                frozen.append(store.variable(at, value))
+        thawing = Thawing(tuple(frozen), None, None)
+        for at, name in enumerate(given):
+            with _blaming(self.variables[name].owner, name):
+                found[name] = self.stored(name, thawing.variable(at))
         return found
+
+    @cached_property
+    def declared(self) -> dict[str, Declared]:
+        """The types of the variables."""
+        return {name: one.declared for name, one in self.variables.items()}
+
+    @cached_property
+    def holds_library(self) -> bool:
+        """True if some type puts a collection of the library into an object of Python's."""
+        return any(map(holds_library, self.declared.values()))
+
+    @cached_property
+    def by_hand(self) -> Any:
+        """The class of a spec that a person steps."""
+        if not self.holds_library:
+            return self.spec
+        names = "__module__", "__qualname__", "__doc__"
+        same = {name: getattr(self.spec, name) for name in names}
+        made = type(self.spec)(self.spec.__name__, (self.spec,), same)
+        for one in (one for one in self.methods if one.mark.role in ("action", "start")):
+            setattr(made, one.name, self._copying(getattr(self.spec, one.name)))
+        return made
+
+    def _copying(self, step: Callable[..., Any]) -> Callable[..., Any]:
+        @wraps(step)
+        def stepped(live: Any, /, *arguments: Any, **named: Any) -> Any:
+            copies = Copies(vars(live), self.declared, {})
+            # Under a debugger, which needs the trace function, the copies are made at the end.
+            with contextlib.nullcontext() if sys.gettrace() else copies.made(self.reach.files):
+                found = step(live, *arguments, **named)
+            copies.settle()
+            return found
+
+        return stepped
 
     def stored(self, name: str, value: Any) -> Any:
         """The object that a variable holds after an assignment. Raises `Trapped` for a bound."""

@@ -94,6 +94,11 @@ class Reach:
         """The code of all functions, inner ones included."""
         return (code for one in self.functions for code in nested(original_code(one)))
 
+    @functools.cached_property
+    def files(self) -> set[str]:
+        """The files of that code."""
+        return {code.co_filename for code in self.codes()}
+
     def _is_own(self, module: str | None) -> bool:
         """False for Python's library, the language, and packages that are merely installed."""
         top = (module or "").partition(".")[0]
@@ -194,7 +199,9 @@ class Reach:
         scope = function.__globals__
         used = {name: scope[name] for name in code.co_names if name in scope}
         self._todo.extend((value, name) for name, value in used.items())
-        self.named.update((id(one), one) for one in used.values() if has_identity(one))
+        self.named.update(
+            (id(one), one) for one in used.values() if has_identity(one) or callable(one)
+        )
         suspects = any(isinstance(v, ModuleType) or _forbidden(v) for v in used.values())
         suspects |= not {"open", "input", "id", "hash", "now", "utcnow", "today"}.isdisjoint(
             code.co_names

@@ -11,6 +11,7 @@ from typing import Any
 from ..base.kinds import TrapKind
 from ..values.core import State, Value
 from ..values.labels import Label, Transition, Trap, Trapped
+from .abstraction import Abstraction, Image
 from .machine import Cut, Machine, Step
 from .snapshots import Snapshot
 
@@ -146,6 +147,20 @@ class CPython:
         """See `Semantics`."""
         with self._entered():
             return ExactState.of(*self.machine.abstract(refinement_name, self._snapshot(state)))
+
+    def refines(self, refinement_name: str, states: Sequence[State]) -> list[bool | Trap]:
+        """For each state of a run, True if the abstract spec can follow the step to it."""
+        abstraction, found = Abstraction(self.machine, refinement_name), list[bool | Trap]()
+        image: Image | None = None
+        with self._entered():
+            for state in states:
+                try:
+                    image = abstraction.after(image, snapshot := self._snapshot(state))
+                    found.append(bool(image))
+                    image = image or abstraction.assumed(snapshot)
+                except Trapped as trapped:
+                    return found + [trapped.trap] * (len(states) - len(found))
+        return found
 
     def printed(self, state: State, label: Label | None) -> str:
         """The output of `print` in a step from a state or, without a label, in the start."""

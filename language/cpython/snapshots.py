@@ -28,8 +28,7 @@ from ..runtime.conversion import Empty
 from ..runtime.frozen import FrozenSeq, FrozenSet
 from ..values.core import FrozenMap, Node, Text
 from ..values.tuples import Row
-from .declared import is_frozen
-from .library import held
+from .library import held, is_frozen
 
 _ATOMS = (
     int, str, bytes, type(None), Enum, Node, Nodes, range, type, types.ModuleType, Empty, FrozenSet,
@@ -39,12 +38,17 @@ _ATOMS = (
 """Classes whose objects are the same if they are equal."""
 _BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
 """Classes whose equal objects can be told apart, such as 0.0 and -0.0."""
+_SCALARS = int, str, bytes, float
 _IMMUTABLE_TYPE = 1 << 8  # the flag of classes that are written in C
 LOCKS = _LOCK, _REENTRANT = type(threading.Lock()), type(threading.RLock())
 
 
 class UnstorableError(Exception):
     """An object that cannot be part of a state, such as a running generator."""
+
+
+class NestingError(MemoryError):
+    """A chain of objects is longer than the stack has room for."""
 
 
 class Frozen:
@@ -135,25 +139,28 @@ class Store:
         self._places: Places | None = None  # None inside a collection of the library
         self._index = self._count = 0
         self._live: object = None
-        self._values: set[int] = set()
+        self._scopes: set[int] = set()
+        self._whole: object = None  # the value of the variable
         self.apart = False
         """True if each place is to get an object of its own."""
         self.linked: set[Frozen] = set()
-        self.blurred = False
-        """True if the last objects had one collection of the library in two places."""
+        self.holds_library = False
+        """True once an object of Python's has held a collection of the library."""
         for one in constants:
             self._atom(id(one), one)
 
     def begin(self, live: object, places: Places | None = None) -> None:
         """Start on the objects of a spec."""
-        self._live, self._places, self.blurred = live, places or {}, False
-        self._values = set()
+        self._live, self._places, self._scopes = live, places or {}, set()
 
     def variable(self, index: int, value: object) -> Frozen:
         """Freeze a variable, after those that come before it."""
         self._places = None if self.apart else self._places
-        self._index, self._count = index, 0
-        return self._by_id.get(id(value)) or self._frozen(value)
+        self._index, self._count, self._whole = index, 0, value
+        try:
+            return self._by_id.get(id(value)) or self._frozen(value)
+        except RecursionError:
+            raise NestingError from None
 
     def _all(self, values: Iterable[Any]) -> tuple[Frozen, ...]:
         known = self._by_id.get
@@ -164,8 +171,8 @@ class Store:
         if cls is Text:
             cls, value = str, str(value)
         kind = _kind_of(cls)
-        if isinstance(value, str | int | float) and not isinstance(value, Enum) and _dict_of(value):
-            raise UnstorableError(f"{cls.__name__} with attributes")
+        if isinstance(value, _SCALARS) and not isinstance(value, Enum) and _dict_of(value):
+            kind = _SCALARS
         if kind is _ATOMS:
             try:
                 fields = vars(value).values() if is_frozen(cls) else ()  # True is equal to 1.
@@ -185,6 +192,8 @@ class Store:
         if self._places is not None and not (kind in (tuple, frozenset) or _is_value(cls)):
             if place := self._places.get(id(value)):
                 return self._made(_shared, None, place[1:], ())
+            if id(value) in self._scopes:
+                raise UnstorableError("`__dict__` apart from its object")
             self._places[id(value)] = value, self._index, self._count
             self._count += 1
         if cls is types.FunctionType:
@@ -194,8 +203,7 @@ class Store:
         return self._of_python(kind, tuple if cls is Row else cls, value)
 
     def _of_library(self, cls: type, value: Any) -> Frozen:
-        self.blurred |= id(value) in self._values
-        self._values.add(id(value))
+        self.holds_library |= value is not self._whole and self._places is not None
         home, items = getattr(value, "home", None), value._items
         if type(items) is set:
             return self._made(_set, cls, (home, frozenset(items)), ())
@@ -231,9 +239,10 @@ class Store:
         else:
             return self._made(_called, cls, None, self._all(self._recipe(value)))
         own = attributes_of(value) if cls is not kind else {}
-        taken = self._by_id, self._places or ()
-        if own and (scope := _dict_of(value)) and any(id(scope) in one for one in taken):
-            raise UnstorableError(f"{cls.__name__} that shares its `__dict__`")
+        if (scope := _dict_of(value)) is not None:
+            if id(scope) in self._by_id or id(scope) in (self._places or ()):
+                own = {"__dict__": scope}
+            self._scopes.add(id(scope))
         parts = self._all([*items, *own.values()] if own else items)
         made = self._made(_python, cls, (kind, extra, *own), parts)
         made.unordered |= kind in (set, frozenset) and len(items) > 1
@@ -263,6 +272,9 @@ class Store:
         match value:
             case types.MethodType():
                 return types.MethodType, value.__func__, value.__self__
+            case int() | str() | bytes() | float():
+                base: Any = next(one for one in _SCALARS if isinstance(value, one))
+                return _scalar, base, type(value), *base.__getnewargs__(value), vars(value).copy()
             case weakref.ref():
                 return _weak, value()
             case BaseException():
@@ -377,7 +389,7 @@ def _python(frozen: Frozen, thawing: Thawing) -> Any:
         waits = frozen.linked and thawing.objects and -1 not in thawing.objects and kind is not list
         thawing.later.append(filling) if waits else _fill(*filling)
     for name, part in zip(names, parts[len(parts) - len(names) :], strict=True):
-        if name in _slots(cls):
+        if name == "__dict__" or name in _slots(cls):
             object.__setattr__(made, name, part)
         else:  # past any descriptor
             _dict_of(made)[name] = part
@@ -447,6 +459,12 @@ def _lock(reentrant: bool, depth: int) -> object:
     made = threading.RLock() if reentrant else threading.Lock()
     for _ in range(depth):
         made.acquire()
+    return made
+
+
+def _scalar(base: Any, cls: type, value: object, own: dict[str, Any]) -> object:
+    made = base.__new__(cls, value)
+    vars(made).update(own)
     return made
 
 

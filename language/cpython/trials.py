@@ -27,7 +27,8 @@ from .reach import Reach, nested
 _SELF = "the trials of this spec"  # a constant in the copy, until it is replaced by the object
 _MAKERS = {"set", "frozenset"}
 _NAMES = {*_MAKERS, "keys", "items"}
-_PERMUTED = 4  # elements of a set, at most, that are tried in every order
+PERMUTED = 4
+"""Elements of a set, at most, that are tried in every order."""
 _OWN_LOOPS = set.__iter__, frozenset.__iter__
 _READERS = {"iter", "list", "tuple", "deque", "min", "max", "sorted", "enumerate", "zip", "map"}
 _READERS |= {"filter", "join", "extend", "fromkeys", "reduce", "islice", "chain", "combinations"}
@@ -48,6 +49,8 @@ class Trials:
         self._copied: set[CodeType] = set()
         self.longest = 0
         """The size of the largest set whose order the last trial has seen."""
+        self.sampled = False
+        """True once a set has been too large to try every order."""
         self.line = 0
         """The line in which it first saw one."""
         self.sets: dict[type, type] = {cls: self._stand_in(cls) for cls in (set, frozenset)}
@@ -75,8 +78,9 @@ class Trials:
 
     def other_turns(self) -> list[int]:
         """The turns after 0: every order of a small set; a large one backwards, and rotated."""
-        count = max(math.factorial(min(self.longest, _PERMUTED)), self.longest)
-        return [*range(1, count), *([-1] if self.longest > _PERMUTED else [])]
+        self.sampled |= self.longest > PERMUTED
+        count = max(math.factorial(min(self.longest, PERMUTED)), self.longest)
+        return [*range(1, count), *([-1] if self.longest > PERMUTED else [])]
 
     def read(self, value: Any) -> Any:
         """Any set, where code only runs over it, as one with the order of the trial."""
@@ -106,7 +110,7 @@ class Trials:
             if len(found) > self.longest:
                 self.longest, self.line = len(found), sys._getframe(2).f_lineno
             found.sort(key=self._rank)
-        if len(found) <= _PERMUTED:
+        if len(found) <= PERMUTED:
             orders = list(permutations(found))
             return list(orders[self._turn % len(orders)])
         at = self._turn % len(found)

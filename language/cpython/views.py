@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import dataclasses
+import keyword
 import math
 import types
 from collections import OrderedDict, deque
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from enum import Enum
 from functools import lru_cache
 from typing import Any
@@ -17,8 +18,14 @@ from ..runtime.frozen import FrozenSeq, FrozenSet
 from ..values.core import FrozenBag, FrozenMap, Node, PlusInfinity, Text, Value
 from ..values.frozen_dicts import OrderedItems
 from ..values.tuples import Row, assembled, field_names, is_row
-from .declared import is_frozen
+from .library import is_frozen
 from .snapshots import attributes_of, is_written_in_python
+
+_DEEPEST = 100
+
+
+class _Circle(Exception):
+    """An object is inside itself."""
 
 
 class ObjectView:
@@ -51,9 +58,23 @@ class Viewer:
     def __init__(self, classes: Mapping[str, type]) -> None:
         self._classes = classes
         self._open: set[int] = set()
+        self._depths: dict[int, int] | None = None
 
     def __call__(self, value: Any) -> Value:
-        """The view of an object. Inside itself, an object is shown by its class."""
+        """The view of an object.
+
+        Among objects that refer to each other, each is shown in full where it is nearest to the
+        top. Elsewhere, as below a depth of 100, it is shown by its plain fields.
+        """
+        try:
+            return self._view(value)
+        except _Circle:
+            self._depths = _depths(value)
+            return self._view(value)
+        finally:
+            self._depths = None
+
+    def _view(self, value: Any) -> Value:
         if value is None or type(value) in (int, bool) or isinstance(value, Node):
             return value
         if isinstance(value, Enum):
@@ -62,13 +83,25 @@ class Viewer:
             return Text(value)
         if isinstance(value, float) and not math.isnan(value):
             return PlusInfinity() if value == math.inf else float(value)
-        if id(value) in self._open or hasattr(type(value), "lose_volatile"):
+        if hasattr(type(value), "lose_volatile"):
             return Text(f"<{type(value).__name__}>")
+        if self._depths is None and id(value) in self._open:
+            raise _Circle
+        nearest = (self._depths or {}).get(id(value), _DEEPEST)
+        further = is_written_in_python(value) and len(self._open) > nearest
+        if further or id(value) in self._open or len(self._open) > _DEEPEST:
+            return self._briefly(value)
         self._open.add(id(value))
         try:
             return self._of_many(value)
         finally:
             self._open.remove(id(value))
+
+    def _briefly(self, value: Any) -> Value:
+        own = attributes_of(value) if is_written_in_python(value) else {}
+        plain = {n: self._view(one) for n, one in own.items() if _is_shown(n) and _is_plain(one)}
+        name = type(value).__name__
+        return object_view(name, plain) if plain else Text(f"<{name}>")
 
     def tables(self) -> tuple[dict[str, Any], dict[str, Any]]:
         """The enumerations and the records whose values keep their class, by name."""
@@ -82,39 +115,65 @@ class Viewer:
     def _of_many(self, value: Any) -> Value:
         match value:
             case Bag() | FrozenBag():
-                return FrozenBag({self(key): copies for key, copies in value._items.items()})
+                return FrozenBag({self._view(key): copies for key, copies in value._items.items()})
             case OrderedDict() | OrderedItems():
-                return OrderedItems.of({self(key): self(one) for key, one in value.items()})
+                return OrderedItems.of(
+                    {self._view(key): self._view(one) for key, one in value.items()}
+                )
             case dict() | FrozenMap() | Map() | types.MappingProxyType():
-                return FrozenMap({self(key): self(one) for key, one in value.items()})
+                return FrozenMap({self._view(key): self._view(one) for key, one in value.items()})
             case Set():
-                return FrozenSet(map(self, value._items))
+                return FrozenSet(map(self._view, value._items))
             case set() | frozenset():
-                return FrozenSet(map(self, frozenset(value)))
+                return FrozenSet(map(self._view, frozenset(value)))
             case Seq():
-                return FrozenSeq(map(self, value._items))
+                return FrozenSeq(map(self._view, value._items))
             case list() | deque() | FrozenSeq() | range() | Empty():
-                return FrozenSeq(map(self, value))
+                return FrozenSeq(map(self._view, value))
             case tuple() if type(value) is Row or not is_row(value):
-                return Row(*map(self, value))
+                return Row(*map(self._view, value))
         return self._of_object(value)
 
     def _of_object(self, value: Any) -> Value:
         cls = type(value)
         if is_row(value) or is_frozen(cls):
-            fields = {name: self(getattr(value, name, None)) for name in field_names(cls)}
+            fields = {name: self._view(getattr(value, name, None)) for name in field_names(cls)}
             if self._is_known(cls) and _keeps_class(cls):
                 return assembled(cls, fields.values())
             return object_view(cls.__name__, fields)
         if is_written_in_python(value):
             own = attributes_of(value)
             declared = field_names(cls) if dataclasses.is_dataclass(cls) else ()
-            names = [
-                name for name in (*declared, *own) if name.isidentifier() and name[-2:] != "__"
-            ]
-            return object_view(cls.__name__, {n: self(own.get(n)) for n in names})
+            names = filter(_is_shown, dict.fromkeys((*declared, *own)))
+            return object_view(cls.__name__, {n: self._view(own.get(n)) for n in names})
         name = getattr(value, "__qualname__", None) or repr(value)
         return Text(f"<{cls.__name__}>" if " at 0x" in name else name)
+
+
+def _is_shown(name: str) -> bool:
+    return name.isidentifier() and not keyword.iskeyword(name) and name[-2:] != "__"
+
+
+def _is_plain(value: object) -> bool:
+    return value is None or isinstance(value, int | float | str | Enum | Node)
+
+
+def _depths(top: object) -> dict[int, int]:
+    """The least depth of each object below one, by `id`."""
+    found, todo = {id(top): 0}, [top]
+    for one in todo:
+        parts: Iterable[object] = ()
+        if isinstance(one, Mapping | Map):
+            parts = [part for pair in one.items() for part in pair]
+        elif isinstance(one, list | tuple | set | frozenset | deque):
+            parts = one
+        elif is_written_in_python(one) and not hasattr(type(one), "lose_volatile"):
+            parts = [part for name, part in attributes_of(one).items() if _is_shown(name)]
+        for part in parts:
+            if id(part) not in found:
+                found[id(part)] = found[id(one)] + 1
+                todo.append(part)
+    return found
 
 
 def _keeps_class(cls: Any) -> bool:

@@ -245,6 +245,9 @@ def _applied(expr: Apply, args: list[Facts]) -> Facts:
             return _as(args[0], _spelled(expr.type))  # a starred target
         case Op.WITH:
             return args[0] | _holding([(KEY, args[1]), (EACH, args[2])])
+        case Op.CONCAT if {OWN} in map(outermost, args):  # It takes the elements as values.
+            both = args[0] | args[1]
+            return frozenset((at, OWN if name in ("list", "set") else name) for at, name in both)
         case Op.CONCAT | Op.UNION:
             return _as(args[0] | args[1], *(outermost(args[0]) or outermost(args[1])))
         case Op.INTERSECTION | Op.DIFFERENCE:

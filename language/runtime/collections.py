@@ -416,7 +416,8 @@ class Seq(ListMethods, Generic[T]):
 
     def __radd__(self, other: Iterable[T]) -> Seq[T]:
         made: Seq[T] = Seq()
-        made._items = [*other, *self._items]
+        declared = self._place is not None and not self._spelled
+        made._items = [*(map(freeze, other) if declared else other), *self._items]
         return made.frozen() if isinstance(other, tuple) else made
 
     def __eq__(self, other: object) -> bool:

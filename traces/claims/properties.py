@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ...language.ir.nodes import Property, SpecIR, TrapKind
+from ...language.cpython.semantics import CPython
+from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ...language.progress import cases
 from ...language.semantics import Semantics
 from ...language.values.core import State, Universe, Value
-from ...language.values.labels import Trapped
+from ...language.values.labels import Trap, Trapped
 from ..trace import Trace
 from .lassos import case_text
 from .verification import fits
@@ -37,16 +38,23 @@ def truths(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -
             values_of = _of_property(item, arguments, semantics, states)
             found.append(Truth(case_text(item.name, arguments), item.kind.value, values_of))
     for refinement in ir.refinements:
-        values: list[bool | None] = []
-        for index, state in enumerate(states):
-            before = states[index - 1] if index else None
-            try:
-                fit = fits(refinement, semantics, universe, before, state)
-                values.append(fit if isinstance(fit, bool) else None)
-            except Trapped:
-                values.append(None)
-        found.append(Truth(refinement.name, "refinement", tuple(values)))
+        steps = _of_refinement(refinement, semantics, universe, states)
+        values = tuple(one if isinstance(one, bool) else None for one in steps)
+        found.append(Truth(refinement.name, "refinement", values))
     return tuple(found)
+
+
+def _of_refinement(
+    refinement: Refinement, semantics: Semantics, universe: Universe, states: Sequence[State]
+) -> Iterator[bool | Trap]:
+    if isinstance(semantics, CPython):
+        yield from semantics.refines(refinement.name, states)
+        return
+    for before, state in zip([None, *states], states, strict=False):
+        try:
+            yield fits(refinement, semantics, universe, before, state)
+        except Trapped as trapped:
+            yield trapped.trap
 
 
 def _of_property(

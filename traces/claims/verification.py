@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from ...language.cpython.semantics import CPython, ExactState
+from ...language.cpython.semantics import CPython
 from ...language.evaluation.evaluator import Evaluator
 from ...language.evaluation.traps import is_limit
 from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
@@ -224,7 +224,10 @@ def _refinement(subject: _Subject) -> Shown:
     name, states = subject.name, subject.trace.states
     refinement = next(one for one in subject.ir.refinements if one.name == name)
     before = states[-2] if len(states) > 1 else None
-    fit = fits(refinement, subject.semantics, subject.universe, before, states[-1])
+    if isinstance(subject.semantics, CPython):
+        *_, fit = subject.semantics.refines(name, states)
+    else:
+        fit = fits(refinement, subject.semantics, subject.universe, before, states[-1])
     if isinstance(fit, Trap):
         return Shown(None, f"{name} cannot be decided: in the abstract spec, {fit.message}")
     if before is None:
@@ -245,9 +248,7 @@ def fits(
     A `Trap` is the limit that kept the abstract spec from showing all its steps.
     """
     image = semantics.abstract(refinement.name, after)
-    target: Semantics = Evaluator(refinement.abstract, universe)
-    if isinstance(image, ExactState):  # Only its values count.
-        target, image = CPython(image.machine), tuple(image)
+    target = Evaluator(refinement.abstract, universe)
     if before is None:
         ends = target.initial_states()
     elif (start := semantics.abstract(refinement.name, before)) == image:

@@ -23,6 +23,26 @@ class Vote:
 @dataclass(frozen=True)
 class Ask:
     term: int
+@dataclass
+class Box:
+    held: Set[int]
+class Ring(deque):
+    def __init__(self): super().__init__(maxlen=2)
+class Bus:
+    def __init__(self): self.n, self.ring = 0, lambda: self.bump()
+    def bump(self): self.n = min(self.n + 1, 2)
+class Fields(dict):
+    def __init__(self): self.__dict__ = self
+class Name(str): pass
+class Link:
+    def __init__(self, after): self.after = after
+@dataclass
+class Job:
+    name: int
+    n: int = field(default=0, compare=False)
+@dataclass(frozen=True)
+class Lease:
+    cell: Cell
 TABLE = {"n": 0}
 COUNT = itertools.count()
 total = 0
@@ -36,6 +56,114 @@ def pair(n): return n, Vote(n)
 """
 
 RUNS = {
+    "a dict stores a copy of a Set": (
+        """d: dict[Node, Set[int]] = each(set())
+        step go(a: Node, b: Node):
+            require(a != b and not self.d[a] and not self.d[b])
+            self.d[a] = self.d[b]; self.d[a].add(1)
+        claim: sum(map(len, self.d.values())) < 2""",
+        ("holds", 3),
+    ),
+    "a Set in a dict changes through a second name": (
+        """d: dict[int, Set[int]] = {0: set(), 1: set()}
+        step go(): first = self.d[0]; self.d[1] = first; first.add(1)
+        claim: (len(self.d[0]), len(self.d[1])) != (1, 0)""",
+        ("violated", 2),
+    ),
+    "a list stores a copy of a Seq, without an annotation too": (
+        """log: Seq[int] = empty()
+        past = []
+        step go(): require(not self.past); self.past.insert(0, self.log); self.log.append(1)
+        claim: not any(self.past)""",
+        ("holds", 2),
+    ),
+    "a Set stays itself when its list grows": (
+        """rows: list[Set[int]] = [set()]
+        step go():
+            require(len(self.rows) == 1)
+            row = self.rows[0]; self.rows.insert(0, set()); row.add(1)
+        claim: [len(one) for one in self.rows] != [0, 1]""",
+        ("violated", 2),
+    ),
+    "an object and a tuple store copies of a Set": (
+        """s: Set[int] = empty()
+        box: Box = Box(set())
+        both: tuple[Set[int], int] = (set(), 0)
+        step go(): require(not self.s); self.box.held = self.s; self.both = self.s, 1; self.s.add(1)
+        claim: not self.box.held and not self.both[0]""",
+        ("holds", 2),
+    ),
+    "a Set in a tuple can change": (
+        """both: tuple[Set[int], int] = (set(), 0)
+        step go(): self.both[0].add(1)
+        claim: not self.both[0]""",
+        ("violated", 2),
+    ),
+    "the set of a record becomes a Set in a dict": (
+        """d: dict[int, Seq[int]] = {}
+        step go(n: Node): self.d[0] = Note(n, [1]).numbers; self.d[0].append(2)
+        claim: len(self.d.get(0, ())) < 2""",
+        ("violated", 2),
+    ),
+    "a Seq joined with a list stores values": (
+        """rows: Seq[Seq[int]] = [[1]]
+        step go(): pass
+        claim: len({*(self.rows + [[1]]), *([[2]] + self.rows)}) == 2""",
+        ("holds", 1),
+    ),
+    "an initial value keeps its class": (
+        """ring: Ring = Ring()
+        step go(): self.ring.append(1)
+        claim: len(self.ring) < 3""",
+        ("holds", 3),
+    ),
+    "a closure of an initial value keeps its object": (
+        """buses: dict[Node, Bus] = each(Bus())
+        step go(n: Node): self.buses[n].ring()
+        claim: sum(one.n for one in self.buses.values()) < 4""",
+        ("violated", 5),
+    ),
+    "each keeps a sentinel": (
+        """at: dict[Node, object] = each(STOP)
+        step go(n: Node): require(self.at[n] is STOP); self.at[n] = None
+        claim: any(self.at.values())""",
+        ("violated", 3),
+    ),
+    "a dict may be its own attributes": (
+        """fields = Fields()
+        step go(): self.fields.n = 1
+        claim: "n" not in self.fields""",
+        ("violated", 2),
+    ),
+    "a string keeps its attributes": (
+        """name = None
+        step make(): self.name = Name("a"); self.name.n = 0
+        step go(): require(self.name and not self.name.n); self.name.n = 1
+        claim: not (self.name and self.name.n)""",
+        ("violated", 3),
+    ),
+    "objects with equal fields in a set": (
+        """def __init__(self):
+            self.idle = {Cell(), Cell(), Cell()}
+            self.first, self.busy = choose(self.idle), set()
+        step take(): cell = choose(self.idle); self.idle.remove(cell); self.busy.add(cell)
+        step back():
+            cell = choose(self.busy); cell.bump(); self.busy.remove(cell); self.idle.add(cell)
+        claim: self.first.n or sum(one.n for one in self.idle) < 4""",
+        ("violated", 9),
+    ),
+    "a choice from a list of the objects in a set": (
+        """def __init__(self): self.all = {Cell(), Cell(), Cell()}
+        step go(): choose([one for one in self.all if one.n < 2]).bump()
+        claim: sorted(one.n for one in self.all) != [0, 1, 2]""",
+        ("violated", 4),
+    ),
+    "a long chain of objects": (
+        """head, n = None, 0
+        step go(): require(self.n < 400); self.head, self.n = Link(self.head), self.n + 1
+        claim: self.n < 400""",
+        ("violated", 401),
+    ),
     "a bound method keeps its object": (
         """cell: Cell = Cell()
         call = None
@@ -253,6 +381,27 @@ def test_fairness_does_not_take_objects_with_equal_fields_for_one(parameter, fin
     assert checked(spec(body)).verdict.value == verdict
 
 
+@pytest.mark.parametrize(
+    ("kind", "made", "cell"),
+    [("Job", "Job", "one"), ("Lease", "lambda _: Lease(Cell())", "one.cell")],
+)
+def test_fairness_does_not_go_by_fields_where_equality_does_not(kind, made, cell):
+    body = f"""def __init__(self): self.all = list(map({made}, range(2)))
+        step flip(one: {kind}): require(one in self.all); {cell}.n = 1 - {cell}.n
+        fair = weak_fairness(flip, each=True)
+        @always_eventually
+        def second_flips(self): one = self.all[1]; return {cell}.n == 1"""
+    assert checked(spec(body)).verdict.value == "inconclusive"
+
+
+def test_a_set_too_large_for_every_order_is_mentioned():
+    def remarks(size):
+        body = f"n = 0\nstep go(): self.n = sum(one for one in set(range({size})))"
+        return [one for one in checked(spec(body)).not_checked if "order of a set" in one]
+
+    assert (len(remarks(4)), len(remarks(5))) == (0, 1)
+
+
 def test_the_order_of_a_set_lives_on_in_a_dict():
     body = "d = {}\nstep go(): self.d = dict.fromkeys({1, 2, 3})\nclaim: next(iter(self.d), 0) != 2"
     assert outcome(checked(spec(body))) == ("violated", 2)
@@ -296,6 +445,20 @@ def test_a_spec_without_an_end_names_the_variable_that_grows():
     assert (result.verdict.value, result.growing) == ("inconclusive", ("n",))
 
 
+def test_a_chain_of_objects_without_an_end_is_inconclusive():
+    result = checked(spec("head = None\nstep go(): self.head = Link([[[[[[self.head]]]]]])"))
+    assert (result.verdict.value, "inside one another" in result.reason) == ("inconclusive", True)
+
+
+def test_objects_that_refer_to_each_other_are_shown_once():
+    body = """def __init__(self):
+            self.cells = [Cell() for _ in range(12)]
+            for at, one in enumerate(self.cells): one.n, one.owner = at, self.cells[:]
+        claim: False"""
+    (cells,) = checked(spec(body)).violations[0].trace.states[0]
+    assert [vars(one) for one in cells[0].owner] == [{"n": at} for at in range(12)]
+
+
 def test_only_a_guard_of_the_protocol_makes_a_deadlock():
     def verdict(guard):
         body = f"n = 0\nstep go(): {guard}(self.n < 2); self.n += 1"
@@ -326,3 +489,47 @@ class Two(Spec):
 """
     body = "log: list[int] = []\nstep go(): self.log = [1]\n@refines(Two)\ndef two(self): return Two(xs=self.log, ys=self.log)"
     assert outcome(checked(source(body, abstract))) == ("violated", 2)
+
+
+@pytest.mark.parametrize(
+    ("mapped", "expected"), [("[]", ("violated", 2)), ("[1] * self.n", ("holds", 3))]
+)
+def test_an_abstract_spec_keeps_what_it_shares_along_a_run(mapped, expected):
+    abstract = """
+class Same(Spec):
+    xs: list[int] = []
+    ys: list[int] = xs
+    @action
+    def go(self): self.xs.append(1)
+"""
+    body = f"""n = 0
+step go(): require(self.n < 2); self.n += 1
+@refines(Same)
+def same(self): return Same(xs=[1] * self.n, ys={mapped})"""
+    assert outcome(checked(source(body, abstract))) == expected
+
+
+def test_an_abstract_dict_has_the_order_that_its_own_steps_gave_it():
+    abstract = """
+class Fifo(Spec):
+    d: dict[int, int] = {}
+    @action
+    def put(self, k: Literal[0, 1]): self.d[k] = 0
+    @action
+    def take(self): require(self.d); del self.d[next(iter(self.d))]
+"""
+    body = """q: list[int] = []
+step put(k: Literal[0, 1]): require(k not in self.q); self.q.append(k)
+step take(): require(self.q); self.q.pop({})
+@refines(Fifo)
+def fifo(self): return Fifo(d=dict.fromkeys({}(self.q), 0))"""
+    assert outcome(checked(source(body.format(0, "sorted"), abstract))) == ("holds", 5)
+    assert outcome(checked(source(body.format(-1, "reversed"), abstract))) == ("violated", 4)
+
+
+def test_a_spec_that_is_stepped_by_hand_stores_copies_of_a_set():
+    body = "d: dict[int, Set[int]] = {0: set()}\nstep go(): self.d[1] = self.d[0]; self.d[1].add(1)"
+    with loaded(spec(body)) as generated:
+        made = generated(nodes=2)
+        made.go()
+    assert made.d == {0: set(), 1: {1}}

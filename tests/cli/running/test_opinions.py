@@ -68,10 +68,10 @@ def check(quorate, monkeypatch):
     monkeypatch.delenv("QUORATE_CONFIRM")
     monkeypatch.setattr(sys, "dont_write_bytecode", True)
 
-    def run(body, *words):
+    def run(body, *words, before=JOB):
         sys.modules.pop("jobs", None)
-        write(Path(), "jobs.py", source(body, JOB))
-        return quorate("check", "jobs.py", "--set", "nodes=2", *words)
+        write(Path(), "jobs.py", source(body, before))
+        return quorate("check", "jobs.py:Generated", "--set", "nodes=2", *words)
 
     return run
 
@@ -119,6 +119,41 @@ def test_python_decides_where_compiled_code_differs(check, quorate, body, status
     assert [one["length"] for one in found["violations"]] == [length] * status
     assert cause in found["second_opinion"]["difference"]
     assert not status or quorate("replay", found["violations"][0]["trace"]).status == 0
+
+
+def test_python_decides_where_an_abstract_spec_shares(check, quorate):
+    abstract = """
+class Same(Spec):
+    xs: list[int] = []
+    ys: list[int] = []
+    @action
+    def share(self): require(not self.xs); self.xs = [0]; self.ys = self.xs
+    @action
+    def go(self): require(self.xs); self.xs.append(0)
+"""
+    body = """n: int = 0
+step go(): require(self.n < {}); self.n += 1
+@refines(Same)
+def same(self): return Same(xs=[0] if self.n == 1 else [0, 0] if self.n else [], ys=[0] if self.n else [])"""
+    harmless = check(body.format(1), "--confirm", "none", before=abstract)
+    assert (harmless.status, "a store into Same.xs, Same.ys may" in harmless.out) == (0, True)
+    found = check(body.format(2), "--json", "-", before=abstract).json
+    assert "in Same, after go" in found["second_opinion"]["difference"]
+    assert [one["length"] for one in found["violations"]] == [3]
+    assert quorate("replay", found["violations"][0]["trace"]).status == 0
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "d: dict[Node, Set[int]] = each(set())\nstep go(a: Node, b: Node): require(not self.d[b]); self.d[a] = self.d[b]; self.d[a].add(1)\nclaim: True",
+        "rows: Seq[Seq[int]] = [[1]]\nstep go(): pass\nclaim: len({row for row in self.rows + [[1]]}) < len({row for row in [[2]] + self.rows})",
+    ],
+    ids=["in a dict", "joined with a list"],
+)
+def test_both_sides_take_the_collections_of_the_library_for_values(check, body):
+    assert check(body).out.splitlines()[2].startswith("confirmed by CPython on")
+    assert check(body, "--json", "-").json["second_opinion"]["whole"]
 
 
 def test_the_verdict_says_how_far_it_is_confirmed(check):

@@ -1,0 +1,138 @@
+"""Evaluates the methods of a spec that only look: properties, constraints and mappings."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import Any, Self, TypeVar
+
+from ..base.kinds import TrapKind
+from ..values.labels import Trap, Trapped
+from .failures import trap_of
+from .program import Program
+from .rules import Function, only_asserts
+from .runner import FAILURES, Runner
+from .snapshots import (
+    Snapshot,
+    Thawing,
+)
+
+R = TypeVar("R")
+
+
+class Judge(Runner):
+    """The values of a program's properties in snapshots."""
+
+    def allowed(self, state: Snapshot) -> bool:
+        """The constraint. Raises `Trapped`."""
+        return all(self.is_true(one, [state]) for one in self.rules.constraints.values())
+
+    def is_true(
+        self, function: Function | None, states: Sequence[Snapshot], arguments: Sequence[Any] = ()
+    ) -> bool:
+        """The truth of a method of the spec; True without one. Raises `Trapped`."""
+        if function is None:
+            return True
+        return self._value(function, states, tuple(arguments), self._truth)
+
+    def _truth(self, function: Function, value: object) -> bool:
+        if isinstance(value, Iterator) or callable(value):
+            raise TypeError(
+                f"{function.__name__}() returns a {type(value).__name__}, which is always true"
+            )
+        return bool(value) or (value is None and function in self._asserting)
+
+    @cached_property
+    def _asserting(self) -> set[Function]:
+        return {one.function for one in self.rules.claims.values() if only_asserts(one.function)}
+
+    @cached_property
+    def _abstract(self) -> dict[Program, Self]:
+        return {}
+
+    def abstract(self, name: str, state: Snapshot) -> tuple[Self, Snapshot]:
+        """The abstract spec of a refinement, and its state for a state. Raises `Trapped`."""
+        return self._value(self.rules.refinements[name], [state], (), self._image)
+
+    def _image(self, function: Function, live: Any) -> tuple[Self, Snapshot]:
+        program = getattr(live, "_Spec__shape", None)
+        if not isinstance(program, Program):
+            raise TypeError(f"a refinement returns a spec, not {live!r}")
+        if program not in self._abstract:
+            self._abstract[program] = type(self)(program, {}, ordering=self.ordering)
+        other = self._abstract[program]
+        other.objects.store.apart = True  # A mapping gives values.
+        try:
+            return other, other.objects.snapshot(live)
+        finally:
+            other.objects.store.apart = False
+
+    def _value(
+        self,
+        function: Function,
+        states: Sequence[Snapshot],
+        arguments: Sequence[Any],
+        finish: Callable[[Function, Any], R],
+    ) -> R:
+        whole = states[0] if len(states) == 1 else states[0] + states[1]
+        remembers = self._remembers(states)
+        found: Any = self._memo.get((function, arguments), whole) if remembers else None
+        if found is None:
+            self.objects.read = set()
+            found = self._in_any_order(function, states, arguments, finish)
+            if remembers:
+                self._memo.put((function, arguments), whole, self.objects.read, found)
+        if isinstance(found, Trap):
+            raise Trapped(found)
+        return found  # type: ignore[no-any-return]
+
+    def _in_any_order(
+        self,
+        function: Function,
+        states: Sequence[Snapshot],
+        arguments: Sequence[Any],
+        finish: Callable[[Function, Any], R],
+    ) -> R | Trap:
+        found, thawings = self._called(function, states, arguments, finish, None)
+        if self.ordering and any(map(self._has_sets, thawings)):
+            tried = self._in_other_orders(
+                lambda sets: self._called(function, states, arguments, finish, sets)[0]
+            )
+            if any(_seen(one) != _seen(found) for one in tried):
+                return self._order_trap()
+        return found
+
+    def _called(
+        self,
+        function: Function,
+        states: Sequence[Snapshot],
+        arguments: Sequence[Any],
+        finish: Callable[[Function, Any], R],
+        sets: Mapping[type, type] | None,
+    ) -> tuple[R | Trap, Sequence[Thawing]]:
+        run = self._run
+        lives, thawings = zip(
+            *[self.objects.live(one, sets, at * len(one)) for at, one in enumerate(states)],
+            strict=True,
+        )
+        run.stopped = None
+        self._runs += 1
+        try:
+            found: R | Trap = finish(function, function(*lives, *arguments))
+        except MemoryError:
+            raise
+        except FAILURES as error:
+            found = trap_of(error, self.files)
+        finally:
+            self._runs += 1
+        if run.sizes or run.stopped:
+            run.rewind()
+            message = f"{function.__name__}() chooses or has a guard, which only a step may"
+            found = Trap(TrapKind.NARROW, function.__name__, message)
+        return found, thawings
+
+
+def _seen(result: object) -> object:
+    if isinstance(result, tuple):
+        return result[0].objects.state(result[1])
+    return result.kind if isinstance(result, Trap) else result

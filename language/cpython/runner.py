@@ -1,0 +1,158 @@
+"""Runs the author's code: quietly, under watch, and again with its sets in other orders."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import logging
+import sys
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import TypeVar
+
+from ..base.failures import UsageError
+from ..base.kinds import TrapKind
+from ..base.patches import unpatched
+from ..declare.declarations import running
+from ..declare.members import DeclarationError
+from ..values.labels import Trap, Trapped
+from .arguments import Binding
+from .choices import Script
+from .failures import Endless, watching
+from .memo import Memo
+from .objects import Objects
+from .outside import Outside
+from .program import Program
+from .reach import Reach
+from .rules import Function, Rule, Rules
+from .snapshots import (
+    Snapshot,
+    Thawing,
+)
+
+R = TypeVar("R")
+
+ORDER = "the order of a set"
+"""The subject of the trap of code whose result depends on it."""
+
+_FRAMES = 5000  # A snapshot takes a few for each object of a chain.
+FAILURES = Exception, Endless, SystemExit
+
+
+class OutsideError(DeclarationError):
+    """A step has changed an object that is not part of the state."""
+
+
+class Runner:
+    """The code of a program, and of the `added` properties. Its methods work while it is `entered`.
+
+    With `ordering`, code that has seen the order of a set is tried in other orders, too.
+    """
+
+    def __init__(self, program: Program, added: Mapping[str, Function], *, ordering: bool = True):
+        if sys.flags.optimize:
+            raise UsageError("`python -O` removes the assertions of a spec: run without it")
+        self.program, self.ordering = program, ordering
+        self.rules = Rules(program, added)
+        self.reach = Reach(program.spec, added.values()) if added else program.reach
+        self.objects = Objects(program, self.reach)
+        self.output: io.StringIO | None = None
+        """Takes what the last run printed, if it is set."""
+        self.remembering = True
+        """False if every call has to run the author's code."""
+        self._memo = Memo()
+        self.files = self.reach.files
+        self._run = Script(self.objects)
+        self._outside: Outside | None = None
+        self._stack = contextlib.ExitStack()
+        self._runs = 0  # odd while the author's code runs
+
+    @contextlib.contextmanager
+    def entered(self) -> Iterator[None]:
+        """Within it, the author's code is as it was written, and prints and logs nothing."""
+        if self._outside is not None:
+            with running(self._run):
+                yield
+            return
+        with self._stack:
+            self._enter()
+            yield
+
+    @contextlib.contextmanager
+    def left(self) -> Iterator[None]:
+        """Within it, a machine that was entered is not."""
+        self._stack.close()
+        try:
+            yield
+        finally:
+            self._enter()
+
+    def _enter(self) -> None:
+        stack = self._stack
+        stack.enter_context(unpatched(self.reach.functions, self.reach.classes))
+        stack.enter_context(watching(lambda: self._runs if self._runs % 2 else None))
+        stack.enter_context(running(self._run))
+        stack.enter_context(contextlib.redirect_stdout(self.output or _Silence()))
+        stack.callback(logging.disable, logging.root.manager.disable)
+        logging.disable()
+        stack.callback(sys.setrecursionlimit, sys.getrecursionlimit())
+        sys.setrecursionlimit(max(sys.getrecursionlimit(), _FRAMES))
+        stack.callback(setattr, self, "_outside", None)
+        self._outside = Outside(self.reach)
+
+    def _remembers(self, states: Sequence[Snapshot]) -> bool:
+        """True if results in these states may come from the memo, and go into it."""
+        return (
+            self.remembering
+            and self.output is None
+            and not any(map(self.objects.is_linked, states))
+        )
+
+    def _require_no_change(self, rule: Rule | None) -> None:
+        assert self._outside is not None
+        if name := self._outside.changed():
+            who = "a step or property" if rule is None else rule.name
+            message = f"{who} changes {name}, which is outside the spec and in no state"
+            advice = "make it a variable of the spec; where a variable gets it, store a copy"
+            owner = rule.owner if rule else self.program.spec
+            raise OutsideError(message, owner, rule.name if rule else None, advice)
+
+    def _has_sets(self, thawing: Thawing, binding: Binding = ()) -> bool:
+        if self.objects.trials.builds_sets:
+            return True
+        read = (thawing.snapshot[at] for at in thawing.values)
+        return any(one.unordered for one in read) or any(one.unordered for one in binding)
+
+    def _in_other_orders(self, work: Callable[[Mapping[type, type]], R]) -> list[R]:
+        """The results with sets in order, backwards, and begun at each element. Often just none."""
+        trials = self.objects.trials
+        with trials.trying():
+            found = [work(trials.sets)]
+        if trials.longest < 2:
+            return []
+        for turn in trials.other_turns():
+            with trials.trying(turn):
+                found.append(work(trials.sets))
+        return found
+
+    def sees_order(self, work: Callable[[], object]) -> bool:
+        """True if some work with this machine runs over a set that has several elements."""
+        outer, self.objects.trials.line = (self.ordering, self.remembering), 0
+        self.ordering, self.remembering = True, False
+        try:
+            with contextlib.suppress(Trapped):
+                work()
+        finally:
+            self.ordering, self.remembering = outer
+        return bool(self.objects.trials.line)
+
+    def _order_trap(self) -> Trap:
+        line = self.objects.trials.line
+        advice = "run over `sorted(...)`, or take any element with `choose(...)`"
+        return Trap(
+            TrapKind.LIMIT, ORDER, f"the result depends on {ORDER} (line {line}); {advice}", line
+        )
+
+
+class _Silence(io.TextIOBase):
+    def write(self, text: str) -> int:
+        return len(text)
