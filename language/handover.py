@@ -11,13 +11,13 @@ from .base.diagnostics import Code, Diagnostic, Diagnostics, SpecErrors
 from .base.escaping import plain
 from .base.files import from_here
 from .base.kinds import Span
+from .compiler.declarations.methods import check_methods
+from .compiler.syntax.source import Sources
 from .cpython.machine import Machine
 from .cpython.program import program_of
 from .cpython.semantics import CPython
 from .declare.members import assumptions_among, spec_classes
 from .declare.temporal import refined_claims
-from .frontend.methods import check_methods
-from .frontend.source import Sources
 from .instance import Instance, check_flaws, declarations
 from .mistakes import Mistakes, explained, require_no_mistakes
 from .outline import outline_of, universe_of

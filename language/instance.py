@@ -10,12 +10,12 @@ from typing import Any
 from .base.diagnostics import Code, Diagnostics, SpecErrors
 from .base.failures import UsageError
 from .base.stack import on_large_stack
+from .compiler.syntax.source import Sources
+from .compiler.translation import build_ir
 from .declare.assumptions import Assumption
 from .declare.members import DeclarationError, DeclarationErrors
 from .declare.temporal import refined_claims
 from .evaluation.evaluator import Evaluator
-from .frontend.build import build_ir
-from .frontend.source import Sources
 from .ir.capacity import (
     JOINS,
     MOST_CELLS,

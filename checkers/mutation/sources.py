@@ -10,7 +10,7 @@ from types import CodeType
 
 from ...language.base.diagnostics import read_source
 from ...language.base.files import lines_of
-from ...language.frontend.source import SourceFile
+from ...language.compiler.syntax.source import SourceFile
 from ...language.ir.nodes import Span
 from .places import MutationSite, place_of
 

@@ -91,8 +91,8 @@ def describe(model: Model) -> dict[str, Any]:
 
 
 def _fairness(model: Model) -> list[dict[str, str]]:
+    from ...language.compiler.declarations.fairness import as_written
     from ...language.declare.temporal import fairness_of
-    from ...language.frontend.fairness import as_written
     from ...language.progress import described
 
     found = fairness_of(model.spec).items()

@@ -9,12 +9,12 @@ import inspect
 from collections.abc import Iterable
 from typing import Any
 
+from ..compiler.syntax.source import SourceError, Sources
+from ..compiler.syntax.wrappers import is_helper
 from ..declare.computed import Computed
 from ..declare.declarations import mark_of
 from ..declare.members import MISSING, Attribute, type_variables, unmarked_start
 from ..declare.parts import members_of
-from ..frontend.effects import is_helper
-from ..frontend.source import SourceError, Sources
 from ..schema.annotations import evaluated
 from . import library
 from .expressions import Bound, Closure, Scope, Self

@@ -77,7 +77,7 @@ def test_an_error_is_shown_with_file_line_caret_and_help(tmp_path: Path) -> None
 def test_helpers_that_double_at_each_level_are_refused_at_the_call(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("quorate.language.frontend.inlining.MOST_INLINED", 100)
+    monkeypatch.setattr("quorate.language.compiler.functions.inlining.MOST_INLINED", 100)
     lines = ["from quorate.language import *", "def h0(v): return v"]
     lines += [f"def h{n + 1}(v): return h{n}(v) if v else h{n}(1)" for n in range(20)]
     lines += ["class Bad(Spec):", " nodes: Nodes", " x: int = 0", " @action", " def go(self):"]

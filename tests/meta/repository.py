@@ -365,6 +365,10 @@ def dead_modules(root: Path) -> list[str]:
                 used |= {prefix + word for prefix in prefixes}
             models = re.findall(r'\[model\]\nname = "(.*)"', path.read_text(encoding="utf-8"))
             used |= {f"implementations.{adapter_of(one)}".partition(":")[0] for one in models}
+    for name in ("core.hooks", "syntax.rewrites", "extensions"):  # These load extensions by name.
+        if path := files.get(f"language.compiler.{name}"):
+            words = re.findall(r'"([\w.]+)"', path.read_text(encoding="utf-8"))
+            used |= {f"language.compiler.extensions.{word}" for word in words}
     return [
         f"{files[name].relative_to(root)}: nothing uses it"
         for name in sorted(shipped - used)

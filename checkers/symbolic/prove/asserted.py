@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ....language.compiler.core.construct import conditional, truth
 from ....language.evaluation.traps import HIDDEN, LIMITS
-from ....language.frontend.construct import conditional, truth
 from ....language.ir.nodes import (
     Apply,
     Binder,

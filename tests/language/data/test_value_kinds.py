@@ -12,8 +12,8 @@ from quorate.checkers.validation.patterns import Reader
 from quorate.checkers.validation.sharing import shared
 from quorate.checkers.validation.steps import Steps
 from quorate.language import Instance, SpecErrors, string_survey
+from quorate.language.compiler.extensions import tabulation
 from quorate.language.evaluation.traps import ARGUMENTS, NO_METHOD, OTHER_TYPE
-from quorate.language.frontend import tabulation
 from quorate.language.ir.capacity import JOINS, OutOfRoom
 from quorate.language.retries import with_room
 from quorate.language.values.labels import Trap

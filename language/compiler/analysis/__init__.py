@@ -1,0 +1,1 @@
+"""Analyses that run along with the translation: aliases, effects, order, classes, narrowing."""

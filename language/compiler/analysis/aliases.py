@@ -1,0 +1,497 @@
+"""Tracks which locals share a mutable object under CPython.
+
+The IR has only values, but a local of Python's is a second name. Each such local has a set of
+facts, and branches merge by union:
+
+- `log`, `$rows`: it shares an object with this variable or local, its roots. A change in place of a
+  root makes the local stale.
+- `^...`: the object itself, not only an element, has another name.
+- `@3`: it is exactly the path `Unit.links[3]`. With any other `@` fact, the link is lost.
+
+A stale local is read and changed through its link (`links.py`), or refused if it has none.
+
+NOTE(marks): a copy has the same IR as its original. It gets a `Span` object of its own, which
+survives `replace`, and its facts are kept under the identity of that span.
+"""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import lru_cache
+
+from ...ir import dicts
+from ...ir.nodes import Apply, Comprehension, Const, Do, Expr, Local, Op, Span, Var
+from ...ir.types import (
+    BagType,
+    DictType,
+    IntType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+    has_live_items,
+    is_mutable,
+    is_tuple,
+    per_object,
+)
+from ...ir.walk import inner_types, locals_bound, locals_read, parts_of, state_read
+from ..core.builder import Builder
+from ..core.context import Unit
+from ..core.typing_rules import is_address, without_none
+from ..syntax.scopes import assigned_names
+from . import class_flow, ordering
+from .alias_facts import (
+    CHANGEABLE,
+    DEQUE,
+    FROZEN,
+    GROWS,
+    ITEM,
+    LINK,
+    LOCAL,
+    RESIZES,
+    SAME,
+    STORED,
+    UNKNOWN,
+    Aliases,
+    Facts,
+)
+from .ordering import Orders
+
+_NONE: Facts = frozenset()
+_FOREIGN = frozenset({UNKNOWN, SAME})
+_STEPS = Op.GET, Op.AT, Op.FIELD
+_JOINS = Op.UNION, Op.INTERSECTION, Op.DIFFERENCE, Op.CONCAT, Op.TAKE, Op.DROP
+
+
+@per_object
+def may_be_live(kind: Type) -> bool:
+    """True if values of a type can change in place. Fields of frozen records never do."""
+    if isinstance(kind, OptionType):
+        return may_be_live(kind.inner)
+    return (
+        isinstance(kind, SetType | SeqType | BagType | MapType | DictType)
+        or is_mutable(kind)
+        or has_live_items(kind)
+    )
+
+
+@per_object
+def holds_live(kind: Type) -> bool:
+    """True if a value can be mutable, or refer to something mutable as a tuple does."""
+    if may_be_live(kind):
+        return True
+    if isinstance(kind, RecordType) and not (kind.spelled or is_tuple(kind)):
+        return False
+    return any(map(holds_live, inner_types(kind)))
+
+
+def is_immutable(kind: Type) -> bool:
+    """True for a collection that is declared as a tuple or a frozenset."""
+    return getattr(kind, "spelled", "") in ("tuple", "frozenset")
+
+
+def itself(local: str) -> Facts:
+    """The facts that say that a value is the object of a local."""
+    return frozenset({LOCAL + local, SAME + LOCAL + local})
+
+
+def roots_in(facts: Facts) -> Facts:
+    """The roots among some facts."""
+    return frozenset(fact for fact in facts if fact[0] not in "^@!")
+
+
+def as_element(facts: Facts) -> Facts:
+    """The facts that a collection gets from one of its elements."""
+    return roots_in(facts) | ({UNKNOWN} if FROZEN in facts else _NONE)
+
+
+def repeated(unit: Unit, element: Expr) -> Facts:
+    """The facts that a comprehension gets from its element, which may be one object each time."""
+    roots = as_element(facts_of(unit, element))
+    return roots and roots | {UNKNOWN}
+
+
+def elements_of(unit: Unit, collection: Expr) -> Facts:
+    """The facts that a new collection gets by taking the elements of this one."""
+    kind = collection.type.inner if isinstance(collection.type, OptionType) else collection.type
+    inner = [kind.value] if hasattr(kind, "value") else inner_types(kind)
+    return as_element(facts_of(unit, collection)) if any(map(holds_live, inner)) else _NONE
+
+
+def variables_shared(unit: Unit, expr: Expr) -> Facts:
+    """The variables and locals that the value of an expression shares an object with."""
+    return roots_in(facts_of(unit, expr)) - {UNKNOWN}
+
+
+def is_new(unit: Unit, expr: Expr) -> bool:
+    """True for a mutable object that has no name yet."""
+    return not any(fact[0] == SAME or fact == FROZEN for fact in facts_of(unit, expr))
+
+
+def is_value(unit: Unit, expr: Expr) -> bool:
+    """True for what is certainly a tuple or a frozenset."""
+    if FROZEN not in facts_of(unit, expr):
+        return False
+    match expr:
+        case _ if mark_of(unit, expr) is not None:
+            return is_immutable(expr.type) or isinstance(expr.type, SetType)
+        case Local() if expr.name in unit[Aliases].facts:
+            return CHANGEABLE not in unit[Aliases].facts[expr.name]
+        case Do():
+            return is_value(unit, expr.result)
+        case Apply(op=op) if op in (Op.COERCE, Op.NARROW, *_JOINS):
+            return is_value(unit, expr.args[0])
+    return is_immutable(expr.type)
+
+
+def mark_of(unit: Unit, expr: Expr) -> Facts | None:
+    """The facts that `marked` gave to an expression."""
+    found = unit[Aliases].marks.get(id(expr.span))
+    same = found and getattr(found[0], "args", 0) is getattr(expr, "args", 0)
+    return found[1] if found and same and type(found[0]) is type(expr) else None
+
+
+def marked(body: Builder, value: Expr, node: ast.AST, facts: Facts) -> Expr:
+    """An expression with other facts than its IR shows. See NOTE(marks)."""
+    if isinstance(value, Do):
+        result = marked(body, value.result, node, facts)
+        return class_flow.keep_class(body.unit, value, replace(value, result=result))
+    made = replace(value, span=replace(value.span or body.span(node)))
+    body.unit[Aliases].marks[id(made.span)] = made, facts
+    if order := body.unit[Orders].marks.get(id(value.span)):
+        body.unit[Orders].marks[id(made.span)] = order
+    return class_flow.keep_class(body.unit, value, made)
+
+
+def copy_of(body: Builder, value: Expr, node: ast.AST, more: Facts = _NONE) -> Expr:
+    """A shallow copy: a new object with the same elements."""
+    return marked(body, value, node, elements_of(body.unit, value) | more)
+
+
+def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
+    """The value of a name, attribute or subscript. It is never new, even if it is a literal."""
+    if not holds_live(value.type) or isinstance(value, Var | Local):
+        return value
+    if getattr(value, "op", None) in (*_STEPS, Op.DOMAIN):
+        return value
+    if isinstance(getattr(node, "slice", None), ast.Slice):
+        return value
+    facts = facts_of(body.unit, value)
+    return marked(body, value, node, facts | _FOREIGN) if is_new(body.unit, value) else value
+
+
+def facts_of(unit: Unit, expr: Expr) -> Facts:
+    """The facts of the value of an expression, without links."""
+    if not holds_live(expr.type):
+        return _NONE
+    if (mark := mark_of(unit, expr)) is not None:
+        return mark | {FROZEN} if getattr(expr.type, "spelled", "") == "tuple" else mark
+    match expr:
+        case Var() if may_be_live(expr.type) and not expr.after:
+            return declared(expr.type) | {expr.name, SAME}
+        case Local(name=name) if name in unit[Aliases].facts or name in unit.types:
+            return itself(name) | {f for f in unit[Aliases].facts.get(name, ()) if f[0] != LINK}
+        case Var() | Local():
+            return _FOREIGN | {FROZEN}
+        case Do():
+            return without(facts_of(unit, expr.result), locals_bound(expr.body))
+        case Comprehension():
+            return repeated(unit, expr.body)
+        case Apply():
+            return _of_operator(unit, expr)
+    return _NONE
+
+
+def without(facts: Facts, gone: frozenset[str]) -> Facts:
+    """The facts of a result once the locals that held it are gone."""
+    held = (fact[2:] for fact in facts if fact.startswith(SAME + LOCAL))
+    return facts.difference(*(itself(name) for name in held if name.rstrip("'") in gone))
+
+
+def declared(kind: Type) -> Facts:
+    """The facts that a declared type gives."""
+    kind = kind.inner if isinstance(kind, OptionType) else kind
+    deque = getattr(kind, "spelled", "") == "deque"
+    return frozenset({FROZEN} if is_immutable(kind) else {DEQUE} if deque else ())
+
+
+def _of_operator(unit: Unit, expr: Apply) -> Facts:
+    op, args = expr.op, expr.args
+    if op in (Op.COERCE, Op.NARROW, Op.IF):
+        return _NONE.union(*(facts_of(unit, arg) for arg in args))
+    if op is Op.FIELD and isinstance(args[0].type, DictType):  # its keys, or a copy
+        return elements_of(unit, args[0]) if isinstance(expr.type, DictType) else _NONE
+    if op in _STEPS:
+        outer = facts_of(unit, args[0])
+        roots = roots_in(outer)
+        if not may_be_live(expr.type) and not any(root[0] == LOCAL for root in roots):
+            roots = _NONE if path_of(unit, args[0]) else roots  # The state has frozen it.
+        frozen = FROZEN in outer or not may_be_live(args[0].type)
+        return (roots or _FOREIGN) | {SAME} | ({FROZEN} if frozen else declared(expr.type))
+    if op in _JOINS:
+        frozen = any(FROZEN in facts_of(unit, arg) for arg in args)
+        return _NONE.union(*(elements_of(unit, arg) for arg in args), [FROZEN] * frozen)
+    if op is Op.WITH:
+        return elements_of(unit, args[0]) | as_element(facts_of(unit, args[2]))
+    own = {Op.DOMAIN: _FOREIGN, Op.RANGE: {FROZEN}, Op.EACH: {FROZEN}}.get(op, _NONE)
+    return _NONE.union(own, declared(expr.type), *(as_element(facts_of(unit, a)) for a in args))
+
+
+# --- Links ---
+
+
+def path_of(unit: Unit, expr: Expr) -> Expr | None:
+    """The path from a variable or a local to the object that an expression is, if there is one."""
+    if not may_be_live(expr.type) or mark_of(unit, expr) is not None:
+        return None
+    match expr:
+        case Var(after=False):
+            return expr
+        case Local():
+            return link_of(unit, expr.name) or expr
+        case Apply(op=Op.COERCE, args=(inner,)):
+            return path_of(unit, inner)
+        case Apply(op=Op.IF, args=(test, then, orelse)):
+            one, other = path_of(unit, then), path_of(unit, orelse)
+            if isinstance(orelse, Const):  # `d.get(k)`
+                return one and replace(expr, args=(test, one, orelse))
+            return one and other and replace(expr, args=(test, one, other))
+        case Apply(op=Op.NARROW, args=(inner,)):
+            outer = _present(unit, inner)
+            variant = isinstance(inner.type, UnionType)
+            return outer and replace(expr, args=(outer,)) if variant else outer
+        case Apply(op=Op.FIELD, args=(inner,)) if isinstance(inner.type, DictType):
+            return None
+        case Apply(op=op, args=(inner, *keys)) if op in _STEPS:
+            outer = path_of(unit, inner)
+            return outer and replace(expr, args=(outer, *keys))
+    return None
+
+
+def _present(unit: Unit, option: Expr) -> Expr | None:
+    path = path_of(unit, option)
+    if isinstance(path, Apply) and path.op is Op.IF and isinstance(path.args[2], Const):
+        path = path.args[1]
+    if path is None or not isinstance(path.type, OptionType):
+        return path
+    return Apply(path.type.inner, Op.NARROW, (path,))
+
+
+def link_of(unit: Unit, local: str) -> Expr | None:
+    """The path that a local stands for, if it still does."""
+    found = [fact[1:] for fact in unit[Aliases].facts.get(local, ()) if fact[0] == LINK]
+    if len(found) != 1 or not found[0]:
+        return None
+    path = unit[Aliases].links[int(found[0])]
+    gone = any(name in unit.types and name not in unit.defined for name in locals_read(path))
+    return None if gone else path
+
+
+def positions(path: Expr) -> list[tuple[str, ...]]:
+    """The root and the steps of a path, for each way through its conditions."""
+    match path:
+        case Var():
+            return [(path.name,)]
+        case Local():
+            return [(LOCAL + path.name,)]
+        case Apply(op=Op.IF, args=(_, then, orelse)):
+            return [*positions(then), *positions(orelse)]
+        case Apply(op=Op.NARROW, args=(outer,)):
+            return positions(outer)
+        case Apply(args=(outer, *_)):
+            dotted = path.op is Op.FIELD and getattr(outer.type, "spelled", "") != "TypedDict"
+            dotted = dotted and not is_tuple(outer.type)
+            return [(*at, path.name if dotted else ITEM) for at in positions(outer)]
+    return []
+
+
+def key_roots(path: Expr) -> set[str]:
+    """The roots that the keys and conditions of a path read."""
+    if not isinstance(path, Apply):
+        return set()
+    keys, outer = path.args[1:], path.args[:1]
+    if path.op is Op.IF:
+        # The test of `d.get(k)` changes only if the entry is replaced.
+        keys, outer = () if _is_get(path) else outer, keys
+    own = {*state_read(keys), *(LOCAL + name for name in locals_read(keys))}
+    return own.union(*map(key_roots, outer))
+
+
+def _is_get(path: Apply) -> bool:
+    test, entry, default = path.args
+    known = isinstance(entry, Apply) and entry.name == dicts.KNOWN and isinstance(default, Const)
+    return known and isinstance(test, Apply) and test.op is Op.NOT
+
+
+def _counts_from_end(path: Expr) -> bool:
+    if not isinstance(path, Apply):
+        return False
+    negative = path.op is Op.AT and getattr(path.args[1].type, "low", 0) < 0
+    return negative or any(map(_counts_from_end, path.args))
+
+
+def note_change(
+    unit: Unit, at: tuple[str, ...], span: Span | None, *, shallow: bool = False
+) -> None:
+    """Record that the object at a position is replaced, or with GROWS or RESIZES, changed.
+
+    A `shallow` change adds, moves or removes elements, but leaves each of them as it is.
+    """
+    if unit.routes:
+        note_moved(unit, at, span)
+    root, whole = at[0], at[:-1] if at[-1] in (GROWS, RESIZES) else at
+    concerned = {root, *unit[Aliases].linked.get(root, ())}
+    for local, facts in unit[Aliases].facts.items():
+        if concerned.isdisjoint(facts):
+            continue
+        linked = [unit[Aliases].links[int(f[1:])] for f in facts if f[0] == LINK and f != LINK]
+        ways = [way for path in linked for way in positions(path)]
+        below = [way for way in ways if way[: len(whole)] == whole and len(way) >= len(at)]
+        moved = below and (at[-1] != GROWS or any(map(_counts_from_end, linked)))
+        untouched = (whole == at or shallow) and LINK not in facts and below == ways != []
+        if root in facts and len(at) > 1 and not untouched:
+            unit[Aliases].stale[local] = span
+        if moved or any(root in key_roots(path) for path in linked):
+            unit[Aliases].facts[local] = facts | {LINK}
+
+
+def note_rebound(unit: Unit, local: str) -> None:
+    """Record that a local gets another value, or goes out of scope."""
+    if LOCAL + local in unit[Aliases].linked:
+        note_change(unit, (LOCAL + local,), None)
+    if unit[Aliases].facts.pop(local, None) is not None:
+        own = itself(local)
+        for other, facts in unit[Aliases].facts.items():
+            if not own.isdisjoint(facts):
+                unit[Aliases].facts[other] = _renamed(facts, local)
+    unit[Aliases].stale.pop(local, None)
+
+
+def _renamed(facts: Facts, local: str) -> Facts:
+    old = facts & itself(local)
+    return facts - old | {f"{fact}'" for fact in old} if old else facts
+
+
+def note_alias(unit: Unit, local: str, value: Expr) -> None:
+    """Remember what a local that is set to `value` shares; it is up to date now."""
+    if not holds_live(value.type):
+        note_rebound(unit, local)
+        return
+    facts, path, link = facts_of(unit, value), path_of(unit, value), LINK
+    if path is not None and local not in (read := locals_read(path)):
+        if path not in unit[Aliases].links:
+            unit[Aliases].links.append(path)
+        link += str(unit[Aliases].links.index(path))
+        for root in (*state_read(path), *(LOCAL + name for name in read)):
+            unit[Aliases].linked.setdefault(root, set()).add(link)
+    facts = facts - {CHANGEABLE} if is_value(unit, value) else facts | {CHANGEABLE}
+    ordering.note_local(unit, local, value)
+    note_rebound(unit, local)
+    unit[Aliases].facts[local] = _renamed(facts, local) | {link}
+
+
+def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
+    """Record the aliases of a local that iterates over a collection."""
+    note_rebound(unit, local)
+    if holds_live(kind):
+        ordering.note_element(unit, local, source)
+        frozen = not isinstance(source.type, SeqType) or is_immutable(kind)
+        stored = path_of(unit, source) and not variables_shared(unit, source) - state_read(source)
+        inert = not may_be_live(kind) and (stored or not isinstance(source.type, SeqType))
+        inert = inert or (is_immutable(kind) and isinstance(source.type, SetType))
+        shared = _NONE if inert else elements_of(unit, source)
+        unit[Aliases].facts[local] = shared.union(_FOREIGN, [LINK], [FROZEN] * frozen)
+        unit[Aliases].facts[local] |= _NONE if is_immutable(kind) else {CHANGEABLE}
+
+
+def note_stored(unit: Unit, value: Expr) -> None:
+    """Record that the state has taken a copy of a local, where plain Python would share it."""
+    path = path_of(unit, value)
+    if isinstance(path, Local) and path.name in unit[Aliases].facts:
+        unit[Aliases].facts[path.name] |= {STORED}
+
+
+def is_inside_local(body: Builder, key: str, root: str = "") -> bool:
+    """True if a narrowed path reads inside a mutable local, which shares with `root` if given."""
+    for name in re.findall(r"(?<![.\w])(\w+)[.\[]", key):
+        found = body.names.get(name)
+        if body.unit.routes and isinstance(found, Local):  # It may hold an address.
+            return True
+        if not isinstance(found, Local) or not may_be_live(found.type):
+            continue
+        if not root or root in body.unit[Aliases].facts.get(found.name, ()):
+            return True
+    return False
+
+
+# --- Syntax ---
+
+
+def is_range(body: Builder, node: ast.expr) -> bool:
+    """True for `range(...)`, and for a local that is set to one."""
+    stored = isinstance(node, ast.Name) and node.id in assigned_names(body.node)
+    values = _stored_values(body.node, getattr(node, "id", "")) if stored else (node,)
+    return any(isinstance(v, ast.Call) and getattr(v.func, "id", "") == "range" for v in values)
+
+
+@lru_cache(maxsize=4096)
+def _stored_values(function: ast.FunctionDef, name: str) -> tuple[ast.expr, ...]:
+    return tuple(_stores(function, name))
+
+
+def _stores(function: ast.FunctionDef, name: str) -> Iterator[ast.expr]:
+    for node in ast.walk(function):
+        match node:
+            case ast.Assign(targets=[ast.Name(id=target)], value=value) if target == name:
+                yield value
+            case ast.AnnAssign(target=ast.Name(id=target), value=ast.expr() as value):
+                if target == name:
+                    yield value
+
+
+def routes_in(unit: Unit, kind: Type) -> list[Expr]:
+    """The possible routes of all addresses in a value."""
+    if not unit.routes:
+        return []
+    if not is_address(kind):
+        return [route for inner in inner_types(kind) for route in routes_in(unit, inner)]
+    _, *slots = inner_types(without_none(kind))
+    flags = (next(iter(inner_types(slot))) for slot in slots)
+    return [route for route, flag in zip(unit.routes, flags, strict=True) if flag != IntType(0, 0)]
+
+
+def is_moved(unit: Unit, kind: Type, at: tuple[str, ...]) -> bool:
+    """True if a change resizes or replaces something on the way to an address in a value."""
+    whole = at[:-1] if at[-1] in (GROWS, RESIZES) else at
+    ways = (way for route in routes_in(unit, kind) for way in positions(route))
+    return any(way[: len(whole)] == whole and len(way) >= len(at) for way in ways)
+
+
+def note_moved(unit: Unit, at: tuple[str, ...], span: Span | None) -> None:
+    """Make the locals stale whose addresses a change in the state may spoil."""
+    for local, kind in unit.types.items() if unit.routes and at[-1] != GROWS else ():
+        if local in unit.names and is_moved(unit, unit.type_of(local, kind), at):
+            unit[Aliases].stale[local] = span
+            if local in unit[Aliases].facts:
+                unit[Aliases].facts[local] |= {LINK}
+
+
+def state_path(body: Builder, value: Expr) -> Expr | None:
+    """The path of a value, if it starts at a variable."""
+    path = path_of(body.unit, value)
+    ways = positions(path) if path else []
+    return path if ways and all(way[0][0] != LOCAL for way in ways) else None
+
+
+def reads_object(body: Builder, source: Expr, changed: Expr) -> bool:
+    """True if an expression may read a collection, by any name."""
+    roots = {fact.lstrip(LOCAL) for fact in facts_of(body.unit, changed)}
+    read = {part.name for part in parts_of(source) if isinstance(part, Var | Local)}
+    read |= {fact.lstrip(LOCAL) for one in read for fact in body.unit[Aliases].facts.get(one, ())}
+    return bool(roots_in(frozenset(roots & read)))

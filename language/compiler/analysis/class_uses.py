@@ -1,0 +1,320 @@
+"""Refuses to join, compare or hash collections whose Python classes do not allow it.
+
+Uses are noted during translation, and judged when the unit is finished: see `class_flow.py`.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import dataclasses
+from collections.abc import Callable
+from itertools import product
+
+from ...base.diagnostics import Code
+from ...declare.computed import parts_of
+from ...declare.records import SPECIAL
+from ...ir.capacity import parts
+from ...ir.nodes import Expr, Refinement, Span
+from ...ir.types import DictType, MapType, SeqType, SetType, Type, is_mutable, is_tuple, per_object
+from ...ir.unions import is_tagged
+from ...ir.walk import inner_types
+from ...schema.hashability import ADVICE, freezes
+from ..core import hooks
+from ..core.builder import Builder
+from ..core.context import Skip, Unit
+from ..syntax.scopes import parents_in
+from .alias_facts import GROWS, RESIZES
+from .aliases import is_range
+from .class_flow import (
+    BOXED,
+    EACH,
+    EITHER_SET,
+    KEY,
+    SCALARS,
+    ClassFlow,
+    ClassOrigins,
+    Facts,
+    declared,
+    meets,
+    outermost,
+    part,
+)
+
+_SEQUENCES = frozenset({"list", "tuple", "deque", "dict_values"})
+_CONVERTIBLE = {"list", "tuple", "deque"}, {"set", "frozenset"}
+_UNHASHABLE = frozenset(
+    {"list", "deque", "set", "dict", "dict_keys", "dict_items", "mutable", "TypedDict"}
+)
+
+
+@dataclasses.dataclass
+class Uses:
+    """The uses of collections in one round."""
+
+    checks: list[Callable[[ClassFlow], None]] = dataclasses.field(default_factory=list)
+    has_views: bool = False  # of dicts
+    # Puts a list, set or dict into a mixed value.
+    boxes_mutable: Span | None = None
+    # Hashes a whole tuple that may hold a collection.
+    hashes_tagged: Span | None = None
+
+
+def judge(unit: Unit, root: object) -> None:
+    """Note an error for each use that is not allowed."""
+    flow = ClassFlow(
+        root.mapping if isinstance(root, Refinement) else root, unit[ClassOrigins].known
+    )
+    for use in unit[Uses].checks:
+        with contextlib.suppress(Skip):
+            use(flow)
+
+
+def _has(kind: Type, wanted: tuple[type, ...]) -> bool:
+    """True if a type has a part of some kinds, or a mutable record, outside of `@record`s."""
+    if type(kind) in SCALARS:
+        return False
+    if isinstance(kind, wanted) or is_mutable(kind):
+        return True
+    if isinstance(kind, DictType):
+        return _has(kind.key, wanted) or _has(kind.value, wanted)
+    return not freezes(kind) and any(_has(one, wanted) for one in inner_types(kind))
+
+
+def _has_sequences(left: Type, right: Type) -> bool:
+    return _has(left, (SeqType,)) or _has(right, (SeqType,))
+
+
+def joined(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
+    """Note `left + right`."""
+
+    def use(flow: ClassFlow) -> None:
+        pairs = product(*(sorted(outermost(flow.of(one))) for one in (left, right)))
+        for one, other in pairs:
+            _require_same(body, one, other, "Python does not join {}", node)
+
+    if _has_sequences(left.type, right.type):
+        body.unit[Uses].checks.append(use)
+
+
+def refuse_in_place(body: Builder, node: ast.AugAssign) -> None:
+    """Refuse an operator that may change a collection of which a mixed value keeps a copy."""
+    message = "a collection from a mixed value cannot be changed in place"
+    value = ast.unparse(ast.BinOp(node.target, node.op, node.value))
+    target = "new_" * isinstance(node.target, ast.Name) + ast.unparse(node.target)
+    body.fail(Code.ALIAS, message, node, f"write `{target} = {value}`")
+
+
+def rebound(body: Builder, old: Expr, node: ast.AugAssign) -> None:
+    """Note a `|=` or its kind that is translated as making a new set."""
+
+    def use(flow: ClassFlow) -> None:
+        if EITHER_SET in outermost(flow.of(old)):
+            refuse_in_place(body, node)
+
+    if "mixed" in body.shape.resolver.features:
+        body.unit[Uses].checks.append(use)
+
+
+def _require_equality(body: Builder, value: Expr, node: ast.expr) -> None:
+    if SPECIAL in body.shape.resolver.features:
+        hooks.require_equality(body, value.type, node)
+
+
+def compared(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
+    """Note a comparison."""
+    _require_equality(body, left, node)
+    if _has_sequences(left.type, right.type):
+        body.unit[Uses].checks.append(
+            lambda flow: _compare(body, flow.of(left), flow.of(right), node)
+        )
+
+
+def refuse_counters(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
+    """Refuse to compare Counters by their items, since Python ignores counts of 0."""
+    _require_equality(body, left, node)
+    counters = (
+        any(isinstance(kind, DictType) and kind.family == "Counter" for kind in parts(one.type))
+        for one in (left, right)
+    )
+    if all(counters):
+        advice = "write `all(a[k] == b[k] for k in {*a, *b})`"
+        message = "`==` of Counters inside other values is outside the language"
+        body.fail(Code.SUBSET, message, node, advice)
+
+
+def searched(body: Builder, item: Expr, whole: Expr, node: ast.expr) -> None:
+    """Note that an item is compared with the elements of a collection."""
+    if "dict" in body.shape.resolver.features:
+        refuse_counters(body, item, whole, node)
+    if any(_has_sequences(item.type, one) for one in inner_types(whole.type)):
+        body.unit[Uses].checks.append(
+            lambda flow: _compare(body, flow.of(item), part(flow.of(whole), EACH), node)
+        )
+
+
+def _compare(body: Builder, left: Facts, right: Facts, node: ast.expr) -> None:
+    for (here, one), (there, other) in product(sorted(left, key=str), sorted(right, key=str)):
+        if len(here) == len(there) and all(map(meets, here, there)):
+            _require_same(body, one, other, "this compares {}, which are never equal", node)
+
+
+def _require_same(body: Builder, one: str, other: str, message: str, node: ast.expr) -> None:
+    one, other = one.removeprefix(BOXED), other.removeprefix(BOXED)
+    one, other = ("tuple" if name == "NamedTuple" else name for name in (one, other))
+    if {one, other} <= _SEQUENCES and (one != other or one == "dict_values"):
+        advice = "give both one class, with `list(...)` or `tuple(...)`"
+        body.fail(Code.TYPE, message.format(f"a {one} and a {other}"), node, advice)
+
+
+@per_object
+def _may_lack_hash(kind: Type) -> bool:
+    return _has(kind, (SeqType, SetType, DictType, MapType))
+
+
+def _is_builtin(flow: ClassFlow, whole: Expr | None) -> bool:
+    return whole is None or not outermost(flow.of(whole)).isdisjoint(("set", "frozenset"))
+
+
+def hashed(
+    body: Builder, item: Expr, node: ast.expr, whole: Expr | None = None, *, lookup: bool = False
+) -> None:
+    """Note a key, or an element of the set `whole`. A `lookup` takes a set for a frozenset."""
+
+    def use(flow: ClassFlow) -> None:
+        if _is_builtin(flow, whole):
+            _require_hash(body, flow.of(item) - ({((), "set")} if lookup else set()), node)
+            _note_tagged(body, item.type, flow.of(item), node)
+
+    if _may_lack_hash(item.type):
+        body.unit[Uses].checks.append(use)
+
+
+def all_hashed(body: Builder, items: Expr, node: ast.expr, whole: Expr | None = None) -> None:
+    """The same for all elements of a collection, or all keys of a dict."""
+    kind = items.type
+    step, inner = (KEY, (kind.key,)) if isinstance(kind, DictType) else (EACH, inner_types(kind))
+
+    def use(flow: ClassFlow) -> None:
+        if _is_builtin(flow, whole):
+            _require_hash(body, part(flow.of(items), step), node)
+            for one in inner:
+                _note_tagged(body, one, part(flow.of(items), step), node)
+
+    if any(map(_may_lack_hash, inner)):
+        body.unit[Uses].checks.append(use)
+
+
+def _note_tagged(body: Builder, kind: Type, facts: Facts, node: ast.expr) -> None:
+    whole = any(map(is_tagged, parts(kind))) and not isinstance(node, ast.Tuple)
+    if whole and any(name.startswith(BOXED) for _, name in facts):
+        body.unit[Uses].hashes_tagged = body.span(node)
+
+
+def boxed(body: Builder, value: Expr, node: ast.expr) -> None:
+    """Note a value that enters a mixed one, and loses its class there. See `identity.py`."""
+
+    def use(flow: ClassFlow) -> None:
+        if any(name in _UNHASHABLE for _, name in flow.of(value)):
+            body.unit[Uses].boxes_mutable = body.span(node)
+
+    user = parents_in(body.node).get(node) if body.in_function else None
+    if _may_lack_hash(value.type) and ast.Compare not in (type(node), type(user)):
+        body.unit[Uses].checks.append(use)
+
+
+def _require_hash(body: Builder, facts: Facts, node: ast.expr) -> None:
+    if not body.failed.isdisjoint(body.names) and body.sink.all():
+        return  # After a refused assignment, a local still has the class of its earlier value.
+    if any(name in _UNHASHABLE for _, name in facts):
+        message = "this has no hash in Python, because it or a part of it can change"
+        body.fail(Code.TYPE, message, node, ADVICE)
+
+
+def method(body: Builder, node: ast.AST) -> None:
+    """Note a translated call that compares its argument with the elements of a list."""
+    match node:
+        case ast.Call(ast.Attribute(whole, "count" | "index" | "remove"), [item, *_]):
+            seen = body.unit.translated
+            if whole in seen and item in seen:
+                searched(body, seen[item], seen[whole], node)
+
+
+def indexed(body: Builder, value: Expr, node: ast.expr) -> None:
+    """Refuse an index into a set, a dict or a view."""
+
+    def refuse() -> None:
+        advice = f"write `sorted({ast.unparse(node)})`"
+        body.fail(Code.TYPE, "this has no elements by position", node, advice)
+
+    def use(flow: ClassFlow) -> None:
+        if "dict_values" in outermost(flow.of(value)):
+            refuse()
+
+    if isinstance(value.type, SetType | DictType):
+        refuse()
+    if body.unit[Uses].has_views:
+        body.unit[Uses].checks.append(use)
+
+
+def stored(body: Builder, value: Expr, node: ast.AST) -> None:
+    """Note a value that goes into the state."""
+
+    def use(flow: ClassFlow) -> None:
+        if any(name.startswith("dict_") for _, name in flow.of(value)):
+            message = "a view follows later changes of its dict, so it cannot be stored"
+            advice = "take a copy: `set(d.keys())` or `sorted(d.values())`"
+            body.fail(Code.ALIAS, message, node, advice)
+
+    if body.unit[Uses].has_views:
+        body.unit[Uses].checks.append(use)
+
+
+def recast(body: Builder, at: tuple[str, ...], kind: Type, value: Expr, node: ast.AST) -> None:
+    """Note a store in a variable. Only an annotation asks for a copy of another class."""
+    if not _has(kind, (SeqType, SetType)):
+        return
+    name, in_place = at[0], at[-1] in (GROWS, RESIZES)
+    inferred = name in body.shape.unannotated
+    if inferred and _has_range(body, name, node):
+        message = f"{name} would hold a list in place of a range, which Python tells apart"
+        body.fail(Code.TYPE, message, node, f"write `list(range(...))` wherever {name} is set")
+
+    def use(flow: ClassFlow) -> None:
+        new = [one for one in flow.of(value) if one[0] or not in_place]
+        for (here, one), (there, other) in product(
+            sorted(declared(kind), key=str), sorted(new, key=str)
+        ):
+            alike = len(here) == len(there) and all(map(meets, here, there))
+            if alike and one != other and any({one, other} <= group for group in _CONVERTIBLE):
+                if not inferred:
+                    line = body.span(node).line
+                    told = [f"line {line} stores a {other} as a {one}"] * (one in _SEQUENCES)
+                    body.shape.converted.update(told)
+                    continue
+                message = f"this puts a {other} where {name} holds a {one}"
+                advice = f"write `{one}(...)`, or give {name} a {other} from the start"
+                body.fail(Code.TYPE, message, node, advice)
+
+    plain = not in_place and any(one in _SEQUENCES for _, one in declared(kind))
+    if inferred or plain:
+        body.unit[Uses].checks.append(use)
+
+
+def _has_range(body: Builder, name: str, stored: ast.AST) -> bool:
+    """True if a variable starts with a range in it, or a store gives it one."""
+    if isinstance(stored, ast.expr) and is_range(body, stored):
+        return True
+    return any(isinstance(one, range) for one in parts_of(body.shape.variables[name].initial))
+
+
+def formatted(body: Builder, value: Expr, node: ast.expr) -> None:
+    """Note a value that becomes part of a string."""
+
+    def use(flow: ClassFlow) -> None:
+        if "NamedTuple" in outermost(flow.of(value)):
+            message = "a NamedTuple cannot be part of a string"
+            body.fail(Code.SUBSET, message, node, "name its fields")
+
+    if is_tuple(value.type):
+        body.unit[Uses].checks.append(use)

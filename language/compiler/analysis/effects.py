@@ -1,0 +1,215 @@
+"""Finds effects in Python syntax: changes, choices, guards and `:=`, also inside helpers.
+
+The search runs before types are known. An effect that it misses is refused when it is translated
+as a value.
+"""
+
+from __future__ import annotations
+
+import ast
+import bisect
+import contextlib
+import inspect
+from collections.abc import Iterator
+from functools import lru_cache
+from types import FunctionType
+from typing import Any, NamedTuple
+
+from ...declare import declarations
+from ...reference.adapters import HEAP_FUNCTIONS
+from ..core.builder import Builder
+from ..syntax import imports, scopes, wrappers
+from ..syntax.imports import Unassigned
+from ..syntax.source import SourceError
+from ..syntax.wrappers import is_wrapper
+
+CHANGING = frozenset({
+    "add", "append", "appendleft", "clear", "difference_update", "discard", "extend", "extendleft",
+    "insert", "intersection_update", "pop", "popitem", "popleft", "remove", "reverse", "rotate",
+    "move_to_end", "setdefault", "sort", "subtract", "symmetric_difference_update", "update",
+})  # fmt: skip
+"""Methods that change a collection in place."""
+_CHANGING_FIRST = bisect.insort_left, bisect.insort_right, *HEAP_FUNCTIONS
+_STEERING = declarations.choose, declarations.require, declarations.within
+
+
+class Effect(NamedTuple):
+    """The replacement of an object, `depth` subscripts or fields below `root`.
+
+    `root` is a local, `.name` for a variable, ANYWHERE, or empty for a choice or a guard.
+    """
+
+    root: str
+    depth: int = 0
+
+
+ANYWHERE = "*"
+CHOICE = Effect("", 1)
+
+
+def effects_of(body: Builder, node: ast.AST) -> set[Effect]:
+    """The effects of an expression and its operands."""
+    found: set[Effect] = set()
+    for part in _candidates(node):
+        found |= _own(body, body.function, body.node, part)
+    return found
+
+
+def own_effects(body: Builder, node: ast.AST) -> frozenset[Effect]:
+    """The effects of an expression, without those of its operands."""
+    return _own(body, body.function, body.node, node)
+
+
+def position_of(node: ast.expr) -> Effect:
+    """The root of a path such as `self.inbox[n]`, and the number of steps from it."""
+    match node:
+        case ast.Name():
+            return Effect(node.id)
+        case ast.Attribute(value=ast.Name(id="self")):
+            return Effect(f".{node.attr}")
+        case (
+            ast.Attribute(value=inner)
+            | ast.Subscript(value=inner)
+            | ast.Call(func=ast.Attribute(value=inner, attr="get" | "setdefault"))
+        ):
+            root, depth = position_of(inner)
+            return Effect(root, depth + 1)
+    return Effect(ANYWHERE)
+
+
+@lru_cache(maxsize=16384)
+def _candidates(node: ast.AST) -> tuple[ast.AST, ...]:
+    return tuple(
+        part
+        for part in ast.walk(node)
+        if isinstance(part, ast.Call | ast.NamedExpr)
+        or (isinstance(part, ast.Attribute | ast.Subscript) and type(part.ctx) is not ast.Load)
+    )
+
+
+def _own(body: Builder, function: Any, within: ast.FunctionDef, node: ast.AST) -> frozenset[Effect]:
+    if not isinstance(node, ast.Call):
+        target = node.target if isinstance(node, ast.NamedExpr) else node
+        stored = isinstance(getattr(target, "ctx", None), ast.Store | ast.Del)
+        return frozenset([position_of(target)] if stored and isinstance(target, ast.expr) else [])
+    # The wrappers that one decorator makes have the same syntax, but call different functions.
+    key = (function if is_wrapper(function) else body.shape.spec), node
+    known, pending = body.sources.effects, body.sources.pending
+    if key not in known:
+        known[key], count = frozenset(), len(known)
+        pending[key] = False
+        try:
+            known[key] = frozenset(_of_call(body, function, within, node))
+        finally:
+            recursive = pending.pop(key)
+        if recursive and not any(pending.values()):  # Calls in the cycle saw only a part of it.
+            for partial in list(known)[count + 1 :]:
+                del known[partial]
+    elif key in pending:
+        pending[key] = True
+    return known[key]
+
+
+def _of_call(
+    body: Builder, function: Any, within: ast.FunctionDef, node: ast.Call
+) -> Iterator[Effect]:
+    called = [wrappers.uncached(imports.global_named(function, node.func))]
+    match node.func:
+        case ast.Attribute(attr="lose_volatile"):
+            yield Effect(ANYWHERE)
+            return
+        case ast.Attribute(value=receiver, attr=name):
+            root, depth = position_of(receiver)
+            if name in CHANGING and root != "self":
+                yield Effect(root, depth + 1)
+            for method in record_methods(body, name).values():
+                with contextlib.suppress(SourceError):
+                    source, _ = body.sources.function(method)
+                    for own in _of_helper(body, method, source, source):
+                        # Its `self` is the receiver, not the spec.
+                        inside = own.root.startswith(".")
+                        yield Effect(ANYWHERE, own.depth + 1) if inside else own
+            scope = within
+            if root in function.__code__.co_freevars and hasattr(function, "enclosing"):
+                scope = function.enclosing.node
+            builtin = name in CHANGING and root != "self" and _is_private(scope, root)
+            if depth == 0 and not root.startswith(".") and not builtin:
+                called += [vars(one)[name] for one in body.shape.spec.__mro__ if name in vars(one)]
+        case ast.Name(id=name) if called[0] is None or called[0] is Unassigned:
+            while not any(inner.name == name for inner in _nested(within)):
+                if (outer := getattr(function, "enclosing", None)) is None:
+                    break
+                function, within = outer.function, outer.node
+            for inner in _nested(within):
+                if inner.name == name:
+                    yield from _of_helper(body, function, within, inner)
+    for one in (getattr(one, "__func__", one) for one in called):
+        if any(one is steering for steering in _STEERING):
+            yield CHOICE if one is declarations.choose else Effect("")
+        elif any(one is changing for changing in _CHANGING_FIRST) and node.args:
+            root, depth = position_of(node.args[0])
+            yield Effect(root, depth + 1)
+        elif wrappers.is_helper(one):
+            try:
+                source, _ = body.sources.function(one)
+            except SourceError:
+                continue
+            yield from _of_helper(body, one, source, source)
+
+
+def is_property(body: Builder, node: ast.AST) -> bool:
+    """True for an attribute that is a property of the spec or of some record."""
+    classes = body.shape.spec, *body.shape.resolver.records.values()
+    name = getattr(node, "attr", "")
+    return any(isinstance(getattr(cls, name, None), property) for cls in classes)
+
+
+def record_methods(body: Builder, name: str) -> dict[str, FunctionType]:
+    """The author's methods of one name, by the record that has them."""
+    resolver = body.shape.resolver
+    having = (one for one in resolver.record_types if hasattr(resolver.records[one], name))
+    found = {one: inspect.getattr_static(resolver.records[one], name) for one in having}
+    return {record: method for record, method in found.items() if wrappers.is_helper(method)}
+
+
+@lru_cache(maxsize=1024)
+def _nested(function: ast.FunctionDef) -> tuple[ast.FunctionDef, ...]:
+    return tuple(n for n in ast.walk(function) if isinstance(n, ast.FunctionDef))[1:]
+
+
+def _of_helper(
+    body: Builder, function: Any, within: ast.FunctionDef, helper: ast.FunctionDef
+) -> Iterator[Effect]:
+    """The effects of a helper that its caller can observe."""
+    for part in (part for statement in helper.body for part in _candidates(statement)):
+        for effect in _own(body, function, within, part):
+            if not effect.root.isidentifier():
+                yield effect
+            elif effect.depth and not _is_private(helper, effect.root):
+                # The name may stand for the spec, whose attributes are the variables.
+                yield Effect(ANYWHERE, 0 if isinstance(part, ast.Attribute) else 1)
+
+
+@lru_cache(maxsize=1024)
+def _is_private(function: ast.FunctionDef, name: str) -> bool:
+    """True if a local only ever holds collections that the function itself creates."""
+    values = []
+    for node in ast.walk(function):
+        match node:
+            case ast.Assign(targets=[target]) | ast.AnnAssign(target=target) if node.value:
+                if name in (getattr(one, "id", "") for one in getattr(target, "elts", [target])):
+                    values.append(node.value)
+    return bool(values) and all(position_of(value).root == ANYWHERE for value in values)
+
+
+def is_changed(body: Builder, target: ast.expr, within: ast.AST) -> bool:
+    """True if some code may make a change through a name of a target."""
+    names = set(scopes.names_in(target))
+    if any(effect.root in names and effect.depth for effect in effects_of(body, within)):
+        return True
+    return any(
+        isinstance(call, ast.Call)
+        and any(effect.root == ANYWHERE for effect in own_effects(body, call))
+        and any(getattr(part, "id", "") in names for part in ast.walk(call))
+        for call in ast.walk(within)
+    )

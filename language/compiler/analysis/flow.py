@@ -1,0 +1,59 @@
+"""Flow analysis across branches."""
+
+from __future__ import annotations
+
+from ...ir.types import Type
+from ..core.builder import Builder
+from ..core.typing_rules import join
+from .alias_facts import Aliases
+
+
+class Flow:
+    """Tracks narrowing, definitions and aliases through the arms of a branch, and merges them."""
+
+    def __init__(self, body: Builder) -> None:
+        self._body = body
+        unit = body.unit
+        self._narrowed = dict(body.narrowed)
+        self._defined = set(unit.defined)
+        self._stale = dict(unit[Aliases].stale)
+        self._aliases = dict(unit[Aliases].facts)
+        self._ends: list[tuple[dict[str, Type], set[str]]] = []
+        self._types = None if unit.flow is None else dict(unit.flow)
+        self._all_types: dict[str, Type] = {}
+        self._all_stale = dict(unit[Aliases].stale)
+        self._all_aliases = dict(unit[Aliases].facts)
+
+    def enter(self, learnt: dict[str, Type]) -> None:
+        """Start an arm."""
+        unit = self._body.unit
+        self._body.narrowed = {**self._narrowed, **learnt}
+        unit.defined = set(self._defined)
+        unit[Aliases].stale, unit[Aliases].facts = dict(self._stale), dict(self._aliases)
+        unit.flow = None if self._types is None else dict(self._types)
+
+    def leave(self, ended: bool) -> None:
+        """End an arm; one that returned does not reach the meeting point."""
+        unit = self._body.unit
+        # The result of a helper is bound in arms that end: what it shares is needed after them.
+        if unit[Aliases].facts != self._aliases:
+            for local, shared in unit[Aliases].facts.items() - self._aliases.items():
+                self._all_aliases[local] = shared | self._all_aliases.get(local, frozenset())
+        for local, kind in (unit.flow or {}).items():
+            self._all_types[local] = join(self._all_types.get(local, kind), kind) or kind
+        if not ended:
+            self._ends.append((dict(self._body.narrowed), set(unit.defined)))
+            self._all_stale.update(unit[Aliases].stale)
+
+    def join(self) -> None:
+        """Keep the facts that hold at the end of every arm that does not return."""
+        unit = self._body.unit
+        first = self._ends[0] if self._ends else (self._narrowed, self._defined)
+        narrowed, defined = dict(first[0]), set(first[1])
+        for other, names in self._ends[1:]:
+            narrowed = {k: t for k, t in narrowed.items() if other.get(k) == t}
+            defined &= names
+        self._body.narrowed, unit.defined = narrowed, defined
+        unit[Aliases].stale, unit[Aliases].facts = self._all_stale, self._all_aliases
+        if self._types is not None:
+            unit.flow = {**self._types, **self._all_types}

@@ -1,0 +1,159 @@
+"""Refuses a spec in which one step gives an object a second place, and a later one could tell.
+
+The state keeps copies. `sharing.py` guards that within a step. Across steps it is the rule of the
+language, except where the author relies on identity: with `is`, or with a class that has no `==`.
+Other such specs are accepted, and a check says where it copies.
+A variable without annotation cannot start with a shared object and change it.
+The copy in a tagged tuple is frozen, so hashing such a tuple could tell too.
+"""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+from collections import Counter, deque
+from collections.abc import Iterator
+from functools import cached_property
+from itertools import islice, product
+
+from ...base.diagnostics import Code, Diagnostics
+from ...declare.computed import parts_of
+from ...declare.members import spec_classes
+from ...declare.records import has_identity
+from ...ir.nodes import Span
+from ...ir.types import Type
+from ...schema.hashability import ADVICE
+from ...schema.shape import Shape
+from ..core.builder import Builder
+from ..core.context import Unit
+from ..core.typing_rules import is_table
+from ..values.constants import ConstantObjects
+from . import sharing
+from .alias_facts import Aliases
+from .class_uses import Uses
+from .sharing import Stores
+
+_ANEW = "build each value anew: `[[] for _ in ...]`, `copy.deepcopy(...)`, or a line for each"
+_BY_KEY = "keep the object in one place and its key or index in the other, or store a copy"
+_OR_DECLARE = (
+    "build each value anew where it is stored, as in `[[] for _ in ...]`; "
+    "if nothing is shared, annotate the variable in the class"
+)
+
+
+@dataclasses.dataclass
+class Identities:
+    """The forms of the objects that one round compares with `is`."""
+
+    identified: dict[str, Span] = dataclasses.field(default_factory=dict)
+
+
+def note_identity(body: Builder, kind: Type, node: ast.expr) -> None:
+    """Note an `is` that compares places."""
+    body.unit[Identities].identified |= dict.fromkeys(sharing.own_forms(kind), body.span(node))
+
+
+class Ledger:
+    """Collects, by the form of an object, the lines that share, compare and change it."""
+
+    def __init__(self, shape: Shape) -> None:
+        self._shape = shape
+        self.start: Unit | None = None  # that of the `@start` methods
+        self._started: dict[tuple[str, str], Span] = {}  # by variable and form
+        self._possible: dict[str, Span] = {}
+        self._stored: dict[tuple[str, str], Span] = {}  # the evident ones, by variable and form
+        self._evident: dict[str, Span] = {}
+        self._identified: dict[str, Span] = {}
+        self._changed: dict[tuple[str, str], Span] = {}  # by variable and form
+        self._constants: set[str] = set()  # the classes of which a constant holds objects
+        self._boxed: Span | None = None
+        self._hashed: Span | None = None
+        self._inferred = shape.unannotated
+
+    def note(self, body: Builder) -> None:
+        """Take note of a translated unit."""
+        unit = body.unit
+        self._boxed = self._boxed or unit[Uses].boxes_mutable
+        self._hashed = self._hashed or unit[Uses].hashes_tagged
+        self._identified |= unit[Identities].identified
+        self._constants |= unit[ConstantObjects].classes
+        for (site, forms, _), token in unit[Stores].tokens.items():
+            if len(unit[Aliases].facts.get(token, ())) > 1:
+                self._possible |= dict.fromkeys(forms, site[-1])
+                evident = sharing.stays_twice(body, token, forms, starting=unit is self.start)
+                self._evident |= dict.fromkeys(forms if evident else (), site[-1])
+                if evident or (unit is self.start and sharing.may_repeat(unit, token)):
+                    names = sharing.variables_with(unit, token)
+                    self._stored |= dict.fromkeys(product(names, forms), site[-1])
+                    names &= self._inferred if unit is self.start else set()
+                    self._started |= dict.fromkeys(product(names, forms), site[-1])
+        for at, site in dict(unit[Aliases].changes).items():
+            for end in range(2, len(at) + 1):
+                forms = sharing.forms_changed(body, at[:end])
+                self._changed |= {(at[0], form): site[-1] for form in forms}
+
+    def judge(self, sink: Diagnostics) -> None:
+        """Note an error for the first use that plain Python may answer in another way."""
+        if self._boxed and self._hashed and not sink.all():
+            message = f"this has no hash in Python if it holds the value of line {self._boxed.line}"
+            sink.error(Code.TYPE, message, self._hashed, ADVICE)
+        for verb, span, store in islice(self._conflicts(), 1):
+            advice = _OR_DECLARE if store in self._started.values() else _BY_KEY
+            cause = f"line {store.line}" if store else "the class body"
+            message = (
+                f"this {verb} an object that {cause} may have put in two places: "
+                "Python has one object, but the state keeps copies"
+            )
+            sink.error(Code.ALIAS, message, span, advice if store else _ANEW)
+        self._shape.unshared.update(self._copies())
+
+    def _copies(self) -> Iterator[str]:
+        """Describe the accepted changes that Python may show in a second place."""
+        for name, form in self._changed:
+            if store := self._stored.get((name, form)):
+                yield f"line {store.line} stores a copy"
+            elif name in self._shape.variables and self._starts_shared(form, name):
+                yield f"{name} starts with copies"
+
+    def _conflicts(self) -> Iterator[tuple[str, Span, Span | None]]:
+        for form, span in sorted(self._identified.items()):
+            if form in self._possible or self._starts_shared(form, *self._shape.variables):
+                yield "compares", span, self._possible.get(form)
+        for (name, form), span in sorted(self._changed.items()):
+            if form in self._evident and has_identity(self._shape.resolver.records.get(form)):
+                yield "changes", span, self._evident[form]
+            elif form in self._constants and form in self._possible:
+                yield "changes", span, self._possible[form]
+            if (name, form) in self._started:
+                yield "changes", span, self._started[name, form]
+            if name in self._inferred and self._starts_shared(form, name):
+                yield "changes", span, None
+
+    def _starts_shared(self, form: str, *names: str) -> bool:
+        """True if a variable starts with an object of a form's class that has another place."""
+        return any(
+            self._counts[id(one)] > 1 and _class_name(one) == form.split()[0]
+            for name in names
+            for one in parts_of(self._shape.variables[name].initial)
+        )
+
+    @cached_property
+    def _counts(self) -> Counter[int]:
+        shape = self._shape
+        values = {n: v for cls in spec_classes(shape.spec) for n, v in vars(cls).items()}
+        tables = (
+            v
+            for n, v in values.items()
+            if n not in shape.variables
+            and n[:2] != "__"
+            and is_table(v)
+            and not isinstance(v, range)
+        )
+        every = [*tables, *(one.initial for one in shape.variables.values())]
+        return Counter(map(id, list(parts_of(every))))
+
+
+def _class_name(value: object) -> str:
+    if isinstance(value, deque | dict):
+        return "dict" if isinstance(value, dict) else "list"
+    return type(value).__name__

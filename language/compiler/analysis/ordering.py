@@ -1,0 +1,234 @@
+"""Tracks collections whose order is an accident: built-in sets, and lists made from them.
+
+Such a collection is called loose. A loose list may be counted, searched, sorted or turned into a
+set. It may not be indexed, compared or stored.
+"""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+import re
+from collections.abc import Iterable
+
+from ...base.diagnostics import Code
+from ...ir.capacity import parts
+from ...ir.nodes import Apply, Bind, Binder, Comprehension, Do, Expr, Local, Op, Span
+from ...ir.types import OptionType, SeqType, SetType, Type, is_tuple, per_object
+from ...ir.walk import find
+from ..core.builder import Builder
+from ..core.context import LoopKey, Unit
+from ..syntax import idioms
+from .alias_facts import Aliases
+
+KEY = "~"
+"""The order of a local is kept in `Unit.aliases`, under its name with this prefix."""
+
+CONVERTED = "!converted"
+"""A mark of `Seq(...)`, which gives the sets inside it the canonical order."""
+
+_LOOSE, _FIXED, _COUNTED = frozenset({"~loose"}), frozenset({"~fixed"}), frozenset({"~counted"})
+_NATIVE = frozenset({"~loose", "~native"})
+"""A set of Python's own class. With a `Set` as the other operand, an operator gives a `Set`."""
+
+
+@dataclasses.dataclass
+class Orders:
+    """The collections and loops of one round whose order is an accident."""
+
+    # See NOTE(marks).
+    marks: dict[int, tuple[Span, type, frozenset[str]]] = dataclasses.field(default_factory=dict)
+    # The loops over loose collections, with their sources.
+    loose_loops: dict[LoopKey, tuple[ast.expr, Span]] = dataclasses.field(default_factory=dict)
+    # The lists that each of them fills.
+    filled_loosely: dict[LoopKey, frozenset[str]] = dataclasses.field(default_factory=dict)
+    # The loops that pick one element, with the local of their check for a tie.
+    picks: dict[LoopKey, str] = dataclasses.field(default_factory=dict)
+    # The `while` of each pick that is a `pop`.
+    drained: dict[LoopKey, Span] = dataclasses.field(default_factory=dict)
+    # Of `any` and `all`; see `early_stops.py`.
+    loose_binders: set[str] = dataclasses.field(default_factory=set)
+    # The locals with generators that may be read only in part.
+    ahead: set[str] = dataclasses.field(default_factory=set)
+    nesting: set[str] = dataclasses.field(default_factory=set)  # the locals with loose sets inside
+    loosened: bool = False  # there is a loose list
+
+
+def _order(unit: Unit, expr: Expr) -> frozenset[str]:
+    kind = expr.type.inner if isinstance(expr.type, OptionType) else expr.type
+    if not isinstance(kind, SetType | SeqType):
+        return frozenset()
+    if (mark := unit[Orders].marks.get(id(expr.span))) and mark[1] is type(kind):
+        return mark[2]
+    match expr:
+        case Local() if KEY + expr.name in unit[Aliases].facts:
+            return unit[Aliases].facts[KEY + expr.name]
+        case Do():
+            return _order(unit, expr.result)
+        case Apply(op=Op.COERCE | Op.NARROW | Op.TAKE | Op.DROP | Op.CONCAT | Op.IF):
+            return frozenset().union(*(_order(unit, arg) for arg in expr.args))
+        case Apply(op=Op.UNION | Op.INTERSECTION | Op.DIFFERENCE):
+            each = [_order(unit, arg) for arg in expr.args]
+            if all(one >= _NATIVE for one in each):
+                return _NATIVE
+            return _FIXED if each[0] == _FIXED or each == [_NATIVE, _FIXED] else _LOOSE
+        case Apply(op=Op.SET) | Comprehension():
+            return _NATIVE
+        case Apply(op=Op.RANGE):
+            return _COUNTED
+    return _LOOSE if isinstance(kind, SetType) and (kind.spelled or _nests(unit, expr)) else _FIXED
+
+
+def _nests(unit: Unit, expr: Expr) -> bool:
+    """True if a value may have a built-in set inside, or be taken from such a value."""
+    if (mark := unit[Aliases].marks.get(id(expr.span))) and CONVERTED in mark[1]:
+        return False
+    made: Iterable[Expr] = ()
+    match expr:
+        case _ if isinstance(getattr(expr.type, "default", None), set):  # `defaultdict(set)`
+            return True
+        case Local():
+            return expr.name in unit[Orders].nesting
+        case Do():
+            made = (
+                expr.result,
+                *(one.value for one in find(expr.body, Bind) if one.type == expr.type),
+            )
+        case Comprehension():
+            made = (expr.body,)
+        case Apply(op=Op.FIELD, args=(whole,)) if not (
+            is_tuple(whole.type) or whole.type == expr.type
+        ):
+            return False  # The field is declared.
+        case Apply(op=Op.GET | Op.AT | Op.FIELD):
+            return _nests(unit, expr.args[0])
+        case Apply(op=op) if op is not Op.EACH:
+            made = expr.args
+    return any(
+        is_loose(unit, one) if isinstance(one.type, SetType) else _nests(unit, one)
+        for one in made
+        if has_sets(one.type)
+    )
+
+
+def note_element(unit: Unit, local: str, source: Expr) -> None:
+    """Record the order of a local that runs over a collection."""
+    if isinstance(source.type, SeqType) and _nests(unit, source):
+        unit[Orders].nesting.add(local)
+
+
+def is_loose(unit: Unit, expr: Expr) -> bool:
+    """True if the order of a collection may be an accident."""
+    return _order(unit, expr) >= _LOOSE
+
+
+def is_counted(unit: Unit, expr: Expr) -> bool:
+    """True for a range."""
+    return _order(unit, expr) == _COUNTED
+
+
+def any_loose(unit: Unit, binders: Iterable[Binder]) -> bool:
+    """True if the order of some bindings may be an accident."""
+    return any(is_loose(unit, binder.source) for binder in binders)
+
+
+def note_search(unit: Unit, binders: Iterable[Binder]) -> None:
+    """Record the binders of an `any` or `all` whose order may be an accident."""
+    unit[Orders].loose_binders.update(one.name for one in binders if is_loose(unit, one.source))
+
+
+def marked(unit: Unit, expr: Expr, *, loose: bool) -> Expr:
+    """Record the order of an expression that has a span of its own. See NOTE(marks)."""
+    if isinstance(expr, Do):
+        marked(unit, expr.result, loose=loose)
+    elif expr.span is not None:
+        unit[Orders].marks[id(expr.span)] = expr.span, type(expr.type), _NATIVE if loose else _FIXED
+    return expr
+
+
+def counted(unit: Unit, expr: Expr) -> Expr:
+    """Record that a set stands for a range."""
+    if isinstance(expr, Do):
+        counted(unit, expr.result)
+    elif expr.span is not None:
+        unit[Orders].marks[id(expr.span)] = expr.span, SetType, _COUNTED
+    return expr
+
+
+def note_local(unit: Unit, local: str, value: Expr) -> None:
+    """Record the order of a local that is set to a value."""
+    if order := _order(unit, value):
+        unit[Aliases].facts[KEY + local] = order
+    if not isinstance(value.type, SetType) and has_sets(value.type) and _nests(unit, value):
+        unit[Orders].nesting.add(local)
+
+
+def loosen(unit: Unit, local: str) -> None:
+    """Record that a list was filled in an accidental order."""
+    unit[Aliases].facts[KEY + local] = _LOOSE
+    unit[Orders].loosened = True
+
+
+@per_object
+def has_sets(kind: Type) -> bool:
+    """True if a type has a set in it."""
+    return any(isinstance(part, SetType) for part in parts(kind))
+
+
+def require_fixed(body: Builder, value: Expr, node: ast.AST, advice: str = "") -> None:
+    """Refuse a loose list."""
+    if not body.unit[Orders].loosened:
+        return
+    kind = value.type.inner if isinstance(value.type, OptionType) else value.type
+    if isinstance(kind, SeqType) and kind.capacity > 1 and is_loose(body.unit, value):
+        message = "this depends on the order of a set or dict, which is not fixed"
+        advice = advice or "fix an order with `sorted(...)`, or take any element with `choose(...)`"
+        body.fail(Code.ORDER, message, node, advice)
+
+
+def is_single(body: Builder, items: Expr, node: ast.Subscript) -> bool:
+    """True for an end of a loose list that may well have only one value.
+
+    Its elements are selected or computed, or the function compares its length with 1.
+    """
+    if not (is_loose(body.unit, items) and ast.unparse(node.slice) in ("0", "-1")):
+        return False
+    name = ast.unparse(node.value)
+    stores = (one for one in ast.walk(body.node) if isinstance(one, ast.Assign))
+    made = [node.value, *(one.value for one in stores if ast.unparse(one.targets[0]) == name)]
+    selected = any(re.search(r" for |filter\(|\.values\(|^\[\]$", ast.unparse(one)) for one in made)
+    tested = re.search(rf"len\({re.escape(name)}\) [!=]= 1\b", ast.unparse(body.node))
+    return bool(selected or tested) and not idioms.only_tests_agreement(body.node, node)
+
+
+def check(body: Builder, node: ast.expr, made: Expr) -> None:
+    """Refuse an expression that observes the order of a loose list among its operands."""
+    seen = body.unit.translated
+    operands: list[ast.expr | None] = []
+    match node:
+        case ast.Subscript(slice=ast.Slice(lower=None, upper=None)):
+            operands = [node.value] if getattr(node.slice, "step", None) else []
+        case ast.Subscript(whole) if whole in seen and is_single(body, seen[whole], node):
+            pass
+        case ast.Subscript() if not idioms.only_tests_agreement(body.node, node):
+            operands = [node.value, node.slice]
+        case ast.Compare(ops=[ast.In() | ast.NotIn()]):
+            operands = [node.left, *getattr(node.comparators[0], "elts", ())]
+        case ast.Compare(comparators=[ast.List(elts=[] | [ast.Name()]) | ast.Constant()]):
+            pass
+        case ast.Compare():
+            operands = [node.left, *node.comparators]
+        case ast.List() | ast.Tuple() | ast.Set():
+            operands = [*node.elts]
+        case ast.Dict():
+            operands = [*node.keys, *node.values]
+        case ast.SetComp():
+            operands = [node.elt]
+        case ast.DictComp():
+            operands = [node.key, node.value]
+        case ast.Call() if isinstance(made, Apply) and made.op in (Op.RECORD, Op.EACH):
+            for arg in made.args:
+                require_fixed(body, arg, node)
+    for operand in operands:
+        if operand is not None and operand in seen:
+            require_fixed(body, seen[operand], operand)

@@ -1,0 +1,414 @@
+"""Refuses a step that would notice that the state keeps copies.
+
+After `self.a = self.b`, plain Python has one list in two places. Each such store gets a token,
+which stands for the objects that it copied. The token is a root of the locals that may hold them,
+and `Unit.aliases` lists their places in the state. A change of such an object is refused if it has
+two places, and otherwise makes those locals stale.
+
+Keys are not told apart. Objects at one place are told apart by their form: the class, and how
+deeply collections nest in it. `Set`, `Seq` and `Map` are defined to copy, so they get no tokens.
+"""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+from collections.abc import Iterable, Iterator
+
+from ...base.diagnostics import Code
+from ...ir.nodes import Apply, Expr, Key, Local, Op, Path, Span, Var
+from ...ir.types import (
+    DictType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+    is_mutable,
+)
+from ..core.builder import Builder
+from ..core.context import Unit
+from ..core.ir_paths import bare, path_of
+from ..core.typing_rules import has_blank
+from ..syntax.scopes import parents_in
+from . import aliases, class_uses, loop_elements
+from .alias_facts import GROWS, ITEM, LINK, LOCAL, RESIZES, SAME, STORED, UNKNOWN, Aliases, Facts
+
+Position = tuple[str, ...]
+Forms = frozenset[str]
+
+TOKEN = "$="
+_PLACE = "~"  # the prefix that keeps a place from being read as a root
+_ELSEWHERE = "~?"  # a constant, or another key of a place that is listed
+
+
+@dataclasses.dataclass
+class Stores:
+    """The stores of one round that have copied an object."""
+
+    # By site, forms and part.
+    tokens: dict[tuple[tuple[Span, ...], Forms, int], str] = dataclasses.field(default_factory=dict)
+    # The places of each token, with the number of changes at the store.
+    homes: dict[str, dict[str, int]] = dataclasses.field(default_factory=dict)
+    # The new and old forms of the values that were rebuilt.
+    conversions: set[tuple[Forms, Forms]] = dataclasses.field(default_factory=set)
+
+
+def _variants(kind: Type) -> tuple[Type, ...]:
+    kind = kind.inner if isinstance(kind, OptionType) else kind
+    return kind.variants if isinstance(kind, UnionType) else (kind,)
+
+
+def _children(kind: Type, step: str = ITEM) -> Iterator[Type]:
+    for one in _variants(kind):
+        if isinstance(one, DictType | MapType):
+            yield one.value
+        elif isinstance(one, SeqType):
+            yield one.element
+        elif isinstance(one, RecordType):
+            yield from (inner for name, inner in one.fields if step in (ITEM, name))
+
+
+def _form(kind: Type) -> str:
+    match kind:
+        case OptionType(inner):
+            return _form(inner)
+        case DictType() | MapType():
+            return f"dict {_content(kind.value)}"
+        case SeqType(element):
+            return f"list {_content(element)}"
+    return "set" if isinstance(kind, SetType) or _is_boxed_set(kind) else ""
+
+
+def _is_boxed_set(kind: Type) -> bool:
+    """True for the variant of a mixed value that takes sets, though its type is a frozenset."""
+    plain = isinstance(kind, RecordType) and kind.spelled == "plain"
+    return plain and any(isinstance(one, SetType) for one in _children(kind))
+
+
+def _content(kind: Type) -> str:
+    records = (isinstance(one, RecordType) and one.spelled != "plain" for one in _variants(kind))
+    return _form(kind) or "record" * all(records)
+
+
+def own_forms(kind: Type, *, declared: bool = False) -> Forms:
+    """The forms of the object itself. With `declared`, only those of Python's mutable classes."""
+    found = set()
+    for one in _variants(kind):
+        builtin = getattr(one, "spelled", "") in ("list", "set", "deque") or _is_boxed_set(one)
+        if is_mutable(one):
+            found.add(getattr(one, "name", ""))
+        elif builtin or isinstance(one, DictType) or not (declared or aliases.is_immutable(one)):
+            found.add(_form(one))
+    return frozenset(found - {""})
+
+
+def _inner(kind: Type, *, declared: bool = False) -> Forms:
+    return frozenset().union(*(forms_in(one, declared=declared) for one in _children(kind)))
+
+
+def forms_in(kind: Type, *, declared: bool = False) -> Forms:
+    """The forms of all mutable objects in a value."""
+    return own_forms(kind, declared=declared) | _inner(kind, declared=declared)
+
+
+def _kinds_at(body: Builder, at: Position) -> list[Type]:
+    variable = body.shape.variables.get(at[0])
+    root = variable.type if variable else body.unit.types.get(at[0][1:])
+    kinds = [root] if root is not None else []
+    for step in at[1:]:
+        kinds = [inner for kind in kinds for inner in _children(kind, step)]
+    return kinds
+
+
+def forms_changed(body: Builder, at: Position) -> Forms:
+    """The forms of the object that a change at a position is made in."""
+    kinds = _kinds_at(body, at[:-1]) if len(at) > 1 else []
+    return frozenset().union(*(own_forms(kind, declared=at[0][0] != LOCAL) for kind in kinds))
+
+
+def _with_converted(unit: Unit, forms: Forms) -> Forms:
+    """Some forms, and those that the same objects had before `converted`."""
+    return forms.union(*(old for new, old in unit[Stores].conversions if new & forms))
+
+
+def _place(at: Position) -> str:
+    return _PLACE + "".join(f"{step}." for step in at)
+
+
+def _tokens(unit: Unit, forms: Forms) -> list[str]:
+    return [
+        name
+        for (_, of, _), name in unit[Stores].tokens.items()
+        if of & forms and name in unit[Aliases].facts
+    ]
+
+
+def _overlap(places: Iterable[str], others: Iterable[str]) -> bool:
+    return any(a.startswith(b) or b.startswith(a) for a in places for b in others)
+
+
+def _give(unit: Unit, token: str, roots: Facts) -> None:
+    """Add a token to the locals among some roots, and to those that share with them."""
+    for local, facts in unit[Aliases].facts.items():
+        if LOCAL + local in roots or facts & roots:
+            unit[Aliases].facts[local] = facts | {token}
+
+
+def _is_one_object(unit: Unit, roots: Facts, forms: Forms) -> bool:
+    """True if some roots are only names of an object, and no collections that it may come from."""
+    names = (root for root in roots if not root.startswith(TOKEN))
+    kinds = (unit.types.get(name[1:]) if name[0] == LOCAL else None for name in names)
+    return all(kind and own_forms(kind) & forms for kind in kinds)
+
+
+class _Store:
+    """One store into the state. `old` is the place whose contents it replaces, if that is sure."""
+
+    def __init__(self, body: Builder, node: ast.AST, old: str) -> None:
+        self.unit, self.old = body.unit, old
+        self.site = (*body.site, body.span(node))
+        self.before = dict(body.unit[Aliases].facts)
+        self.parts = 0
+        self.stored: Expr | None = None
+
+    def value(self, at: Position, kind: Type, value: Expr) -> None:
+        unit, self.stored = self.unit, None
+        if isinstance(value, Apply) and aliases.mark_of(unit, value) is None:
+            made, args = value.type, value.args
+            if value.op is Op.COERCE or (value.op is Op.RECORD and _is_boxed_set(made)):
+                return self.value(at, kind, args[0])
+            if value.op is Op.RECORD and isinstance(made, RecordType) and not _form(made):
+                for (name, _), arg in zip(made.fields, args, strict=True):
+                    for inner in _children(kind, name):
+                        self.value(at, inner, arg)
+                return None
+            if value.op is Op.SEQ:
+                for inner in _children(kind):
+                    for arg in args:
+                        self.value(at, inner, arg)
+                return None
+            if value.op is Op.CONCAT:
+                for arg in args:
+                    self.objects(at, _inner(kind, declared=True), aliases.elements_of(unit, arg))
+                return None
+        facts, path = aliases.facts_of(unit, value), aliases.path_of(unit, value)
+        self.stored = value
+        ways = aliases.positions(path) if path else []
+        names = {fact[1:] for fact in facts if fact.startswith(SAME + LOCAL)}
+        names |= {fact for fact in facts if names and fact.startswith(TOKEN)}
+        own = facts if SAME in facts else frozenset(names)
+        self.objects(at, own_forms(kind, declared=True), own, ways)
+        return self.objects(at, _inner(kind, declared=True), facts, ways)
+
+    def objects(
+        self, at: Position, forms: Forms, facts: Facts, ways: Iterable[Position] = ()
+    ) -> None:
+        """Record that a position gets objects of some forms, which the roots of `facts` hold."""
+        unit, roots, here = self.unit, aliases.roots_in(facts), _place(at)
+        if not (forms and roots):
+            return
+        forms = _with_converted(unit, forms)
+        sources = {
+            _place(way)
+            for root in roots
+            if root[0] != LOCAL
+            for way in [way for way in ways if way[0] == root] or [(root,)]
+        }
+        for token in _tokens(unit, forms):
+            if token in roots or _overlap(unit[Aliases].facts[token], sources):
+                moved = here == self.old and here in sources and token in self.before
+                twice = not moved and _overlap(unit[Aliases].facts[token], [here])
+                unit[Aliases].facts[token] |= {_ELSEWHERE if twice else here}
+                again = twice and token in roots and _is_one_object(unit, roots, forms)
+                unit[Stores].homes[token][_ELSEWHERE if again else here] = len(
+                    unit[Aliases].changes
+                )
+            elif _overlap(self.before.get(token, ()), sources):
+                unit[Aliases].facts[token] |= {here}
+        sources = {one for one in sources if not (self.old and one.startswith(self.old))}
+        if UNKNOWN in roots or here in sources:
+            sources.add(_ELSEWHERE)
+        self.parts += 1
+        token = unit[Stores].tokens.setdefault(
+            (self.site, forms, self.parts), f"{TOKEN}{len(unit[Stores].tokens)}"
+        )
+        unit[Stores].homes.setdefault(token, {})[here] = len(unit[Aliases].changes)
+        for turn in unit[loop_elements.LoopElements].around:
+            turn.note_store(token, at, self.stored)
+        _give(unit, token, roots - {UNKNOWN})
+        unit[Aliases].facts[token] = unit[Aliases].facts.get(token, frozenset()) | sources | {here}
+        for local in (root[1:] for root in roots if root[0] == LOCAL):
+            if (
+                local in unit[Aliases].facts
+                and local in unit.types
+                and own_forms(unit.types[local]) & forms
+            ):
+                unit[Aliases].facts[local] |= {STORED}
+
+
+def converted(body: Builder, old: Expr, new: Expr, kind: Type, node: ast.expr) -> Expr:
+    """A value that was rebuilt for the type `kind`. To Python it is still the old object."""
+    if aliases.is_new(body.unit, old):
+        return new
+    body.unit[Stores].conversions.add((own_forms(kind), own_forms(old.type)))
+    return aliases.marked(body, new, node, aliases.facts_of(body.unit, old))
+
+
+def stays(body: Builder, where: Path, value: Expr, node: ast.expr) -> bool:
+    """True if a store puts an object back in its place, or keeps some of the elements there."""
+    if not forms_in(where.type, declared=True):
+        return False
+    match parents_in(body.node).get(node), node:
+        case ast.Assign([target]), (
+            ast.Subscript(source, ast.Slice()) | ast.Call(ast.Name("sorted"), [source])
+        ):
+            return ast.unparse(source) == ast.unparse(target)
+        case ast.Assign([target]), (
+            ast.ListComp(ast.Name(kept), [one]) | ast.DictComp(_, ast.Name(kept), [one])
+        ):
+            own = any(getattr(part, "id", "") == kept for part in ast.walk(one.target))
+            return own and ast.unparse(one.iter).removesuffix(".items()") == ast.unparse(target)
+    if (path := aliases.path_of(body.unit, value)) is None:
+        return False
+    root, steps = path_of(path)
+    keys = [bare(one.key if isinstance(one, Key) else one.index) for one in where.steps]
+    return isinstance(root, Var) and root.name == where.var and [*map(bare, steps)] == keys
+
+
+def note_store(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) -> None:
+    """Record that a value is stored at a position of the state, as a value of the type `kind`."""
+    class_uses.stored(body, value, node)
+    class_uses.recast(body, at, kind, value, node)
+    if not forms_in(kind, declared=True):
+        return
+    unit, in_place = body.unit, at[-1] in (GROWS, RESIZES)
+    store = _Store(body, node, "" if in_place or ITEM in at else _place(at))
+    for token in _tokens(unit, forms_in(kind)) if store.old else ():
+        if gone := {one for one in unit[Aliases].facts[token] if one.startswith(store.old)}:
+            unit[Aliases].facts[token] -= gone
+            _give(unit, token, frozenset(at[:1]))
+    if in_place and (gains := unit[Aliases].gains) is not None:
+        store.objects(at[:-1], _inner(kind, declared=True), gains)
+    else:
+        store.value(at[:-1] if in_place else at, kind, value)
+
+
+def note_chained(body: Builder, ways: list[Position], node: ast.AST) -> None:
+    """Record `self.a = self.b = []`, where the display is translated once for each target."""
+    store = _Store(body, node, "")
+    for at in ways if len(ways) > 1 else ():
+        if at[0][0] != LOCAL:
+            for kind in _kinds_at(body, at):
+                store.objects(at, forms_in(kind, declared=True), frozenset({UNKNOWN}))
+
+
+def _give_tokens(unit: Unit, local: str, kind: Type, ways: list[Position]) -> None:
+    """Give an element that was removed from some positions the tokens that it had there."""
+    for token in _tokens(unit, forms_in(kind)):
+        if _overlap(unit[Aliases].facts[token], [_place(way) for way in ways]):
+            unit[Aliases].facts[local] |= {token}
+    roots = {way[0] for way in ways}
+    for other, facts in unit[Aliases].facts.items():
+        if other != local and facts & roots and forms_in(unit.types.get(other, kind)):
+            unit[Aliases].facts[other] = facts | {LOCAL + local}
+
+
+def may_be_twice(unit: Unit, kind: Type) -> bool:
+    """True if the step may have put an object of a type in two places."""
+    return any(len(unit[Aliases].facts[token]) > 1 for token in _tokens(unit, own_forms(kind)))
+
+
+def variables_with(unit: Unit, token: str) -> set[str]:
+    """The variables that may hold the objects of a token."""
+    return {one[1:].partition(".")[0] for one in unit[Aliases].facts[token] - {_ELSEWHERE}}
+
+
+def may_repeat(unit: Unit, token: str) -> bool:
+    """True if a constant or another key may hold the objects of a token, as in `[[0]] * 3`."""
+    return _ELSEWHERE in unit[Aliases].facts[token]
+
+
+def stays_twice(body: Builder, token: str, forms: Forms, *, starting: bool) -> bool:
+    """True if a step leaves objects in two places, unless it may have moved them out of one."""
+    unit = body.unit
+    homes = unit[Stores].homes[token]
+    losses = [
+        (at, index)
+        for index, (at, _) in enumerate(unit[Aliases].changes)
+        if at[-1] != GROWS and not forms_changed(body, at) & forms
+    ]
+
+    def keeps(place: str) -> bool:
+        if place == _ELSEWHERE:
+            resized = [_place(at[:-1]) for at, _ in losses if at[-1] == RESIZES]
+            return place in homes and not _overlap(homes, resized)
+        later = [at for at, index in losses if index >= homes.get(place, 0)]
+        if starting or place in homes:  # `note_store` follows the stores that replace all of it.
+            later = [at for at in later if ITEM in at or RESIZES in at]
+        return not _overlap([place], [_place(at[:-1] if at[-1] == RESIZES else at) for at in later])
+
+    return sum(map(keeps, unit[Aliases].facts[token])) > 1
+
+
+def holds(body: Builder, local: str, at: Position) -> bool:
+    """True if a change in the state may be one of the object that a local was stored from."""
+    unit = body.unit
+    tokens = _tokens(unit, forms_changed(body, at))
+    own = unit[Aliases].facts.get(local, ())
+    return any(one in own and _overlap(unit[Aliases].facts[one], [_place(at)]) for one in tokens)
+
+
+def check_change(body: Builder, at: Position, node: ast.AST) -> None:
+    """Refuse a change in place that plain Python would show in another part of the state."""
+    unit = body.unit
+    forms = _with_converted(unit, forms_changed(body, at)) if unit[Stores].tokens else frozenset()
+    held = unit[Aliases].facts.get(at[0][1:], frozenset()) if at[0][0] == LOCAL else frozenset()
+    for token in _tokens(unit, forms):
+        if any(token in turn.apart() for turn in unit[loop_elements.LoopElements].around):
+            continue
+        places = unit[Aliases].facts[token]
+        if token not in held and not any(map(_place(at[:-1]).startswith, places)):
+            continue
+        if len(places) > 1:
+            _refuse(
+                body,
+                next(key[0][-1] for key, name in unit[Stores].tokens.items() if name == token),
+                node,
+            )
+        for local, facts in unit[Aliases].facts.items():
+            kind = unit.types.get(local)
+            if (
+                token in facts
+                and LOCAL + local != at[0]
+                and (not kind or has_blank(kind) or forms_in(kind) & forms)
+            ):
+                unit[Aliases].stale[local] = body.span(node)
+                unit[Aliases].facts[local] = facts | {SAME}
+
+
+def _refuse(body: Builder, stored: Span, node: ast.AST) -> None:
+    message = (
+        f"this changes an object that line {stored.line} may have put in two places: "
+        "Python would change both, but the state keeps copies"
+    )
+    advice = (
+        f"store a copy in line {stored.line}, `copy.deepcopy(...)`, "
+        "or build each element anew, `[[] for _ in ...]`"
+    )
+    body.fail(Code.ALIAS, message, node, advice)
+
+
+def note_taken(unit: Unit, taken: Local, source: Expr) -> None:
+    """Record that a local has an element which was removed from a list."""
+    path = aliases.path_of(unit, source)
+    if path is not None and taken.name in unit[Aliases].facts:
+        others = aliases.roots_in(aliases.facts_of(unit, path)) - {
+            at[0] for at in aliases.positions(path)
+        }
+        unit[Aliases].facts[taken.name] = aliases.declared(taken.type).union(
+            others, [LINK], others and [SAME]
+        )
+        _give_tokens(unit, taken.name, taken.type, aliases.positions(path))

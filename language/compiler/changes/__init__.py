@@ -1,0 +1,1 @@
+"""Stores to the state, changes in place, and the order of effects in a statement."""

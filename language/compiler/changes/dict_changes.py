@@ -1,0 +1,92 @@
+"""Statements that change a dict in place: `del`, `|=` and the calls of its methods."""
+
+from __future__ import annotations
+
+import ast
+from typing import cast
+
+from ...base.diagnostics import Code
+from ...ir import dicts
+from ...ir.nodes import Expr, Stmt
+from ...ir.types import DictType, MapType
+from ..analysis.effects import effects_of, position_of
+from ..core import hooks, meanings
+from ..core.builder import Builder
+from ..core.tables import DICT_CHANGES
+from ..core.typing_rules import COUNTER_OPERATORS, VIEWS, is_counter
+from ..syntax.templates import written
+from ..values import eager
+from ..values.dict_reads import as_dict
+
+
+def peek(body: Builder, node: ast.expr) -> Expr | None:
+    """A path that leads to a dict or a map; None for anything else. It uses up no names."""
+    if not isinstance(node, ast.Name | ast.Attribute | ast.Subscript):
+        return None
+    if not isinstance(body.meaning(node), Expr | None):
+        return None
+    found = body.peek(node)
+    return found if isinstance(found.type, DictType | MapType) else None
+
+
+def statement(body: Builder, node: ast.stmt) -> list[Stmt] | None:
+    """Translate a statement that changes a dict. Returns None for any other statement."""
+    match node:
+        case ast.Delete([ast.Subscript(receiver, key)]) if whole := peek(body, receiver):
+            kind = partial_type(body, whole, receiver)
+            template = "D.pop(K, 0)" if kind.family == "Counter" else "D.pop(K)"
+            return _called(body, whole, written(template, node, D=receiver, K=key))
+        case ast.Expr(ast.Call(ast.Attribute(receiver, name)) as call) if DICT_CHANGES.get(name):
+            whole = peek(body, receiver)
+            return None if whole is None else _called(body, whole, call)
+        case ast.AugAssign(target, sign, value) if (
+            type(sign) in COUNTER_OPERATORS
+            and not isinstance(value, ast.Constant)
+            and is_counter(peek(body, target))
+        ):
+            return hooks.augment_counter(body, node)
+        case ast.AugAssign(target, ast.BitOr(), value) if whole := peek(body, target):
+            if getattr(whole.type, "family", "") != "Counter":
+                call = written("D.update(V)", node, D=target, V=value)
+                return _called(body, whole, call)
+        case ast.Assign([ast.Name()], ast.Call(ast.Attribute(receiver, name), []) as view):
+            changing = body.effects or position_of(receiver).root in _changed(body)
+            if name in VIEWS and changing and peek(body, receiver):
+                advice = f"write `{'set' if name == 'keys' else 'list'}({ast.unparse(view)})`"
+                body.fail(Code.ALIAS, "a view follows later changes of its dict", view, advice)
+    return None
+
+
+def _changed(body: Builder) -> set[str]:
+    return {one.root for one in effects_of(body, body.node)}
+
+
+def partial_type(body: Builder, whole: Expr, node: ast.expr) -> DictType:
+    """The type of a dict that is about to lose keys."""
+    if isinstance(whole.type, MapType) and meanings.in_state(body, node):
+        advice = "declare it as `dict[..., ...]`, or store None"
+        body.fail(Code.TYPE, "a Map has every key: none can be removed", node, advice)
+    return dicts.type_of(as_dict(body, whole, node))
+
+
+def _outcome(body: Builder, whole: Expr, node: ast.Call) -> tuple[list[Stmt], Expr | None] | None:
+    method = cast(ast.Attribute, node.func)
+    handler = DICT_CHANGES.get(method.attr)
+    return handler(body, whole, method.value, node) if handler else None
+
+
+def _called(body: Builder, whole: Expr, node: ast.Call) -> list[Stmt]:
+    done = _outcome(body, whole, node)
+    return (
+        done[0] if done else eager.evaluated(body, [body.expression(node)])
+    )  # It is refused there.
+
+
+def valued(body: Builder, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
+    """Translate `d.pop(...)` or `d.popitem()` for its value. Returns None for any other call."""
+    match node.func:
+        case ast.Attribute(receiver, "pop" | "popitem") if whole := peek(body, receiver):
+            if done := _outcome(body, whole, node):
+                return done[0], cast(Expr, done[1])
+            body.expression(node)  # It is refused there.
+    return None

@@ -1,0 +1,1 @@
+"""The parts of a spec class: actions, parameters, properties, fairness, refinements."""

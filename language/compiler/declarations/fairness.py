@@ -1,0 +1,40 @@
+"""Resolves the fairness of a spec to actions and parameters."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ...base.diagnostics import Code, Diagnostics
+from ...declare.claims import MistakeError, Signature, covered_by, decorator_of, meant, separate_for
+from ...declare.temporal import FairnessDeclaration, fairness_of
+from ...ir.nodes import Action, Fairness, Kind
+from ..syntax.source import Sources
+
+
+def resolved(
+    spec: type, actions: Sequence[Action], sources: Sources, sink: Diagnostics
+) -> list[Fairness]:
+    """The fairness of a spec class. `actions` includes those that the instance switches off."""
+    found = []
+    signatures = [
+        Signature(a.name, a.kind, {p.name: p.type for p in a.parameters}) for a in actions
+    ]
+    for name, (declared, owner) in fairness_of(spec).items():
+        span = sources.attribute(owner, name)
+        try:
+            covered = covered_by(declared, signatures)
+            per = separate_for(declared, covered)
+        except MistakeError as mistake:
+            message, advice = mistake.args
+            sink.error(Code.DECLARATION, f"{name}: {message}", span, advice)
+        else:
+            found.append(Fairness(name, declared.strong, tuple(a.name for a in covered), per, span))
+    return found
+
+
+def as_written(name: str, declared: FairnessDeclaration) -> Fairness:
+    """A fairness for display, without an instance: kinds of step stand among its actions."""
+    named = map(meant, declared.steps)
+    steps = tuple(f"@{decorator_of(one)}" if isinstance(one, Kind) else str(one) for one in named)
+    per = None if declared.each else tuple(map(str, declared.per))
+    return Fairness(name, declared.strong, steps, per)

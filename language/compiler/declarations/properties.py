@@ -1,0 +1,106 @@
+"""Translates a property with the options of its decorator."""
+
+from __future__ import annotations
+
+import dataclasses
+import math
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+from ...base.diagnostics import Code, Diagnostics
+from ...declare.claims import MistakeError, allowed_by, assumed_by, condition_for
+from ...declare.declarations import Condition, Mark
+from ...ir.capacity import has_built_strings
+from ...ir.nodes import Expr, Parameter, Property, PropertyKind
+from ...ir.types import BoolType, EnumType, IntType, NodeType, cardinality
+from ..core.context import Unit
+from .units import Units
+
+R = TypeVar("R")
+
+MOST_CASES = 256
+
+
+@dataclasses.dataclass(frozen=True)
+class Stated:
+    """A property as it was written. `owner` is None for a function outside the spec."""
+
+    builder: Units
+    name: str
+    function: Callable[..., Any]
+    owner: type | None
+    mark: Mark
+
+    def translated(self) -> Property | None:
+        """The property; None where an error was noted."""
+        builder, mark, kind = self.builder, self.mark, self.mark.kind
+        assert isinstance(kind, PropertyKind)
+        parameters = builder.attempt(self._parameters) if kind.of_runs else ()
+        if parameters is None:
+            return None
+        claim = kind in (PropertyKind.ALWAYS, PropertyKind.STEP)
+        predicate = builder.predicate(
+            self.function, self.owner, 2 if kind.of_steps else 1, claim=claim, given=parameters
+        )
+        if predicate is None:
+            return None
+        return Property(
+            self.name,
+            kind,
+            predicate,
+            self._by() if kind is PropertyKind.ALWAYS_POSSIBLE else (),
+            when=self._condition("when", mark.when, parameters),
+            parameters=parameters,
+            fairness=self._fairness() if kind.of_runs else (),
+            faults_stop=mark.faults_stop,
+            once=self._condition("once", mark.once, ()),
+            once_name=getattr(mark.once, "__name__", str(mark.once or "")),
+            ranking=tuple(
+                filter(None, (self._condition("ranking", one, parameters) for one in mark.ranking))
+            ),
+        )
+
+    def _parameters(self, unit: Unit, sink: Diagnostics) -> tuple[Parameter, ...]:
+        body = self.builder.body(unit, sink, self.function, self.owner)
+        arguments = body.node.args.args[1:]
+        if [one.arg for one in arguments] == ["after"]:
+            advice = "remove `after`, and record the step in a variable; or write @step_property"
+            body.fail(Code.DECLARATION, "a claim of progress is about states", arguments[0], advice)
+        found = self.builder.parameters(body, unit)
+        for one, argument in zip(found, arguments, strict=True):
+            plain = isinstance(one.type, BoolType | EnumType | IntType | NodeType)
+            if not plain or has_built_strings(one.type):
+                advice = "use nodes, enumerations, bools or bounded ints; for a record, its fields"
+                body.fail(Code.TYPE, f"a claim cannot range over {one.name}", argument, advice)
+        if math.prod(cardinality(one.type) for one in found) > MOST_CASES:
+            message = f"the parameters of {self.name} have more than {MOST_CASES} values"
+            body.fail(Code.SIZE, message, arguments[0], "write Annotated[int, between(0, 3)], say")
+        return found
+
+    def _condition(
+        self, option: str, condition: Condition | None, given: tuple[Parameter, ...]
+    ) -> Expr | None:
+        if condition is None:
+            return None
+        found = self._resolved(condition_for, option, condition)
+        return (
+            self.builder.predicate(*found, given=given, ranks=option == "ranking")
+            if found
+            else None
+        )
+
+    def _fairness(self) -> tuple[str, ...]:
+        return self._resolved(assumed_by, self.owner, self.mark) or ()
+
+    def _by(self) -> tuple[str, ...]:
+        kinds = {m.name: m.mark.kind for m in self.builder.shape.methods if m.mark.role == "action"}
+        return self._resolved(allowed_by, self.mark, kinds) or ()
+
+    def _resolved(self, resolve: Callable[..., R], *given: object) -> R | None:
+        try:
+            return resolve(self.builder.shape.spec, *given)
+        except MistakeError as mistake:
+            message, advice = mistake.args
+            span = self.builder.sources.attribute(self.owner, self.name) if self.owner else None
+            self.builder.sink.error(Code.NAME, f"{self.name}: {message}", span, advice)
+            return None

@@ -1,0 +1,200 @@
+"""Translates the units of a spec: its variables, actions, `start` and predicates."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable, Sequence
+from itertools import takewhile
+from typing import Any
+
+from ...base.diagnostics import Code, Diagnostics
+from ...declare.computed import shares_object
+from ...declare.members import Method
+from ...declare.records import SPECIAL
+from ...ir.analysis.definedness import completes
+from ...ir.dicts import unencoded
+from ...ir.nodes import Action, Expr, Kind, Local, Parameter, Require, Stmt, Variable
+from ...ir.types import BoolType, IntType, SetType
+from ..build import visitor
+from ..build.visitor import Visitor
+from ..core import construct, hooks
+from ..core.builder import Builder
+from ..core.context import Skip, SpecObject, Unit
+from ..driver import Driver
+from ..functions import returns
+from ..functions.inlining import open_body, value_of
+from ..syntax import scopes
+from ..syntax.scopes import assigned_in, assigned_names, without_docstring
+from ..variables.local_variables import rebindable
+from . import starting
+from .parameters import drawing_keys, literal_guards, parameter_type, require_few_values
+
+
+class Units(Driver):
+    """Builds the units of one shaped spec; errors go to the sink."""
+
+    def body(
+        self, unit: Unit, sink: Diagnostics, function: Callable[..., Any], owner: type | None
+    ) -> Builder:
+        """The body of a function with its first parameter bound to the spec."""
+        body = open_body(Visitor, self.shape, self.sources, sink, unit, function, owner)
+        given = body.node.args
+        names = [argument.arg for argument in given.args]
+        if not names:
+            body.fail(Code.DECLARATION, "a first parameter is needed: the spec", body.node)
+        odd = [given.vararg, given.kwarg, *given.kwonlyargs, *given.posonlyargs]
+        if given.defaults or any(argument is not None for argument in odd):
+            advice = "each parameter is a plain name with a type"
+            message = "this kind of parameter is outside the language"
+            body.fail(Code.DECLARATION, message, body.node, advice)
+        unit.place = body.span(body.node)
+        body.names[names[0]] = SpecObject(after=False)
+        body.calls = (function,)
+        return body
+
+    def variable(self, name: str) -> Variable | None:
+        """A state variable with its initial value."""
+        shape = self.shape.variables[name]
+        span = self.sources.attribute(shape.owner, name)
+
+        def build(unit: Unit, sink: Diagnostics) -> Variable:
+            body = visitor.Declared(self.shape, self.sources, sink, unit, span)
+            if SPECIAL in self.shape.resolver.features and shares_object(
+                shape.initial, [one.initial for one in self.shape.variables.values()]
+            ):
+                message = f"{name} starts with an object that is in two places"
+                advice = "keep it in one place, and pass it to the methods that need it"
+                body.fail(Code.ALIAS, message, ast.Constant(None), advice)
+            initial = body.plain_value(shape.initial, shape.type, ast.Constant(None))
+            return Variable(name, shape.type, initial, shape.durability, span)
+
+        return self.attempt(build)
+
+    def action(self, method: Method) -> Action | None:
+        """An action; None where an error was noted."""
+
+        def build(unit: Unit, sink: Diagnostics) -> Action:
+            body = self.body(unit, sink, method.function, method.owner)
+            body.effects = body.guards = True
+            parameters = self.parameters(body, unit, gaps=True)
+            statements = [*literal_guards(body), *_step(body)]
+            span = body.span(body.node)
+            assert isinstance(method.mark.kind, Kind)
+            made = Action(method.name, method.mark.kind, parameters, _live(statements), span)
+            return drawing_keys(made)
+
+        made = self.attempt(build)
+        if made is None or self.followed or never_enabled(made):
+            return made
+        try:  # on the finished IR, in which the engines look for the guards
+            body = self.body(Unit(self.ruled_out), self.sink, method.function, method.owner)
+            require_few_values(body, made)
+        except Skip:
+            return None
+        return made
+
+    def parameters(self, body: Builder, unit: Unit, *, gaps: bool = False) -> tuple[Parameter, ...]:
+        """Bind the typed parameters that follow the spec."""
+        found = []
+        for argument in body.node.args.args[1:]:
+            kind = parameter_type(body, argument, gaps=gaps)
+            name = unit.fresh(argument.arg)
+            body.names[argument.arg] = Local(kind, name)
+            found.append(Parameter(name, kind))
+        return tuple(found)
+
+    def start(self, methods: Sequence[Method]) -> tuple[Stmt, ...]:
+        """The body of `start`, where the spec has one."""
+
+        def build(unit: Unit, sink: Diagnostics) -> tuple[Stmt, ...]:
+            out: list[Stmt] = []
+            self.ledger.start = unit
+            for method in methods:
+                body = self.body(unit, sink, method.function, method.owner)
+                body.effects = body.guards = True
+                out.extend(starting.choices(body, self.parameters(body, unit)))
+                out.extend(_step(body))
+                if method is methods[-1]:
+                    starting.require_set(body, out)
+            return tuple(out)
+
+        return self.attempt(build) or ()
+
+    def predicate(
+        self,
+        function: Callable[..., Any],
+        owner: type | None,
+        states: int = 1,
+        *,
+        claim: bool = False,
+        given: tuple[Parameter, ...] = (),
+        ranks: bool = False,
+    ) -> Expr | None:
+        """The value of a property or constraint; with 0 `states`, of an assumption.
+
+        It may take any of the parameters in `given`, by name. `ranks`: it is a part of a ranking.
+        """
+
+        def build(unit: Unit, sink: Diagnostics) -> Expr:
+            body = self.body(unit, sink, function, owner)
+            first, *later = body.node.args.args
+            body.names[first.arg] = SpecObject(after=False, state=states > 0)
+            known = {one.name: Local(one.type, unit.fresh(one.name)) for one in given}
+            body.names.update({one.arg: known[one.arg] for one in later if one.arg in known})
+            later = [one for one in later if one.arg not in known]
+            if len(later) != max(states, 1) - 1:
+                what = "the spec before and after" if states == 2 else "the spec alone"
+                what = f"the spec, and may take {', '.join(known)}" if known else what
+                message = f"{function.__name__}() takes {what}"
+                body.fail(Code.DECLARATION, message, body.node)
+            for argument in later:
+                body.names[argument.arg] = SpecObject(after=True)
+            unit.is_claim = claim
+            if claim and not scopes.has_value(body.node):
+                return returns.asserting(body)
+            value = value_of(body)
+            if ranks and not isinstance(value.type, BoolType | IntType | SetType):
+                message = f"the ranking {function.__name__}() must return a set, a bool or an int"
+                advice = 'for several parts, write ranking=("first", "second")'
+                body.fail(Code.TYPE, message, body.node, advice)
+            if not ranks and not isinstance(value.type, BoolType):
+                advice = "write `return bool(...)`, `return all(...)` or a comparison"
+                body.fail(Code.TYPE, f"{function.__name__}() must return a bool", body.node, advice)
+            return value
+
+        return self.attempt(build)
+
+
+def _step(body: Builder) -> list[Stmt]:
+    """The statements of a step. A parameter that is stored to moves into a local."""
+    body.unit.is_step = True
+    hooks.request_addresses(body)
+    nodes = without_docstring(body.node)
+    stored = [one.arg for one in body.node.args.args[1:] if one.arg in assigned_names(body.node)]
+    # The guards stay in front, where engines look for the values of the parameters.
+    guards = [
+        *takewhile(
+            lambda n: isinstance(n, ast.Expr) and not assigned_in([n]), nodes if stored else []
+        )
+    ]
+    out = body.block(guards, None)[0] + rebindable(body, stored, nodes)
+    return out + body.block(nodes[len(guards) :], None)[0]
+
+
+def _live(statements: list[Stmt]) -> tuple[Stmt, ...]:
+    """Without what comes after a guard that is never true."""
+    for position, statement in enumerate(statements):
+        if isinstance(statement, Require) and construct.is_false(statement.condition):
+            return tuple(statements[: position + 1])
+    return tuple(statements)
+
+
+def never_enabled(action: Action) -> bool:
+    """True if the instance's parameters and switches disable an action before it can trap."""
+    return any(
+        # Not a bound: what it leaves out is said, so it has to be met.
+        isinstance(statement, Require)
+        and not statement.beyond
+        and construct.is_false(statement.condition)
+        for statement in action.body
+    ) and completes(unencoded(action).body)

@@ -1,0 +1,54 @@
+"""Calls of a method with effects on a record that may be None, or one of several classes."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+
+from ....ir.nodes import Apply, Expr, Op, Stmt
+from ....ir.types import BOOL, OptionType, UnionType
+from ...analysis.effects import effects_of, own_effects, record_methods
+from ...core import hooks, meanings
+from ...core.builder import Builder
+from ...syntax.templates import edited, located, root_of
+from ...values import eager, none_checks
+
+
+@hooks.by_receiver.register
+def resolved(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
+    """A statement with a call for each class of its receiver. `out` gets the check for None."""
+    call = node.value if isinstance(node, ast.Expr | ast.Assign) else None
+    if not (isinstance(call, ast.Call) and isinstance(method := call.func, ast.Attribute)):
+        return node
+    receiver, known = method.value, record_methods(body, method.attr)
+    if not (known and own_effects(body, call)):
+        return node
+    if not (meanings.position(body, receiver) or meanings.constant_named(body, root_of(receiver))):
+        return node
+    if effects_of(body, receiver) or any(
+        effects_of(body, one) for one in (*call.args, *call.keywords)
+    ):
+        return node
+    kind = body.peek(receiver).type
+    plain = kind.inner if isinstance(kind, OptionType) else kind
+    variants = plain.variants if isinstance(plain, UnionType) else (plain,)
+    if variants == (kind,) or any(getattr(one, "name", "") not in known for one in variants):
+        return node
+    value = none_checks.present(body, body.expression(receiver), receiver)
+    out += eager.evaluated(body, [value])
+
+    def called(on: Expr) -> ast.stmt:
+        func = edited(method, value=meanings.named(body, on, receiver))
+        return edited(node, value=edited(call, func=func))
+
+    if not isinstance(plain, UnionType):
+        return called(value)
+    classes = body.shape.resolver.records
+    concrete = [one for one in plain.variants if not inspect.isabstract(classes[one.name])]
+    if not concrete:
+        return node
+    *arms, made = (called(Apply(one, Op.NARROW, (value,))) for one in concrete)
+    for variant, arm in zip(concrete, arms, strict=False):
+        test = meanings.named(body, Apply(BOOL, Op.IS, (value,), name=variant.name), receiver)
+        made = located(ast.If(test, [arm], [made]), node)
+    return made

@@ -1,0 +1,514 @@
+"""Selects the expressions of a function that yield addresses (see `encoding.py`).
+
+The demand starts at the names through which something is changed, and runs backwards through the
+forms that hand objects on without looking at them. A form that is not listed here gets values.
+"""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import copy
+import dataclasses
+import itertools
+from collections import defaultdict
+from collections.abc import Iterator
+from dataclasses import is_dataclass
+from typing import Any
+
+from ....declare.declarations import choose
+from ....reference.instrumented import text_of
+from ....reference.rereading import reread
+from ...analysis import aliases, effects
+from ...analysis.effects import (
+    ANYWHERE,
+    CHANGING,
+    effects_of,
+    is_property,
+    own_effects,
+    record_methods,
+)
+from ...core import hooks
+from ...core.builder import Builder
+from ...core.context import Lasting
+from ...syntax import scopes
+from ...syntax.imports import global_named
+from ...syntax.nodes import Want, want_of
+from ...syntax.scopes import assigned_in, own_statements
+from ...syntax.templates import edited, located, root_of, written
+
+_RANKING = sorted, min, max
+_OF_FIRST = (
+    list, next, choose, iter, reversed, enumerate, itertools.combinations, itertools.cycle,
+    itertools.islice, itertools.pairwise, itertools.permutations,
+)  # fmt: skip
+_OF_ALL = zip, itertools.chain, itertools.product
+_FILTERS = filter, itertools.filterfalse, itertools.takewhile, itertools.dropwhile
+_ADDING = {"append": Want.ADDRESS, "insert": Want.ADDRESS, "extend": Want.ELEMENTS}
+_BLIND = {*_ADDING, "clear", "get", "pop", "reverse", "setdefault", "sort"}
+"""The methods that do not compare elements, once `sort` has a key."""
+
+
+@dataclasses.dataclass
+class Requested(Lasting):
+    """The functions with their requests, by whether the caller wants an address."""
+
+    functions: dict[tuple[ast.FunctionDef, bool], ast.FunctionDef] = dataclasses.field(
+        default_factory=dict
+    )
+
+
+@hooks.request_addresses.register
+def prepare(body: Builder, call: ast.Call | None = None) -> None:
+    """Give a body the function with its demands, if the unit is translated with addresses."""
+    if body.unit.lost is None:
+        return
+    result = call is not None and any(want_of(one) is not Want.VALUE for one in (call, call.func))
+    key = body.node, result
+    if key not in body.unit[Requested].functions:
+        body.unit[Requested].functions[key] = _Demands(body, result).function()
+    body.node = body.unit[Requested].functions[key]
+
+
+def _stores(node: ast.AST) -> Iterator[tuple[ast.expr, ast.expr]]:
+    """The targets of an assignment, each with its value."""
+    match node:
+        case ast.Assign([ast.Tuple(left)], ast.Tuple(right)) if len(left) == len(right):
+            yield from zip(left, right, strict=True)
+        case ast.Assign(several, value):
+            yield from ((target, value) for target in several)
+        case ast.AnnAssign(target, value=ast.expr() as value) | ast.NamedExpr(target, value):
+            yield target, value
+
+
+class _Demands:
+    """Rewrites one function. With `result`, its caller wants an address."""
+
+    def __init__(self, body: Builder, result: bool) -> None:
+        self.body, self.result = body, result
+        values = defaultdict(list)
+        for target, value in (pair for node in ast.walk(body.node) for pair in _stores(node)):
+            for name in scopes.names_in(target):
+                values[name].append(value if isinstance(target, ast.Name) else target)
+        self.own = {name for name, some in values.items() if all(map(self._is_container, some))}
+        self.varying = {name for name, some in values.items() if len(some) > 1}
+        self.mixed: set[str] = set()  # the names that may hold a new object
+        for loop in own_statements(body.node):
+            if isinstance(loop, ast.For) and loop.orelse:  # A `break` carries its names out.
+                self.varying.update(scopes.names_in(loop.target))
+        changed = effects_of(body, body.node)
+        self.names = {root for root, depth in changed if depth > (root in self.own)}
+        names = (node for node in ast.walk(body.node) if isinstance(node, ast.Name))
+        self.names |= {name.id for name in names if body.span(name) in (body.unit.lost or ())}
+
+    def function(self) -> ast.FunctionDef:
+        node, before = self.body.node, -1
+        while before != len(self.names) + len(self.mixed):
+            before = len(self.names) + len(self.mixed)
+            made = self._copied(node.body)
+        returns = None if self.result and self._is_live(node.returns) else node.returns
+        return edited(
+            node, body=made, returns=returns, changed=self.names, varying=self.varying & self.names
+        )
+
+    def _called(self, node: ast.expr) -> Any:
+        if not isinstance(node, ast.Call):
+            return None
+        name, function = getattr(node.func, "id", ""), self.body.function
+        if name in function.__code__.co_varnames:
+            return None
+        return global_named(function, node.func) or getattr(builtins, name, None)
+
+    def _is_container(self, node: ast.expr) -> bool:
+        """True for an expression that makes a list or dict."""
+        made = isinstance(node, ast.List | ast.ListComp | ast.Dict | ast.DictComp)
+        return made or self._called(node) in (list, sorted, dict, defaultdict)
+
+    def _is_made(self, node: ast.expr) -> bool:
+        """True for a call of a record's class, or an empty collection."""
+        return is_dataclass(self._called(node)) or ast.unparse(node) in (
+            "[]",
+            "{}",
+            "set()",
+            "deque()",
+        )
+
+    def _is_live(self, annotation: ast.expr | None) -> bool:
+        hint = annotation and ast.unparse(annotation) != "None" and self.body.hint(annotation)
+        return bool(hint and aliases.holds_live(hint))
+
+    def _is_path(self, node: ast.expr, *, steady: bool = False) -> bool:
+        """True for a name with fields and keys. With `steady`, the keys must not change."""
+        match node:
+            case ast.Subscript(inner, key):
+                fits = self._is_steady(key) if steady else not isinstance(key, ast.Slice)
+                return fits and self._is_path(inner, steady=steady)
+            case ast.Attribute(inner):
+                return not is_property(self.body, node) and self._is_path(inner, steady=steady)
+            case ast.Call(ast.Attribute(inner, "get" | "setdefault"), args):
+                fits = not steady or all(map(self._is_steady, args[:1]))
+                return fits and self._is_path(inner, steady=steady)
+        return isinstance(node, ast.Name)
+
+    def _is_steady(self, key: ast.expr) -> bool:
+        named = isinstance(key, ast.Name) and key.id not in self.varying
+        return named or isinstance(key, ast.Constant)
+
+    def _is_wanted(self, target: ast.expr) -> bool:
+        return not self.names.isdisjoint(scopes.names_in(target))
+
+    def _is_kept(self, node: ast.expr) -> bool:
+        """True for a path into a list or dict of this function that holds addresses."""
+        while isinstance(node := root_of(node), ast.Call):
+            node = node.func
+        return getattr(node, "id", "") in self.own & self.names
+
+    # --- Statements ---
+
+    def _copied(self, node: Any) -> Any:
+        match node:
+            case [ast.stmt(), *_]:
+                return [
+                    self._statement(part)
+                    for one in self._rereading(node)
+                    for part in self._hoisted(one)
+                ]
+            case list():
+                return [self._copied(one) for one in node]
+            case ast.expr():
+                return self._as(node, Want.VALUE)
+        return self._with(node) if isinstance(node, ast.AST) else node
+
+    def _with(self, node: Any, **new: Any) -> Any:
+        rest = {name: self._copied(old) for name, old in ast.iter_fields(node) if name not in new}
+        return edited(node, **rest, **new)
+
+    def _rereading(self, nodes: list[ast.stmt]) -> list[ast.stmt]:
+        """A block in which a name that is stored and then changed is read back from its place."""
+        out: list[ast.stmt] = []
+        for node in nodes:
+            again = None if hasattr(node, "settled") else reread(node)
+            if again is None or not self._goes_on(again):
+                out.append(node)
+                continue
+            out.append(edited(node, settled=True))
+            (name,) = scopes.names_in(again.targets[0])
+            self.names.add(name)
+            self.own.discard(name)
+            hidden = any(
+                isinstance(one, ast.Try | ast.FunctionDef) for one in own_statements(self.body.node)
+            )
+            if name in self.varying and (hidden or not _rename_last_value(out, name)):
+                self.varying.remove(name)
+            out.append(edited(again, rereads=True))
+        return out
+
+    def _goes_on(self, again: ast.Assign) -> bool:
+        """True if the function may change an object after it has stored it in the state."""
+        body, name = self.body, ast.unparse(again.targets[0])
+        local = getattr(root_of(again.value), "id", "") in self.own
+        if (
+            local
+            or hasattr(body.function, "enclosing")
+            or any(is_property(body, one) for one in ast.walk(again))
+        ):
+            return False
+        for node in (one for one in own_statements(body.node) if isinstance(one, ast.stmt)):
+            if (node.lineno, node.col_offset) > (again.lineno, again.col_offset):
+                returned = isinstance(node, ast.Return) and getattr(node.value, "id", "") == name
+                if (returned and self.result) or effects.is_changed(body, again.targets[0], node):
+                    return True
+        return False
+
+    def _hoisted(self, node: ast.stmt) -> list[ast.stmt]:
+        """Give a name to the computed object that a statement changes, as in `min(...).n += 1`."""
+        first: list[ast.stmt] = []
+
+        def named(value: ast.expr, stem: str) -> Any:
+            first.append(store := written(f"_{stem} = V", value, V=value))
+            return edited(store.targets[0], ctx=ast.Load())
+
+        def rooted(path: ast.expr) -> ast.expr:
+            if isinstance(path, ast.Name) or self._called(path) is super:
+                return path
+            if isinstance(path, ast.Attribute | ast.Subscript) and not is_property(self.body, path):
+                return edited(path, value=rooted(path.value))
+            made = path if self._is_path(path) else named(path, "object")
+            self.names.add(getattr(made, "id", ""))
+            return made
+
+        match node:
+            case ast.Assign([ast.Attribute(whole) | ast.Subscript(whole) as target], value) if (
+                not self._is_path(whole)
+            ):
+                if any(isinstance(one, ast.Name) for one in ast.walk(value)):
+                    value = named(value, "stored")
+                node = edited(node, targets=[edited(target, value=rooted(whole))], value=value)
+            case ast.Assign([ast.Tuple([ast.Name() as name, place])], ast.Tuple([old, new])):
+                read = {getattr(n, "id", "") for one in (place, new) for n in ast.walk(one)}
+                if ast.unparse(place) == ast.unparse(old) and name.id not in read:
+                    first.append(edited(node, targets=[name], value=old))
+                    node = edited(node, targets=[place], value=new)
+            case ast.Assign([ast.Name() as name], value) if parts := self._defaulted(name, value):
+                return parts
+            case ast.AugAssign(ast.Attribute(whole) | ast.Subscript(whole) as target):
+                node = edited(node, target=edited(target, value=rooted(whole)))
+            case ast.Delete([ast.Subscript(whole) as target]):
+                node = edited(node, targets=[edited(target, value=rooted(whole))])
+            case ast.Expr(call) | ast.Assign(_, call) | ast.Return(ast.Call() as call):
+                if isinstance(call, ast.Call) and own_effects(self.body, call):
+                    node = edited(node, value=edited(call, func=rooted(call.func)))
+        return [*first, node]
+
+    def _defaulted(self, name: ast.Name, value: ast.expr) -> list[ast.stmt]:
+        """`x = d.get(k, Job())` and the like as a branch between the old object and the new."""
+        test = value
+        match value:
+            case ast.Call(ast.Attribute(old, "get"), [test, new], []):
+                forms = ["X = N", "if T in O: X = O[T]"]
+            case ast.BoolOp(ast.Or(), [old, new]):
+                forms = ["X = O", "if not X: X = N"]
+            case ast.IfExp(test, old, new):
+                forms = ["if T: X = O\nelse: X = N"]
+            case _:
+                return []
+        again = any(getattr(one, "id", "") == name.id for one in ast.walk(value))
+        if (
+            again
+            or not (name.id in self.names and self._is_made(new))
+            or effects_of(self.body, value)
+        ):
+            return []
+        return [written(form, value, X=name, T=test, O=old, N=new) for form in forms]
+
+    def _statement(self, node: ast.stmt) -> Any:
+        match node:
+            case ast.FunctionDef():
+                return node
+            case ast.AnnAssign(target, hint, ast.expr() as value) if self._is_wanted(target):
+                if self._is_live(hint):
+                    return self._statement(located(ast.Assign([target], value), node))
+            case ast.If() if self.mixed & {*assigned_in([node])}:
+                return self._with(node, splits=True)
+            case ast.Assign([target], value):
+                target, value = self._assignment(target, value)
+                return edited(node, targets=[target], value=value)
+            case ast.AugAssign(target, ast.Add(), value) if self._is_kept(target):
+                if isinstance(target, ast.Name):
+                    target, value = self._as(target, Want.OUTER), self._as(value, Want.ELEMENTS)
+                    return edited(node, target=target, value=value)
+            case ast.For(ast.Name(), ast.Tuple(items) | ast.List(items)) if all(
+                isinstance(one, ast.Name) for one in items
+            ) and not any(map(scopes.jumps, node.body)):
+                self.names.update(map(ast.unparse, items if self._is_wanted(node.target) else ()))
+                return self._with(node, by_name=True)  # It is written out, so locals can take part.
+            case ast.For(target, source) if self._is_wanted(target):
+                if unfiltered := self._unfiltered(node):
+                    return self._statement(unfiltered)
+                return self._with(node, iter=self._whole(source) or self._as(source, Want.ELEMENTS))
+            case ast.Return(ast.expr() as value) if self.result:
+                return edited(node, value=self._as(value, Want.ADDRESS))
+        return self._with(node)
+
+    def _unfiltered(self, node: ast.For) -> ast.For | None:
+        """A loop over a lazy filter, as one that tests each element when its turn has come."""
+        each = written("_each", node.iter)
+        only, test = written("[E]", each, E=each), node.iter
+        match node.iter:
+            case ast.GeneratorExp(ast.Name(name), [part]) if ast.unparse(part.target) == name:
+                source, test = part.iter, edited(test, generators=[edited(part, iter=only)])
+            case ast.Call(_, [ast.Lambda() | ast.Constant() as function, source]) if (
+                self._called(node.iter) is filter
+            ):
+                test = edited(test, args=[function, only])
+            case _:
+                return None
+        turn = written("if [0 for _kept in S]: T = E", each, S=test, T=node.target, E=each)
+        turn.body += node.body
+        return edited(node, target=edited(each, ctx=ast.Store()), iter=source, body=[turn])
+
+    def _assignment(self, target: ast.expr, value: ast.expr) -> tuple[ast.expr, ast.expr]:
+        want, made = Want.VALUE, self._copied(target)
+        match target:
+            case ast.Name(name) if name in self.names:
+                if name not in self.own and self._is_made(value):
+                    self.mixed.add(name)
+                    self.varying.discard(name)
+                once = name not in self.varying and name not in self.own
+                if once and self._is_path(value, steady=True) and not self._is_kept(value):
+                    want = Want.OUTER
+                else:
+                    want, made = Want.ADDRESS, edited(made, linked=True) if once else made
+            case ast.Tuple(parts) | ast.List(parts) if self._is_wanted(target):
+                if not any(isinstance(one, ast.Attribute | ast.Subscript) for one in parts):
+                    want, linked = Want.ELEMENTS, self.names - self.varying - self.own
+                    made.elts = [edited(n, linked=getattr(n, "id", 0) in linked) for n in made.elts]
+            case ast.Subscript(ast.Name(), key) if self._is_kept(target):
+                want = Want.ELEMENTS if isinstance(key, ast.Slice) else Want.ADDRESS
+        return made, self._as(value, want)
+
+    def _whole(self, node: ast.expr) -> Any:
+        """The source of a loop that goes by key or index anyway. None for any other."""
+        match node:
+            case ast.Call(ast.Attribute(inner, "values" | "items") as view) if self._is_path(inner):
+                func = edited(view, value=self._as(inner, Want.OUTER))
+                return edited(node, func=func, want=Want.OUTER)
+            case ast.Call(ast.Name("list"), [ast.Call(ast.Attribute()) as inner]) | ast.Call(
+                ast.Name("enumerate"), [ast.Name() | ast.Attribute() | ast.Subscript() as inner]
+            ):
+                made = self._whole(inner)
+                return made and edited(node, args=[made], want=Want.OUTER)
+        return self._as(node, Want.OUTER) if self._is_path(node) else None
+
+    # --- Expressions ---
+
+    def _as(self, node: ast.expr, want: Want) -> Any:
+        """A copy of an expression that yields what is wanted."""
+        made = None if want is Want.VALUE else self._handing_on(node, want)
+        return edited(made or self._using(node), want=want)
+
+    def _each(self, nodes: list[ast.expr], want: Want) -> list[ast.expr]:
+        return [self._as(one, Want.VALUE if type(one) is ast.Starred else want) for one in nodes]
+
+    def _using(self, node: ast.expr) -> Any:
+        """An expression whose own value is not followed."""
+        match node:
+            case ast.NamedExpr(name, value):
+                target, value = self._assignment(name, value)
+                return edited(node, target=target, value=value)
+            case ast.Subscript(inner) if getattr(root_of(inner), "id", "") in self.names:
+                return self._with(node, value=self._as(inner, Want.OUTER))
+            case ast.Compare(left, [ast.Is() | ast.IsNot()], [right]):
+                if not isinstance(right, ast.Constant):
+                    self.names |= {one.id for one in (left, right) if isinstance(one, ast.Name)}
+            case ast.Compare(_, [ast.In() | ast.NotIn()], [ast.Name() as whole]):
+                return self._with(node, comparators=[edited(whole, want=Want.KEYS)])
+            case ast.Call(_, [ast.Name() as whole]) if self._called(node) in (
+                len,
+                list,
+                choose,
+                *_RANKING,
+            ):
+                return self._with(node, args=[edited(whole, want=Want.KEYS)])
+            case ast.ListComp() | ast.GeneratorExp() | ast.SetComp() | ast.DictComp():
+                return self._with(node, generators=self._generators(node.generators))
+            case ast.Call(ast.Attribute(inner, name) as method, args) if name in CHANGING | _BLIND:
+                if name in _BLIND and self._is_kept(inner) and not isinstance(inner, ast.Attribute):
+                    node = _with_key(node) if name == "sort" else node
+                    func = edited(method, value=self._as(inner, Want.OUTER))
+                    args = self._each(args, _ADDING.get(name, Want.VALUE))
+                    return self._with(node, func=func, args=args)
+            case ast.Call(func, args) if self._changes_objects(node):
+                wants = (Want.OUTER if self._is_path(one) else Want.ADDRESS for one in args)
+                args = [self._each([one], want)[0] for one, want in zip(args, wants, strict=True)]
+                return self._with(node, func=self._receiver(func), args=args)
+        return self._with(node)
+
+    def _changes_objects(self, call: ast.Call) -> bool:
+        """True for the call of a helper that may change its arguments."""
+        builtin = isinstance(self._called(call), type(len))
+        return not builtin and any(one.root == ANYWHERE for one in own_effects(self.body, call))
+
+    def _receiver(self, func: ast.expr) -> Any:
+        self.names.add(getattr(root_of(func), "id", ""))
+        return self._copied(func)
+
+    def _generators(self, parts: list[ast.comprehension]) -> list[ast.comprehension]:
+        wants = {True: Want.ELEMENTS, False: Want.VALUE}
+        return [
+            self._with(p, iter=self._as(p.iter, wants[self._is_wanted(p.target)])) for p in parts
+        ]
+
+    def _handing_on(self, node: ast.expr, want: Want) -> Any:
+        """An expression that passes a demand to its operands. None if it has no such operands."""
+        match node:
+            case ast.Name(name) | ast.NamedExpr(ast.Name(name)):
+                self.names.add(name)
+            case ast.Subscript(inner, ast.Slice()):
+                return self._with(node, value=self._as(inner, Want.LIST))
+            case ast.Subscript(inner) | ast.Attribute(inner):
+                return self._with(node, value=self._as(inner, Want.OUTER))
+            case ast.Starred(inner):
+                return edited(node, value=self._as(inner, Want.ELEMENTS))
+            case ast.List(items) | ast.Tuple(items):
+                starred = any(isinstance(one, ast.Starred) for one in items)
+                if isinstance(node, ast.List) or want is Want.ELEMENTS or not starred:
+                    return edited(node, elts=[self._as(one, Want.ADDRESS) for one in items])
+            case ast.Dict(keys, values) if all(keys):
+                return self._with(node, values=self._each(values, Want.ADDRESS))
+            case ast.BinOp(left, ast.Add(), right):
+                return edited(
+                    node, left=self._as(left, Want.LIST), right=self._as(right, Want.LIST)
+                )
+            case ast.IfExp(_, then, orelse):
+                return self._with(node, body=self._as(then, want), orelse=self._as(orelse, want))
+            case ast.BoolOp(ast.Or(), [first, other]) if not effects_of(self.body, first):
+                return self._handing_on(located(ast.IfExp(first, first, other), node), want)
+            case ast.ListComp(item, parts) | ast.GeneratorExp(item, parts):
+                item = self._as(item, Want.ADDRESS)
+                return edited(node, elt=item, generators=self._generators(parts))
+            case ast.DictComp(_, item, parts):
+                item = self._as(item, Want.ADDRESS)
+                return self._with(node, value=item, generators=self._generators(parts))
+            case ast.Call():
+                return self._call(node, want)
+        return None
+
+    def _call(self, node: ast.Call, want: Want) -> Any:
+        called, args = self._called(node), node.args
+        if any(isinstance(one, ast.Starred) for one in args):
+            return None
+        if called in _RANKING:
+            args = self._each(args, Want.ELEMENTS if len(args) == 1 else Want.ADDRESS)
+            return self._with(_with_key(node), args=args)
+        if called in _OF_FIRST or (called is tuple and want is Want.ELEMENTS) or called in _OF_ALL:
+            others = self._each(args[1:], Want.ELEMENTS if called in _OF_ALL else Want.ADDRESS)
+            return self._with(node, args=[*self._each(args[:1], Want.ELEMENTS), *others])
+        if called in _FILTERS and len(args) == 2:
+            test = _identity(node) if ast.unparse(args[0]) == "None" else self._copied(args[0])
+            return self._with(node, args=[test, self._as(args[1], Want.ELEMENTS)])
+        match node.func:
+            case ast.Attribute(inner, "copy") if not args and called is None:
+                return self._with(node, func=edited(node.func, value=self._as(inner, Want.LIST)))
+            case ast.Attribute(inner, "values" | "items") if want is Want.ELEMENTS:
+                return self._with(node, func=edited(node.func, value=self._as(inner, Want.ENTRIES)))
+            case ast.Attribute(inner, name) if (
+                name not in vars(list) | vars(dict)
+                and record_methods(self.body, name)
+                and not self._is_path(inner)
+            ):
+                return self._with(node, func=edited(node.func, value=self._as(inner, Want.OUTER)))
+        self._receiver(node.func)
+        return None
+
+
+def _rename_last_value(nodes: list[ast.stmt], name: str) -> bool:
+    """Rename a local from its last assignment in a block on. False if that could be noticed."""
+    for start, node in reversed(list(enumerate(nodes))):
+        if scopes.jumps(node):
+            break
+        if name in assigned_in([node]):
+            if not isinstance(node, ast.Assign | ast.AnnAssign):
+                break
+            if sum(getattr(one, "id", "") == name for one in ast.walk(node)) > 1:
+                break
+            nodes[start:] = copy.deepcopy(nodes[start:])
+            for one in (one for later in nodes[start:] for one in ast.walk(later)):
+                if isinstance(one, ast.Assert | ast.Raise):
+                    vars(one)["text"] = text_of(one)
+                if isinstance(one, ast.Name) and one.id == name:
+                    one.id = f"{name}_in_{node.lineno}_{node.col_offset}"
+            return True
+    return False
+
+
+def _identity(at: ast.expr) -> Any:
+    return written("lambda item: item", at)
+
+
+def _with_key(call: ast.Call) -> ast.Call:
+    """A call that ranks by a key, which is computed from the objects and not their addresses."""
+    others = [one for one in call.keywords if ast.unparse(one) != "key=None"]
+    if any(one.arg == "key" for one in others):
+        return call
+    return edited(call, keywords=[*others, located(ast.keyword("key", _identity(call)), call)])

@@ -1,0 +1,93 @@
+"""Rewrites a comprehension with effects, such as `[choose(s) for n in nodes]`, as a loop."""
+
+from __future__ import annotations
+
+import ast
+import copy
+
+from ..core import hooks
+from ..core.builder import Builder
+from ..syntax.nodes import Comprehending
+from ..syntax.templates import located
+
+
+@hooks.collecting_loop.register
+def collected(body: Builder, written: Comprehending) -> tuple[list[ast.stmt], ast.expr]:
+    """Statements that collect the elements, and an expression for the collection."""
+    node, name = _renamed(body, written), body.new_name(written)
+    result: ast.expr = name
+    empty: ast.expr
+    turn: list[ast.stmt]
+    if isinstance(node, ast.DictComp):
+        empty, key, turn = ast.Dict([], []), node.key, []
+        if not isinstance(key, ast.Name):  # An assignment would evaluate it after the value.
+            key = body.new_name(key)
+            turn.append(_store(key, node.key))
+        turn.append(ast.Assign([ast.Subscript(name, key, ast.Store())], node.value))
+        match node.generators:
+            case [ast.comprehension(ast.Name(key.id), ast.Attribute(ast.Name("self"), attr), [])]:
+                if attr in body.shape.parameters:  # It has every node, and so can be a Map.
+                    result = ast.DictComp(
+                        key, ast.Subscript(name, key, ast.Load()), node.generators
+                    )
+    else:
+        unique = isinstance(node, ast.SetComp)
+        empty = (
+            ast.Call(ast.Name("set", ast.Load()), [], []) if unique else ast.List([], ast.Load())
+        )
+        method = ast.Attribute(name, "add" if unique else "append", ast.Load())
+        turn = [ast.Expr(ast.Call(method, [node.elt], []))]
+    return [_store(name, empty), *_loops(node, turn, [])], located(result, written)
+
+
+@hooks.discarding_loop.register
+def discarded(body: Builder, written: ast.ListComp) -> ast.stmt:
+    """The loop of a comprehension that is run only for the call in it."""
+    node = _renamed(body, written)
+    assert isinstance(node, ast.ListComp)
+    return _loops(node, [ast.Expr(node.elt)], [])[0]
+
+
+@hooks.searching_loop.register
+def searched(
+    body: Builder, written: ast.GeneratorExp, stop: bool
+) -> tuple[list[ast.stmt], ast.expr]:
+    """Like `collected` for `any`, which stops at True, and for `all`, which stops at False."""
+    node, name = _renamed(body, written), body.new_name(written)
+    assert isinstance(node, ast.GeneratorExp)
+    test, done = (one if stop else ast.UnaryOp(ast.Not(), one) for one in (node.elt, name))
+    turn = ast.If(test, [_store(name, ast.Constant(stop)), ast.Break()], [])
+    loops = _loops(node, [turn], [ast.If(done, [ast.Break()], [])])
+    return [_store(name, ast.Constant(not stop)), *loops], name
+
+
+def _store(name: ast.Name, value: ast.expr) -> ast.stmt:
+    return located(ast.Assign([ast.Name(name.id, ast.Store())], value), name)
+
+
+def _loops(node: Comprehending, turn: list[ast.stmt], between: list[ast.stmt]) -> list[ast.stmt]:
+    """Nested loops around `turn`. `between` follows each inner loop."""
+    for part in reversed(node.generators):
+        for test in reversed(part.ifs):
+            turn = [ast.If(test, turn, [])]
+        turn = [
+            located(ast.For(part.target, part.iter, turn, []), part.target),
+            *between,
+        ]
+    return turn[:1]
+
+
+def _renamed(body: Builder, written: Comprehending) -> Comprehending:
+    """A copy with new names for its variables, since those of a loop are visible outside."""
+    node = copy.deepcopy(written)
+    bound = [
+        n for part in node.generators for n in ast.walk(part.target) if isinstance(n, ast.Name)
+    ]
+    names = {one.id: body.new_name(copy.copy(one), one.id).id for one in bound}
+    for part in ast.walk(node):
+        if isinstance(part, ast.Name):
+            part.id = names.get(part.id, part.id)
+        elif isinstance(part, ast.arg):
+            part.arg = names.get(part.arg, part.arg)
+    node.generators[0].iter = written.generators[0].iter
+    return node

@@ -1,0 +1,160 @@
+"""Rewrites `getattr(self, name)` and `setattr(self, name, value)` into a branch per variable."""
+
+from __future__ import annotations
+
+import ast
+import copy
+import re
+from functools import lru_cache
+
+from ...evaluation.traps import NO_METHOD
+from ...ir.nodes import Expr, Op
+from ...ir.types import Type
+from ...reference.instrumented import text_of
+from ..core import construct
+from ..core.builder import Builder
+from ..core.tables import EXPRESSIONS
+from ..syntax import dispatch, rewrites
+from ..syntax.dispatch import is_pure
+from ..syntax.nodes import KnownName
+from ..values import blocks
+
+
+@lru_cache(maxsize=256)
+@rewrites.with_variables_named.register
+def branched(
+    function: ast.FunctionDef, variables: tuple[str, ...], strings: frozenset[str]
+) -> ast.FunctionDef:
+    """A method of a spec without computed names. `strings` are those that the program names."""
+    brancher = _Brancher(variables, strings)
+    made: ast.FunctionDef = brancher.visit(copy.deepcopy(function))
+    return ast.fix_missing_locations(made) if brancher.changed else function
+
+
+def _pattern(text: ast.expr) -> str:
+    """A regular expression for the values of a string."""
+    match text:
+        case ast.Constant(str(part)):
+            return re.escape(part)
+        case ast.JoinedStr(parts):
+            return "".join(map(_pattern, parts))
+        case ast.BinOp(left, ast.Add(), right):
+            return _pattern(left) + _pattern(right)
+    return ".*"
+
+
+class _Brancher(ast.NodeTransformer):
+    def __init__(self, variables: tuple[str, ...], strings: frozenset[str]) -> None:
+        self.variables, self.strings, self.changed = variables, strings, False
+
+    def _cases(self, node: ast.Call, ctx: ast.expr_context) -> list[tuple[ast.expr, ast.expr]]:
+        """A test and a variable for each possible name. Every test traps on any other name."""
+        spec, text = node.args[:2]
+        pattern = _pattern(text)
+        names = tuple(
+            one
+            for one in self.variables
+            if (one in self.strings if pattern == ".*" else re.fullmatch(pattern, one))
+        )
+        cases: list[tuple[ast.expr, ast.expr]] = []
+        for name in names if is_pure(text) else ():
+            key = KnownName.__new__(KnownName)
+            key.value, key.names, self.changed = copy.deepcopy(text), names, True
+            test = ast.Compare(key, [ast.Eq()], [ast.Constant(name)])
+            cases.append((test, ast.copy_location(ast.Attribute(spec, name, ctx), node)))
+        return cases * 2 if len(cases) == 1 else cases  # The last test is never evaluated.
+
+    def generic_visit(self, node: ast.AST) -> ast.AST:
+        if isinstance(node, ast.Assert | ast.Raise):
+            vars(node)["text"] = text_of(node)
+        return super().generic_visit(node)
+
+    def _named_first(self, node: ast.stmt, value: ast.expr) -> list[ast.stmt]:
+        """The store of a name with effects in a local, if a statement evaluates it first."""
+        match value:
+            case ast.Call(ast.Name("getattr" | "setattr"), [ast.Name("self"), text, *_]):
+                if not is_pure(text) and _pattern(text) == ".*":
+                    name = f"_name_{node.lineno}_{node.col_offset}"
+                    value.args[1] = ast.Name(name, ast.Load())
+                    store = ast.Assign([ast.Name(name, ast.Store())], self.visit(text))
+                    return [ast.copy_location(store, node)]
+        return []
+
+    def visit_Assign(self, node: ast.Assign) -> list[ast.AST]:
+        return [*self._named_first(node, node.value), self.generic_visit(node)]
+
+    def visit_Expr(self, node: ast.Expr) -> list[ast.stmt]:
+        return [*self._named_first(node, node.value), self._stored(node)]
+
+    def visit_Call(self, node: ast.Call) -> ast.expr:
+        self.generic_visit(node)
+        match node:
+            case ast.Call(ast.Name("getattr"), [ast.Name("self"), _], []):
+                if cases := self._cases(node, ast.Load()):
+                    made = cases.pop()[1]
+                    for test, variable in cases:
+                        made = ast.copy_location(ast.IfExp(test, variable, made), node)
+                    return made
+        return node
+
+    def _stored(self, node: ast.Expr) -> ast.stmt:
+        self.generic_visit(node)
+        match node.value:
+            case ast.Call(ast.Name("setattr"), [ast.Name("self"), _, value], []) as call:
+                if cases := self._cases(call, ast.Store()):
+                    made: ast.stmt = ast.Assign([cases.pop()[1]], value)
+                    for test, variable in cases:
+                        store = ast.Assign([variable], copy.deepcopy(value))
+                        made = ast.copy_location(ast.If(test, [store], [made]), node)
+                    return made
+        return node
+
+
+@lru_cache(maxsize=256)
+@rewrites.with_methods_named.register
+def by_name(function: ast.FunctionDef, helpers: tuple[str, ...]) -> ast.FunctionDef:
+    """A method in which `getattr(self, f"on_{kind}")` picks among the helpers that begin so."""
+    found = []
+
+    class Picker(ast.NodeTransformer):
+        def visit_Call(self, node: ast.Call) -> ast.expr:
+            self.generic_visit(node)
+            match node:
+                case ast.Call(
+                    ast.Name("getattr"),
+                    [
+                        ast.Name("self") as spec,
+                        (
+                            ast.JoinedStr([ast.Constant(str(start)), *_])
+                            | ast.BinOp(ast.Constant(str(start)), ast.Add())
+                        ) as text,
+                    ],
+                    [],
+                ):
+                    names = tuple(
+                        one for one in helpers if one.startswith(start) and one != function.name
+                    )
+                    if names and is_pure(text):
+                        key = KnownName.__new__(KnownName)
+                        key.value, key.names = text, names
+                        table = ast.Dict(
+                            [ast.Constant(one) for one in names],
+                            [ast.Attribute(spec, one, ast.Load()) for one in names],
+                        )
+                        found.append(ast.copy_location(ast.Subscript(table, key, ast.Load()), node))
+                        return found[-1]
+            return node
+
+    made: ast.FunctionDef = ast.fix_missing_locations(Picker().visit(copy.deepcopy(function)))
+    dispatch.rewrite(made)
+    return made if found else function
+
+
+@EXPRESSIONS.entry(KnownName)
+def known_name(body: Builder, node: KnownName, _: Type | None) -> Expr:
+    """The name of a method for `getattr`."""
+    block = blocks.Block(body, node)
+    text = block.let(body.expression(node.value))
+    tests = [block.equal(text, body.constant(one, node)) for one in node.names]
+    block.require(construct.junction(Op.OR, tests), NO_METHOD)
+    return block.done(text)

@@ -1,0 +1,5 @@
+"""`try`: exceptions that are caught."""
+
+from . import catching, raising
+
+__all__ = ["catching", "raising"]

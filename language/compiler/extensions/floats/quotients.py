@@ -1,0 +1,56 @@
+"""Exact uses of `/` on ints: rounded, or compared with an int."""
+
+from __future__ import annotations
+
+import ast
+import math
+from typing import Any
+
+from ....evaluation.traps import NO_NUMBER
+from ....ir.nodes import Expr, Op
+from ....ir.types import IntType, is_subtype
+from ...core import construct, hooks, meanings
+from ...core.builder import Builder
+
+_EXACT = IntType(-(2**52), 2**52)
+"""Ints that a float holds exactly, with a bit to spare."""
+
+
+def _quotient(body: Builder, node: ast.expr) -> tuple[Expr, Expr] | None:
+    """The operands of `a / b`.
+
+    Within `_EXACT`, rounding moves no quotient onto or across an int.
+    """
+    if not (isinstance(node, ast.BinOp) and meanings.is_quotient(body, node)):
+        return None
+    above, below = (body.int_expression(one) for one in (node.left, node.right))
+    if not is_subtype(above.type, _EXACT):
+        above = body.coerce(above, _EXACT, node, NO_NUMBER)
+    return above, below
+
+
+def rounded(body: Builder, function: Any, node: ast.expr) -> Expr | None:
+    """`ceil`, `floor` or `int` of a quotient; None for any other expression."""
+    if (found := _quotient(body, node)) is None:
+        return None
+    (above, below), calculated = found, construct.calculated
+    if function is math.ceil:
+        return calculated(Op.NEG, calculated(Op.FLOORDIV, calculated(Op.NEG, above), below))
+    if function is int and min(construct.bounds(one).low for one in found) < 0:
+        down = calculated(Op.FLOORDIV, above, below)
+        up = calculated(Op.NEG, calculated(Op.FLOORDIV, calculated(Op.NEG, above), below))
+        return calculated(Op.MAX, down, calculated(Op.MIN, up, 0))
+    return calculated(Op.FLOORDIV, above, below)
+
+
+@hooks.compared_operands.register
+def compared_quotients(
+    body: Builder, op: ast.cmpop, left: ast.expr, right: ast.expr
+) -> tuple[Expr, Expr]:
+    """The operands of `<` and its relatives. `votes > n / 2` becomes `votes > n // 2`."""
+    down = isinstance(op, ast.Gt | ast.LtE)
+    if (first := rounded(body, math.ceil if down else math.floor, left)) is not None:
+        return first, body.expression(right)
+    first = body.expression(left)
+    second = rounded(body, math.floor if down else math.ceil, right)
+    return first, second or body.expression(right)

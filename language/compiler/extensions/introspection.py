@@ -1,0 +1,151 @@
+"""Questions about the class of a record: `type(x) is C`, `hasattr`, `getattr`."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable
+from enum import Enum
+from types import NoneType
+
+from ...base.diagnostics import Code
+from ...ir.capacity import BUILDS
+from ...ir.nodes import Apply, Expr, Op
+from ...ir.types import BOOL, OptionType, Type, UnionType
+from ...ir.unions import INFINITY
+from ...runtime.mutable import original
+from ...values.tuples import field_names, is_record_class
+from ..analysis import aliases
+from ..core import construct, hooks, meanings
+from ..core.builder import Builder
+from ..core.context import Constant, SpecObject
+from ..core.tables import FUNCTIONS
+from ..core.typing_rules import describe
+from ..syntax import scopes
+from ..syntax.templates import located
+from ..values import blocks
+
+Cases = dict[type, Expr]
+"""The classes that a value may have, each with its test."""
+
+
+@hooks.same_class.register
+def same(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) -> Expr:
+    """The test that two expressions give one class."""
+    block = blocks.Block(body, node)
+    one, other = _written(block, left), _written(block, right)
+    both = [construct.junction(Op.AND, [one[cls], other[cls]]) for cls in one if cls in other]
+    return block.done(construct.junction(Op.OR, both, block.span))
+
+
+@hooks.class_name.register
+def class_name(body: Builder, node: ast.Attribute) -> Expr | None:
+    """`type(x).__name__`; None for the name of anything else."""
+    if meanings.subject_of(body, node.value) is None:
+        return None
+    body.shape.resolver.rooms.learn(BUILDS)
+    return by_class(body, node.value, lambda cls: body.constant(cls.__name__, node))
+
+
+@hooks.by_class.register
+def by_class(body: Builder, node: ast.expr, use: Callable[[type], Expr]) -> Expr:
+    """Apply `use` to the class that `type(x)` gives."""
+    block = blocks.Block(body, node)
+    (first, _), *others = _written(block, node).items()
+    result = use(first)
+    for cls, test in others:
+        result = block.either(test, use(cls), result)
+    return block.done(result)
+
+
+@hooks.entry_for_class.register
+def entry_for_class(body: Builder, node: ast.Subscript) -> Expr | None:
+    """`TABLE[type(x)]`, or the same of a display of constants; None for other subscripts."""
+    if meanings.subject_of(body, node.slice) is None:
+        return None
+    table = meanings.constant_named(body, node.value)
+    if isinstance(shown := node.value, ast.Dict):
+        keys = [key and getattr(body.meaning(key), "value", None) for key in shown.keys]
+        values = [one.value for one in shown.values if isinstance(one, ast.Constant)]
+        if len(values) == len(keys) and all(isinstance(key, type) for key in keys):
+            table = dict(zip(keys, values, strict=True))
+    if type(table) is not dict:
+        return None
+
+    def entry(cls: type) -> Expr:
+        if cls not in table:
+            advice = "add one, or rule the class out with `isinstance`"
+            body.fail(Code.TYPE, f"this has no entry for {cls.__name__}", node, advice)
+        return body.constant(table[cls], node)
+
+    return by_class(body, node.slice, entry)
+
+
+@FUNCTIONS.entry(hasattr, getattr)
+def _attribute(body: Builder, node: ast.Call, expected: Type | None) -> Expr | None:
+    """`hasattr(x, "field")` or `getattr(x, "field", default)`, of records."""
+    if not node.args or isinstance(body.meaning(node.args[0]), SpecObject):
+        return None
+    function = body.called(node)
+    match node.args:
+        case [subject, ast.Constant(str(name)), *rest] if not node.keywords and len(rest) <= (
+            function is getattr
+        ):
+            pass
+        case _:
+            advice = "write `x.field`, or keep the values in a dict"
+            body.fail(Code.SUBSET, "this takes a record and a literal name", node, advice)
+    block = blocks.Block(body, node)
+    value = block.let(body.expression(subject))
+    tests = []
+    for cls, test in _cases(body, value, subject).items():
+        if is_record_class(cls) and name in field_names(cls):
+            tests.append(test)
+        elif hasattr(cls, name) or hasattr(cls, "__getattr__") or issubclass(cls, Enum):
+            advice = f"write `isinstance({ast.unparse(subject)}, {cls.__name__})`"
+            body.fail(Code.SUBSET, f"{name!r} is not a field of {cls.__name__}", node, advice)
+    has = construct.junction(Op.OR, tests, block.span)
+    if function is hasattr:
+        return block.done(has)
+    default = rest[0] if rest else None
+    if default and not isinstance(default, ast.Constant):
+        default = meanings.named(body, block.let(body.expression(default)), node)
+    read: ast.expr = ast.Attribute(meanings.named(body, value, node), name, ast.Load())
+    if default:
+        read = ast.IfExp(meanings.named(body, has, node), read, default) if tests else default
+    made = body.expression(located(read, node))
+    if aliases.holds_live(made.type) or aliases.may_be_live(made.type):
+        advice = f"write `{ast.unparse(subject)}.{name}` under a test with `hasattr`"
+        body.fail(Code.ALIAS, "getattr() is for fields that cannot change", node, advice)
+    return block.done(made)
+
+
+def _written(block: blocks.Block, node: ast.expr) -> Cases:
+    body = block.body
+    if subject := meanings.subject_of(body, node):
+        if scopes.is_none(subject):
+            return {NoneType: construct.truth(True)}
+        return _cases(body, block.let(body.expression(subject)), subject)
+    found = body.meaning(node)
+    if not (isinstance(found, Constant) and isinstance(found.value, type)):
+        advice = f"write `isinstance(x, {ast.unparse(node)})` for a union"
+        body.fail(Code.TYPE, f"{ast.unparse(node)} is not a class", node, advice)
+    return {original(found.value): construct.truth(True)}
+
+
+def _cases(body: Builder, value: Expr, node: ast.expr) -> Cases:
+    kind = value.type
+    if isinstance(kind, OptionType):
+        absent = Apply(BOOL, Op.IS_NONE, (value,))
+        inner = _cases(body, Apply(kind.inner, Op.NARROW, (value,)), node)
+        there = construct.negation(absent)
+        guarded = {cls: construct.junction(Op.AND, [there, test]) for cls, test in inner.items()}
+        return {NoneType: absent, **guarded}
+    cases: Cases = {}
+    for one in kind.variants if isinstance(kind, UnionType) else (kind,):
+        cls = meanings.class_of(body, one)
+        if cls is None or one == INFINITY or getattr(one, "spelled", "") in ("plain", "TypedDict"):
+            advice = f"write `isinstance({ast.unparse(node)}, ...)`, or test for None"
+            body.fail(Code.TYPE, f"a record is needed, this is {describe(kind)}", node, advice)
+        test = Apply(BOOL, Op.IS, (value,), name=getattr(one, "name", ""))
+        cases[cls] = construct.truth(True) if one is kind else test
+    return cases

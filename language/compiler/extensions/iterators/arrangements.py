@@ -1,0 +1,148 @@
+"""`itertools.combinations` and `permutations`."""
+
+from __future__ import annotations
+
+import ast
+import itertools
+import math
+from dataclasses import replace
+
+from ....base.diagnostics import Code
+from ....declare.records import ORDERS, own_method
+from ....declare.strings import syntax_of
+from ....ir.capacity import parts
+from ....ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
+from ....ir.types import BOOL, IntType, RecordType, SeqType, SetType, Type
+from ....runtime.collections import Set
+from ...analysis import ordering
+from ...analysis.effects import effects_of
+from ...core import construct
+from ...core.builder import Builder
+from ...core.construct import size
+from ...core.context import Stream
+from ...core.tables import ITERATORS
+from ...core.typing_rules import most_elements
+from ...functions import arguments
+from ...syntax import idioms
+from ...values import blocks, streams
+
+MOST_ARRANGED = 720
+"""Combinations or permutations whose length is not a constant, at most."""
+
+
+def ignores_inner_order(body: Builder, node: ast.expr, items: Type | None = None) -> bool:
+    """True if the order within each tuple of an iterator over some items cannot show."""
+    plain = items is not None and not any(isinstance(one, RecordType) for one in parts(items))
+
+    def blind(use: ast.AST) -> bool:
+        if not isinstance(use, ast.Call):
+            return not effects_of(body, use)
+        function = getattr(body.meaning(use.func), "value", None)
+        if function not in (min, max, sorted, sum):
+            return function in (set, frozenset, Set, any, all, len)
+        computed = any(isinstance(one, ast.GeneratorExp | ast.ListComp) for one in use.args)
+        return (plain and not computed) or not _has_own_order(body)
+
+    return idioms.ignores_inner_order(body.node, node, blind)
+
+
+def _has_own_order(body: Builder) -> bool:
+    """True if `min`, `max`, `sorted` or `sum` of some record may depend on the order of items."""
+    names = *ORDERS, "__radd__"
+    if any(own_method(cls, one) for cls in body.shape.resolver.records.values() for one in names):
+        return True
+    return any(  # The step may not have met the class yet.
+        (isinstance(one, ast.FunctionDef) and one.name in names)
+        or (isinstance(one, ast.keyword) and one.arg == "compare")
+        for one in syntax_of(body.shape.spec)
+    )
+
+
+@ITERATORS.entry(itertools.combinations)
+def _combinations(block: blocks.Block, node: ast.Call) -> Stream:
+    body = block.body
+    given = arguments.given(body, node, "iterable", "r")
+    items = body.listed(given["iterable"])
+    text = ast.unparse(given["iterable"])
+    advice = f"take every order, `permutations({text}, ...)`, or fix one: `sorted({text})`"
+    if not ignores_inner_order(body, node, items.type):
+        ordering.require_fixed(body, items, given["iterable"], advice)
+    return _arranged(block, items, body.int_expression(given["r"]), rising=True)
+
+
+@ITERATORS.entry(itertools.permutations)
+def _permutations(block: blocks.Block, node: ast.Call) -> Stream:
+    """`itertools.permutations(...)`."""
+    body = block.body
+    given = arguments.given(body, node, "iterable", "r=")
+    count = body.end_expression(given["r"]) if "r" in given else None
+    items = body.source_of(given["iterable"])
+    if not (isinstance(items.type, SetType) and _length(count)):
+        items = body.listed(given["iterable"])
+    return _arranged(block, items, count, rising=False)
+
+
+def _length(count: Expr | None) -> int:
+    return max(0, int(count.value or 0)) if isinstance(count, Const) else 0
+
+
+def _arranged(block: blocks.Block, items: Expr, count: Expr | None, *, rising: bool) -> Stream:
+    made = _selections(block, items, count, rising=rising)
+    if ordering.is_loose(block.body.unit, items):
+        *outer, last = made.binders
+        source = replace(last.source, span=replace(block.span))
+        last = replace(last, source=ordering.marked(block.body.unit, source, loose=True))
+        return Stream((*outer, last), made.value)
+    return made
+
+
+def _selections(block: blocks.Block, items: Expr, count: Expr | None, *, rising: bool) -> Stream:
+    """Selections of `count` elements at different positions, which may have to rise."""
+    binders: list[Binder] = []
+    items = streams.once(block, items, binders)
+    if not _length(count):
+        return _tabled(block, binders, items, count or size(items), rising)
+    indexed = isinstance(items.type, SeqType)
+    taken: list[Expr] = []
+    for _ in range(_length(count)):
+        binder, at = block.below(size(items)) if indexed else block.each(items)
+        for other in taken[-1:] if rising else taken:
+            apart = construct.negation(block.equal(other, at))
+            binder = construct.where(
+                binder, construct.comparison(Op.LT, other, at) if rising else apart
+            )
+        binders.append(binder)
+        taken.append(at)
+    values = [block.at(items, at) for at in taken] if indexed else taken
+    return Stream(tuple(binders), construct.tuple_display(values))
+
+
+def _tabled(
+    block: blocks.Block, binders: list[Binder], items: Expr, count: Expr, rising: bool
+) -> Stream:
+    """Selections of a length that varies, by a table of all lists of positions."""
+    most, whole = most_elements(items.type), count == size(items) and not rising
+    lengths = range(min(most, construct.bounds(count).high) + 1)
+    ways = math.comb if rising else math.perm
+    if max((ways(most, length) for length in lengths), default=0) > MOST_ARRANGED:
+        advice = "give the length as a constant, or bound the collection with `at_most(...)`"
+        message = f"there are too many arrangements of up to {most} elements"
+        block.body.fail(Code.SIZE, message, block.node, advice)
+    index = IntType(0, max(0, most - 1))
+    select = itertools.combinations if rising else itertools.permutations
+    rows = tuple(
+        Apply(SeqType(index, most), Op.SEQ, tuple(Const(index, at) for at in row))
+        for length in lengths
+        for row in select(range(length if whole else most), length)
+    )
+    if construct.bounds(count).low < 0:
+        block.require(construct.calculated(Op.LE, 0, count), "a negative length")
+        count = streams.once(block, block.done(count), binders)
+    table = Apply(SeqType(SeqType(index, most), len(rows)), Op.SEQ, rows, span=block.span)
+    binder, row = block.each(table)
+    inner = blocks.Block(block.body, block.node)
+    each, at = inner.each(row)
+    inside = Comprehension(BOOL, Fold.ALL, (each,), construct.calculated(Op.LT, at, size(items)))
+    binder = construct.where(construct.where(binder, block.equal(size(row), count)), inside)
+    made = inner.done(inner.collected([each], inner.at(items, at)))
+    return Stream((*binders, binder), streams.as_tuple(block.body, made, block.node))

@@ -1,0 +1,149 @@
+"""`zip`, `map`, `filter`, `reversed`, `iter`, and the chains and products of `itertools`."""
+
+from __future__ import annotations
+
+import ast
+import itertools
+from functools import partial, reduce
+
+from ....base.diagnostics import Code
+from ....ir.nodes import Binder, Const, Expr, Op
+from ...core import construct, meanings
+from ...core.construct import integer, size
+from ...core.context import Stream
+from ...core.tables import ITERATORS
+from ...functions import arguments
+from ...syntax import scopes
+from ...syntax.templates import edited, located
+from ...values import blocks, streams
+from . import endless, positional
+
+
+def _zipped(block: blocks.Block, sources: list[Expr], strict: Expr | None = None) -> Stream:
+    binders: list[Binder] = []
+    sources = [streams.once(block, one, binders) for one in sources]
+    # The first index that only some of the sequences have is the error of a strict zip.
+    least = most = size(sources[0])
+    for one in sources[1:]:
+        least = construct.calculated(Op.MIN, least, size(one))
+        most = construct.calculated(Op.MAX, most, size(one))
+    binder, at = block.below(least if strict is None else block.either(strict, most, least))
+    return Stream(
+        (*binders, binder), construct.tuple_display([block.at(one, at) for one in sources])
+    )
+
+
+def _side_by_side(block: blocks.Block, nodes: list[ast.expr]) -> Stream:
+    """`zip` of iterables of which some may be endless."""
+    body, binders = block.body, list[Binder]()
+    finite = [one for one in nodes if not meanings.endless_function(body, one)]
+    if len(finite) in (0, len(nodes)):
+        return _zipped(block, [streams.sequence(body, one) for one in nodes])
+    lists = {one: streams.once(block, streams.sequence(body, one), binders) for one in finite}
+    others = {one: endless.indexed(block, one, binders) for one in nodes if one not in lists}
+    count = reduce(partial(construct.calculated, Op.MIN), map(size, lists.values()))
+    for other in others.values():
+        count = other.among(count)
+    binder, at = block.below(count)
+    items = [block.at(lists[one], at) if one in lists else others[one].at(at) for one in nodes]
+    return Stream((*binders, binder), construct.tuple_display(items))
+
+
+@ITERATORS.entry(zip)
+def _zip(block: blocks.Block, node: ast.Call) -> Stream:
+    body = block.body
+    match node:
+        case ast.Call(args=[ast.Starred(value=rows)], keywords=[]):
+            return positional.transposed(block, rows)
+        case ast.Call(args=args, keywords=[]) if any(isinstance(a, ast.Starred) for a in args):
+            return positional.transposed(block, ast.copy_location(ast.List(args, ast.Load()), node))
+    given = arguments.given(body, node, "iterable", "...", "strict=")
+    if "strict" not in given or getattr(given["strict"], "value", None) is False:
+        return _side_by_side(block, node.args)
+    strict = body.condition(given["strict"])
+    return _zipped(block, [streams.sequence(body, one) for one in node.args], strict)
+
+
+@ITERATORS.entry(itertools.pairwise)
+def _pairwise(block: blocks.Block, node: ast.Call) -> Stream:
+    items = streams.sequence(block.body, arguments.given(block.body, node, "iterable")["iterable"])
+    return _zipped(block, [items, block.drop(items, integer(1))])
+
+
+@ITERATORS.entry(reversed)
+def _reversed(block: blocks.Block, node: ast.Call) -> Stream:
+    body, binders = block.body, list[Binder]()
+    given = arguments.given(body, node, "sequence")["sequence"]
+    if body.is_lazy(given):
+        advice = f"write `reversed(list({ast.unparse(given)}))`"
+        body.fail(Code.TYPE, "an iterator cannot be reversed", given, advice)
+    items = streams.once(block, streams.sequence(body, given), binders)
+    binder, at = block.below(size(items))
+    return Stream((*binders, binder), block.at(items, construct.calculated(Op.SUB, -1, at)))
+
+
+@ITERATORS.entry(iter)
+def _iter(block: blocks.Block, node: ast.Call) -> Stream:
+    return streams.evaluated(block.body, arguments.given(block.body, node, "iterable")["iterable"])
+
+
+@ITERATORS.entry(map)
+def _map(block: blocks.Block, node: ast.Call) -> Stream:
+    body = block.body
+    arguments.given(body, node, "function", "iterable", "...")
+    function, *sources = node.args
+    if len(sources) == 1:
+        made = streams.evaluated(body, sources[0])
+        return Stream(made.binders, arguments.applied(body, function, made.value))
+    made = _side_by_side(block, sources)
+    return Stream(made.binders, arguments.applied(body, function, *construct.fields_of(made.value)))
+
+
+@ITERATORS.entry(filter)
+def _filter(block: blocks.Block, node: ast.Call) -> Stream:
+    body = block.body
+    given = arguments.given(body, node, "function", "iterable")
+    if scopes.is_none(given["function"]):
+        name = ast.Name("element", ast.Load())
+        part = ast.comprehension(ast.Name(name.id, ast.Store()), given["iterable"], [name], 0)
+        return body.stream(located(ast.GeneratorExp(name, [part]), node))
+    (*outer, last), value = streams.evaluated(body, given["iterable"])
+    test = arguments.applied(body, given["function"], value, tested=True)
+    return Stream((*outer, construct.where(last, test)), value)
+
+
+@ITERATORS.entry(itertools.product)
+def _product(block: blocks.Block, node: ast.Call) -> Stream:
+    body, binders = block.body, list[Binder]()
+    match node:
+        case ast.Call(args=[ast.Starred(rows)], keywords=[]):
+            return positional.one_of_each(block, rows)
+    given = arguments.given(body, node, "iterable", "...", "repeat=")
+    times = body.int_expression(given["repeat"]) if "repeat" in given else integer(1)
+    if not (isinstance(times, Const) and isinstance(times.value, int) and times.value > 0):
+        advice = "use a number or a parameter"
+        body.fail(Code.CALL, "`repeat` must be a positive constant", given["repeat"], advice)
+    sources = [streams.once(block, body.source_of(one), binders) for one in node.args]
+    each = [block.each(one) for one in sources * times.value]
+    return Stream(
+        (*binders, *(one for one, _ in each)), construct.tuple_display([one for _, one in each])
+    )
+
+
+@ITERATORS.entry(itertools.chain)
+def _chain(block: blocks.Block, node: ast.Call) -> Stream:
+    match node.args:
+        case [ast.Starred(value=inner)]:
+            return _from_iterable(block, edited(node, args=[inner]))
+    arguments.given(block.body, node, "iterable", "...")
+    return streams.over(block, block.joined(*(block.body.listed(one) for one in node.args)))
+
+
+@ITERATORS.entry(itertools.chain.from_iterable)
+def _from_iterable(block: blocks.Block, node: ast.Call) -> Stream:
+    outer = arguments.given(block.body, node, "iterable")["iterable"]
+    if isinstance(outer, ast.GeneratorExp):
+        with block.body.binders_of(outer.generators) as binders:
+            inner = streams.evaluated(block.body, outer.elt)
+        return Stream((*binders, *inner.binders), inner.value)
+    return streams.flattened(block, streams.evaluated(block.body, outer))

@@ -1,0 +1,116 @@
+"""`count`, `cycle` and `repeat` of `itertools`: an element is a function of its position.
+
+Under `zip` and `islice` they are exact. Any other reader has to stop within `while_limit` elements,
+and a `for` becomes a `while`.
+"""
+
+from __future__ import annotations
+
+import ast
+import itertools
+from collections.abc import Callable
+from typing import NamedTuple
+
+from ....base.diagnostics import Code
+from ....evaluation.traps import ENDLESS
+from ....ir.nodes import Binder, Expr, Op
+from ...analysis import aliases
+from ...analysis.alias_facts import UNKNOWN
+from ...core import construct, hooks, meanings
+from ...core.builder import Builder
+from ...core.context import Stream
+from ...core.tables import ITERATORS
+from ...functions import arguments, passing
+from ...syntax.templates import edited, located, written
+from ...values import blocks, streams
+
+
+class Indexed(NamedTuple):
+    """The element at a position, and the number of elements among the first so many positions."""
+
+    at: Callable[[Expr], Expr]
+    among: Callable[[Expr], Expr]
+
+
+def progression(body: Builder, node: ast.Call) -> list[ast.expr]:
+    """The start and the step of a `count`."""
+    given = arguments.given(body, node, "start=", "step=")
+    defaults = {"start": 0, "step": 1}
+    return [given.get(name) or located(ast.Constant(one), node) for name, one in defaults.items()]
+
+
+def indexed(block: blocks.Block, node: ast.expr, binders: list[Binder]) -> Indexed:
+    """An endless iterator. The binders evaluate its arguments."""
+    assert isinstance(node, ast.Call)
+    body, calculated = block.body, construct.calculated
+    function = meanings.endless_function(body, node)
+    if function is itertools.count:
+        start, step = (
+            streams.once(block, body.int_expression(one), binders)
+            for one in progression(body, node)
+        )
+        return Indexed(
+            lambda at: calculated(Op.ADD, start, calculated(Op.MUL, at, step)), lambda most: most
+        )
+    source = arguments.given(body, node, "iterable")["iterable"]
+    if function is itertools.repeat:
+        source = located(ast.List([source], ast.Load()), node)
+    items = streams.items_of(block, source, binders)
+    size = construct.size(items)
+    if aliases.holds_live(block.at(items, size).type):  # An element comes up several times.
+        facts = aliases.facts_of(body.unit, items) | {UNKNOWN}
+        items = aliases.marked(body, items, node, facts)
+    return Indexed(
+        lambda at: block.at(items, calculated(Op.MOD, at, calculated(Op.MAX, size, 1))),
+        lambda most: block.either(calculated(Op.LT, 0, size), most, construct.integer(0)),
+    )
+
+
+@ITERATORS.entry(itertools.count, itertools.cycle, itertools.repeat)
+def stream(block: blocks.Block, node: ast.Call) -> Stream:
+    """The first `while_limit` elements, and then a trap."""
+    body, binders = block.body, list[Binder]()
+    if meanings.endless_function(body, node) is None:
+        given = arguments.given(body, node, "object", "times=")
+        return body.stream(written("[object] * times", node, **given))
+    source, limit = (
+        indexed(block, node, binders),
+        meanings.limit_of(body, node, meanings.WHILE_LIMIT),
+    )
+    binder, at = block.below(source.among(construct.integer(limit + 1)))
+    block.require(construct.calculated(Op.LT, at, limit), ENDLESS)
+    binder = construct.where(binder, block.done(construct.truth(True)))
+    return Stream((*binders, binder), source.at(at))
+
+
+@hooks.endless_loop.register
+def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt:
+    """A loop over an endless iterator. Emits the evaluation of its arguments."""
+    call = node.iter
+    assert isinstance(call, ast.Call)
+
+    def saved(value: ast.expr) -> ast.Name:
+        name = body.new_name(value)
+        emit(located(ast.Assign([edited(name, ctx=ast.Store())], value), call))
+        return name
+
+    test: ast.expr = ast.Constant(True)
+    if meanings.endless_function(body, call) is itertools.count:
+        turn, step = map(saved, progression(body, call))
+        value: ast.expr = turn
+    else:
+        source = arguments.given(body, call, "iterable")["iterable"]
+        if meanings.endless_function(body, call) is itertools.repeat:
+            source = located(ast.List([source], ast.Load()), call)
+        copy = written("[*S]", call, S=source)
+        if not passing.is_stable(body, source, body.peek(copy), [node]):
+            message = "the loop may change what it runs over"
+            body.fail(
+                Code.ALIAS, message, source, f"run over a copy: `list({ast.unparse(source)})`"
+            )
+        test = saved(copy)
+        turn, step = (saved(located(ast.Constant(one), call)) for one in (0, 1))
+        value = written("S[K % len(S)]", call, S=test, K=turn)
+    first = located(ast.Assign([node.target], value), node.target)
+    advance = written("K += D", call, K=turn, D=step)
+    return located(ast.While(test, [first, advance, *node.body], node.orelse), node)

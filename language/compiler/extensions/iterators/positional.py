@@ -1,0 +1,226 @@
+"""Iterables that go by position: `zip(*rows)`, `islice`, `takewhile` and their relatives."""
+
+from __future__ import annotations
+
+import ast
+import itertools
+from functools import partial
+
+from ....base.diagnostics import Code
+from ....evaluation.traps import NO_NUMBER
+from ....ir.nodes import Binder, Comprehension, Const, Expr, Fold, Op
+from ....ir.signatures import element_type
+from ....ir.types import BOOL, IntType, OptionType
+from ...analysis import aliases
+from ...core import construct, hooks, meanings
+from ...core.builder import Builder
+from ...core.context import Constant, Stream
+from ...core.tables import ITERATORS
+from ...core.typing_rules import is_positional, most_elements
+from ...functions import arguments
+from ...syntax import scopes
+from ...syntax.templates import written
+from ...values import blocks, streams
+from . import arrangements, endless
+
+MOST_FACTORS = 8
+"""Rows, at most, of a `product(*rows)`."""
+
+
+def transposed(block: blocks.Block, node: ast.expr) -> Stream:
+    """`zip(*rows)`."""
+    body, binders = block.body, list[Binder]()
+    free = arrangements.ignores_inner_order(body, block.node)
+    rows = streams.once(block, body.listed(node) if free else streams.sequence(body, node), binders)
+    each, row = block.each(rows)
+    row_items = streams.sequence(body, meanings.named(body, row, node))
+    binder, at = block.below(construct.integer(most_elements(row_items.type)))
+    other, same = block.each(rows)
+    length = construct.size(streams.sequence(body, meanings.named(body, same, node)))
+    inside = Comprehension(BOOL, Fold.ALL, (other,), construct.calculated(Op.LT, at, length))
+    binder = construct.where(binder, construct.calculated(Op.LT, 0, construct.size(rows)))
+    column = block.done(block.collected([each], block.at(row_items, at)))
+    return Stream((*binders, construct.where(binder, inside)), streams.as_tuple(body, column, node))
+
+
+def one_of_each(block: blocks.Block, node: ast.expr) -> Stream:
+    """`product(*rows)`: a binder for each row that there may be."""
+    body, binders = block.body, list[Binder]()
+    lists = written("[[*_row] for _row in R]", node, R=node)
+    rows = streams.once(block, streams.sequence(body, lists), binders)
+    if (most := most_elements(rows.type)) > MOST_FACTORS:
+        message = f"this is a product of up to {most} iterables, and {MOST_FACTORS} is the limit"
+        body.fail(Code.SIZE, message, node, "bound their list with `at_most(...)`")
+    positions = []
+    for number in map(construct.integer, range(max(1, most))):
+        present = construct.calculated(Op.LT, number, construct.size(rows))
+        length = block.either(present, construct.size(block.at(rows, number)), construct.integer(1))
+        binder, at = block.below(length)
+        binders.append(binder)
+        positions.append(block.listed(at))
+    each, row = block.below(construct.size(rows))
+    item = block.at(block.at(rows, row), block.at(block.joined(*positions), row))
+    made = block.done(block.collected([each], item))
+    return Stream(tuple(binders), streams.as_tuple(body, made, node))
+
+
+@hooks.unzipped.register
+def unzipped(body: Builder, node: ast.expr) -> Expr | None:
+    """The right side of `a, b = zip(*pairs)`, whose columns need no common type; else None."""
+    match node:
+        case ast.Call(name, [ast.Starred(source)], []) if body.meaning(name) == Constant(zip):
+            block = blocks.Block(body, node)
+            rows = block.let(streams.sequence(body, source))
+        case _:
+            return None
+    if not is_positional(element_type(rows.type)):
+        return None
+    first = block.local(block.at(rows, construct.integer(0), "unpacking"))
+    columns = []
+    for at in range(len(construct.fields_of(first))):
+        each, row = block.each(rows)
+        columns.append(
+            streams.as_tuple(body, block.collected([each], construct.fields_of(row)[at]), node)
+        )
+    return block.done(construct.tuple_display(columns))
+
+
+@ITERATORS.entry(itertools.combinations_with_replacement)
+def _with_replacement(block: blocks.Block, node: ast.Call) -> Stream:
+    body, binders = block.body, list[Binder]()
+    given = arguments.given(body, node, "iterable", "r")
+    items = streams.once(block, streams.sequence(body, given["iterable"]), binders)
+    count = body.int_expression(given["r"])
+    if not (isinstance(count, Const) and isinstance(count.value, int) and count.value > 0):
+        body.fail(
+            Code.CALL, "`r` must be a positive constant", given["r"], "use a number or a parameter"
+        )
+    taken: list[Expr] = [construct.integer(0)]
+    for _ in range(count.value):
+        binder, at = block.below(construct.size(items))
+        binders.append(construct.where(binder, construct.calculated(Op.LE, taken[-1], at)))
+        taken.append(at)
+    return Stream(
+        tuple(binders), construct.tuple_display([block.at(items, at) for at in taken[1:]])
+    )
+
+
+@ITERATORS.entry(itertools.accumulate)
+def _accumulate(block: blocks.Block, node: ast.Call) -> Stream:
+    body, binders = block.body, list[Binder]()
+    given = arguments.given(body, node, "iterable", "func=", "*", "initial=")
+    items = streams.items_of(block, given["iterable"], binders)
+    if "initial" in given and not scopes.is_none(given["initial"]):
+        first = body.expression(given["initial"])
+        items = streams.once(block, block.joined(block.listed(first), items), binders)
+    binder, at = block.below(construct.size(items))
+    prefix = block.take(items, construct.calculated(Op.ADD, at, 1))
+    if isinstance(element_type(items.type), OptionType):
+        body.fail(Code.TYPE, "accumulate() takes no None", node, "write a `for` loop")
+    if "func" in given:
+        step = partial(arguments.applied, body, given["func"])
+        value = streams.folded(block, prefix, block.at(items, construct.integer(0)), step, 1)
+        return Stream((*binders, binder), value)
+    if not isinstance(element_type(items.type), IntType):
+        body.fail(Code.TYPE, "accumulate() adds up ints", node, "give it a function")
+    adding = meanings.named(body, prefix, node)
+    total = body.expression(written("sum(A)", node, A=adding))
+    return Stream((*binders, binder), total)
+
+
+@ITERATORS.entry(itertools.takewhile, itertools.dropwhile)
+def _takewhile(block: blocks.Block, node: ast.Call) -> Stream:
+    body, binders = block.body, list[Binder]()
+    given = arguments.given(body, node, "predicate", "iterable")
+    items = streams.items_of(block, given["iterable"], binders)
+    binder, at = block.below(construct.size(items))
+    each, item = block.each(block.take(items, construct.calculated(Op.ADD, at, 1)))
+    test = arguments.applied(body, given["predicate"], item, tested=True)
+    kept: Expr = Comprehension(BOOL, Fold.ALL, (each,), test, span=block.span)
+    if body.meaning(node.func) == Constant(itertools.dropwhile):
+        kept = construct.negation(kept)
+    return Stream((*binders, construct.where(binder, kept)), block.at(items, at))
+
+
+@ITERATORS.entry(itertools.islice)
+def _islice(block: blocks.Block, node: ast.Call) -> Stream:
+    body, binders = block.body, list[Binder]()
+    names = ["start", "stop", "step="] if len(node.args) > 2 else ["stop"]
+    given, calculated = arguments.given(body, node, "iterable", *names), construct.calculated
+    source = given.pop("iterable")
+    ends: dict[str, Expr] = {}
+    for name, one in given.items():
+        if not scopes.is_none(one):
+            inner = blocks.Block(body, one)
+            end, least = body.end_expression(one), int(name == "step")
+            if construct.bounds(end).low < least:
+                inner.require(calculated(Op.LE, least, end), NO_NUMBER)
+            ends[name] = streams.once(block, inner.done(end), binders)
+    start = ends.get("start", construct.integer(0))
+    if "stop" in ends and meanings.endless_function(body, source):
+        elements = endless.indexed(block, source, binders)
+        binder, at = streams.counting(
+            block, elements.among(calculated(Op.SUB, ends["stop"], start))
+        )
+        item = elements.at(calculated(Op.ADD, start, at))
+    else:
+        items = streams.items_of(block, source, binders)
+        items = block.take(items, ends["stop"]) if "stop" in ends else items
+        items = block.drop(items, start) if "start" in ends else items
+        binder, at = block.below(construct.size(items)) if "step" in ends else block.each(items)
+        item = block.at(items, at) if "step" in ends else at
+    if "step" in ends:
+        binder = construct.where(binder, calculated(Op.EQ, calculated(Op.MOD, at, ends["step"]), 0))
+    return Stream((*binders, binder), item)
+
+
+@ITERATORS.entry(itertools.compress)
+def _compress(block: blocks.Block, node: ast.Call) -> Stream:
+    given = arguments.given(block.body, node, "data", "selectors")
+    form = "(_item for _item, _kept in zip(data, selectors) if _kept)"
+    return block.body.stream(written(form, node, **given))
+
+
+@ITERATORS.entry(itertools.filterfalse)
+def _filterfalse(block: blocks.Block, node: ast.Call) -> Stream:
+    body = block.body
+    test, source = arguments.given(body, node, "function", "iterable").values()
+    test = written("bool", test) if scopes.is_none(test) else test
+    (*outer, last), value = streams.evaluated(body, source)
+    passes = arguments.applied(body, test, value, tested=True)
+    return Stream((*outer, construct.where(last, construct.negation(passes))), value)
+
+
+@ITERATORS.entry(itertools.starmap)
+def _starmap(block: blocks.Block, node: ast.Call) -> Stream:
+    body = block.body
+    function, source = arguments.given(body, node, "function", "iterable").values()
+    binders, row = streams.evaluated(body, source)
+    if not is_positional(row.type):
+        advice = f"write `{ast.unparse(function)}(a, b) for a, b in {ast.unparse(source)}`"
+        body.fail(Code.TYPE, "starmap() takes tuples of a fixed length", source, advice)
+    return Stream(binders, arguments.applied(body, function, *construct.fields_of(row)))
+
+
+@ITERATORS.entry(itertools.zip_longest)
+def _zip_longest(block: blocks.Block, node: ast.Call) -> Stream:
+    body, binders = block.body, list[Binder]()
+    given = arguments.given(body, node, "iterable", "...", "fillvalue=")
+    sources = [streams.items_of(block, one, binders) for one in node.args]
+    fill = given.get("fillvalue") or written("None", node)
+    if not isinstance(fill, ast.Constant):
+        value = body.expression(fill)
+        if construct.may_trap(value) or aliases.holds_live(value.type):
+            advice = f"write `a[k] if k < len(a) else {ast.unparse(fill)}`"
+            body.fail(Code.SUBSET, "this fill value may fail or change", fill, advice)
+    most = construct.size(sources[0])
+    for one in sources[1:]:
+        most = construct.calculated(Op.MAX, most, construct.size(one))
+    binder, at = block.below(most)
+    items = []
+    for one in sources:
+        parts = block.at(one, at), construct.calculated(Op.LT, at, construct.size(one))
+        item, inside = (meanings.named(body, part, node) for part in parts)
+        either = written("A if C else F", node, A=item, C=inside, F=fill)
+        items.append(body.expression(either))
+    return Stream((*binders, binder), construct.tuple_display(items))

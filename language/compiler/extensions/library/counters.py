@@ -1,0 +1,128 @@
+"""A `Counter` as a multiset: operators, comparisons and `elements()`."""
+
+from __future__ import annotations
+
+import ast
+from collections import Counter
+from typing import cast
+
+from ....base.diagnostics import Code
+from ....ir.nodes import Expr, Op, Stmt
+from ...analysis import ordering
+from ...core import hooks, meanings
+from ...core.builder import Builder
+from ...core.context import Constant, Stream
+from ...core.tables import FUNCTIONS, ITERATORS, METHODS
+from ...core.typing_rules import is_blank_dict, is_counter
+from ...syntax.templates import written
+from ...values import blocks, dict_making
+from ...values.streams import folded
+
+COUNTS: dict[type, str] = {
+    ast.Add: "A[_key] + B[_key]",
+    ast.Sub: "A[_key] - B[_key]",
+    ast.BitAnd: "min(A[_key], B[_key])",
+    ast.BitOr: "max(A[_key], B[_key])",
+}
+
+
+@hooks.counter_operator.register
+def combined(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
+    """`+`, `-`, `&` or `|`, which keep only positive counts."""
+    count = COUNTS[type(sign)]
+    form = f"C({{_key: {count} for _key in {{*A, *B}} if {count} > 0}})"
+    return _filled(body, form, left, right, node)
+
+
+@hooks.sum_of_counters.register
+def summed(body: Builder, start: Expr, source: ast.expr, node: ast.expr) -> Expr:
+    """`sum(source, start)`. Each step drops negative counts, so the order matters."""
+    block = blocks.Block(body, node)
+    items = block.let(body.listed(source))
+    ordering.require_fixed(body, items, source)
+
+    def step(total: Expr, item: Expr) -> Expr:
+        if not is_counter(item):
+            body.fail(Code.TYPE, "only a Counter can be added to a Counter", source)
+        return combined(body, ast.Add(), total, item, node)
+
+    return folded(block, items, start, step)
+
+
+@hooks.signed_counter.register
+def signed(body: Builder, value: Expr, node: ast.UnaryOp) -> Expr:
+    """`+c` or `-c`."""
+    count = "-A[_key]" if isinstance(node.op, ast.USub) else "A[_key]"
+    return _filled(body, f"C({{_key: {count} for _key in A if {count} > 0}})", value, value, node)
+
+
+@hooks.compare_counters.register
+def compared(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
+    """`==`, `<=` or `<`. An absent key counts as 0."""
+    same, within = (f"all(A[_key] {sign} B[_key] for _key in {{*A, *B}})" for sign in ("==", "<="))
+    forms = {Op.EQ: same, Op.LE: within, Op.LT: f"{within} and not {same}"}
+    return _filled(body, forms[op], left, right, node)
+
+
+def _filled(body: Builder, form: str, left: Expr, right: Expr, node: ast.expr) -> Expr:
+    if is_blank_dict(left.type) or is_blank_dict(right.type):
+        left, right = body.unify(left, right, node)
+    block = blocks.Block(body, node)
+    a, b = (meanings.named(body, block.let(one), node) for one in (left, right))
+    body.names["_Counter_"] = Constant(Counter)
+    maker = ast.copy_location(ast.Name("_Counter_", ast.Load()), node)
+    return block.done(body.expression(written(form, node, A=a, B=b, C=maker)))
+
+
+@hooks.augment_counter.register
+def augmented(body: Builder, node: ast.AugAssign) -> list[Stmt]:
+    """An operator with `=`, in place."""
+    lines = (
+        f"_new = {ast.unparse(ast.BinOp(ast.Name('D'), node.op, ast.Name('V')))}",
+        "D.clear()",
+        "D.update(_new)",
+    )
+    first, *calls = (written(line, node, D=node.target, V=node.value) for line in lines)
+    return body.block([first, *(ast.copy_location(ast.Expr(one), node) for one in calls)], None)[0]
+
+
+@ITERATORS.entry(Counter.elements)
+def elements(block: blocks.Block, node: ast.Call) -> Stream:
+    """Each key as often as it is counted."""
+    assert isinstance(node.func, ast.Attribute)
+    form = "(_key for _key in D for _copy in range(D[_key]))"
+    return block.body.stream(written(form, node, D=node.func.value))
+
+
+@hooks.top_count.register
+def top_count(body: Builder, node: ast.Subscript) -> Expr | None:
+    """`c.most_common(1)[0][1]`, to which a tie makes no difference. None for anything else."""
+    match node:
+        case ast.Subscript(
+            ast.Subscript(
+                ast.Call(ast.Attribute(whole, "most_common"), [] | [ast.Constant(1)], []),
+                ast.Constant(0),
+            ),
+            ast.Constant(1),
+        ) if getattr(body.expression(whole).type, "family", "") == "Counter":
+            return body.expression(written("([max(D.values())] if D else [])[0]", node, D=whole))
+    return None
+
+
+@METHODS.entry((Counter, "total"), (Counter, "most_common"))
+def _method(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None:
+    match name, node.args, node.keywords:
+        case "total", [], []:
+            form = "sum(D.values())"
+        case "most_common", [count], [] if ast.unparse(count) == "1":
+            form = "[max(D.items(), key=lambda item: item[1])] if D else []"
+        case "most_common", [], []:
+            form = "sorted(D.items(), key=lambda item: -item[1])"
+        case "most_common", [ast.Constant() as count], []:
+            form = f"D.most_common()[:{ast.unparse(count)}]"
+        case _:
+            return None
+    return body.expression(written(form, node, D=cast(ast.Attribute, node.func).value))
+
+
+FUNCTIONS.add(Counter, dict_making.counted)

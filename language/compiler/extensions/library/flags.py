@@ -1,0 +1,54 @@
+"""Operators of `Flag` and `IntFlag`. To engines, each combination is a member (see `enums.py`)."""
+
+from __future__ import annotations
+
+import ast
+import operator
+from collections.abc import Callable
+from typing import Any
+
+from ....base.diagnostics import Code
+from ....ir.nodes import Const, Expr
+from ....ir.types import EnumType
+from ....values.enums import members_of
+from ...core import hooks
+from ...core.builder import Builder
+from ...core.typing_rules import describe
+from ...values import arithmetic, blocks
+
+OPERATORS: dict[type, Callable[[Any, Any], Any]] = {
+    ast.BitOr: operator.or_,
+    ast.BitAnd: operator.and_,
+    ast.BitXor: operator.xor,
+}
+
+
+@hooks.flag_operator.register
+def combined(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
+    """`|`, `&` or `^`. Of two unknown operands, it is computed on their positions."""
+    if left.type != right.type or isinstance(left, Const) or isinstance(right, Const):
+        return hooks.tabulated(body, node, OPERATORS[type(sign)], left, right)
+    assert isinstance(left.type, EnumType)
+    every = list(members_of(body.shape.resolver.enums[left.type.name]).values())
+    a, b = (hooks.tabulated(body, node, every.index, one) for one in (left, right))
+    block = blocks.Block(body, node)
+    position = block.let(arithmetic.binary(body, sign, a, b, node))
+    return block.done(hooks.constant_at(block, position, every, left.type))
+
+
+@hooks.inverted_flags.register
+def inverted(body: Builder, value: Expr, node: ast.expr) -> Expr:
+    """`~value`."""
+    return hooks.tabulated(body, node, operator.invert, value)
+
+
+@hooks.has_flags.register
+def contains(body: Builder, whole: Expr, part: Expr, node: ast.expr) -> Expr:
+    """`part in whole`."""
+    if part.type != whole.type:
+        body.fail(
+            Code.TYPE, f"{describe(whole.type)} is needed, this is {describe(part.type)}", node
+        )
+    block = blocks.Block(body, node)
+    part = block.let(part)
+    return block.done(block.equal(combined(body, ast.BitAnd(), part, whole, node), part))

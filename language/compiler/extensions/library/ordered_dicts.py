@@ -1,0 +1,110 @@
+"""The operations of an `OrderedDict` that a plain dict lacks."""
+
+from __future__ import annotations
+
+import ast
+from collections import OrderedDict
+
+from ....base.diagnostics import Code
+from ....ir import dicts
+from ....ir.nodes import Apply, Expr, Op
+from ....ir.types import DictType, MapType, OptionType, Type
+from ...analysis import aliases
+from ...core import construct, hooks, meanings
+from ...core.builder import Builder
+from ...core.tables import FUNCTIONS
+from ...core.typing_rules import is_positional
+from ...functions import arguments
+from ...syntax.templates import written
+from ...values import blocks, dict_making, dict_reads, streams
+
+
+@hooks.ordered_items.register
+def made(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -> Expr:
+    """The items in the arguments of `OrderedDict` or `update`; with `keys`, of `fromkeys`."""
+    result, block = dicts.empty(kind), blocks.Block(body, node)
+    if (
+        len(node.args) > 1 + keys
+        or not all(one.arg and not keys for one in node.keywords)
+        or (keys and not node.args)
+    ):
+        body.fail(Code.CALL, f"{ast.unparse(node.func)}() takes one collection here", node)
+    if node.args:
+        source = _pairs(block, node, keys=keys)
+        binder, pair = block.each(block.let(streams.sequence(body, source)))
+        if not is_positional(pair.type) or len(construct.fields_of(pair)) != 2:
+            body.fail(Code.TYPE, "pairs of a key and a value are needed", source)
+        key, value = construct.fields_of(pair)
+        result = dict_making.gathered(body, result, [binder], key, value, node)
+    for one in node.keywords:
+        key, value = (
+            body.constant(one.arg, node),
+            dict_making.value_for(body, one.value, None),
+        )
+        result = dict_making.with_item(body, result, key, value, node)
+    return block.done(result)
+
+
+def _pairs(block: blocks.Block, node: ast.Call, *, keys: bool) -> ast.expr:
+    body, (source, *rest) = block.body, node.args
+    form, holes = "S", {"S": source}
+    if keys:
+        value = dict_making.value_for(body, rest[0] if rest else written("None", node), None)
+        if aliases.may_be_live(value.type):
+            body.fail(Code.ALIAS, "all keys would share one object", node, "write a loop")
+        form, holes["V"] = "[(_key, V) for _key in S]", meanings.named(body, block.let(value), node)
+    elif isinstance(source, ast.Dict) and source.keys and all(source.keys):
+        pairs = zip(source.keys, source.values, strict=True)
+        items = [written("K, V", node, K=k, V=v) for k, v in pairs]
+        holes["S"] = ast.copy_location(ast.List(items, ast.Load()), node)
+    elif not body.is_lazy(source) and isinstance(body.peek(source).type, DictType | MapType):
+        form = "S.items()"
+    found: ast.expr = written(form, node, **holes)
+    return found
+
+
+def _is_last(body: Builder, given: dict[str, ast.expr]) -> Expr:
+    return body.condition(given["last"]) if "last" in given else construct.truth(True)
+
+
+@hooks.moved_to_end.register
+def moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
+    """The dict after `move_to_end`."""
+    block, given = blocks.Block(body, node), arguments.given(body, node, "key", "last=")
+    key = block.let(dict_reads.key_for(body, dicts.type_of(whole), given["key"]))
+    last = block.let(_is_last(body, given))
+    value = block.let(dicts.item(whole, key, meanings.label_of(block.body, whole), block.span))
+    back, front = (
+        Apply(whole.type, Op.WITH, (whole, key, value), name, span=block.span)
+        for name in (dicts.BACK, dicts.FRONT)
+    )
+    return block.done(dicts.copy(construct.conditional(last, back, front)))
+
+
+@hooks.key_at_end.register
+def end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
+    """The key that `popitem` removes. An empty dict fails like a read of an absent key."""
+    block, key = blocks.Block(body, node), dicts.type_of(whole).key
+    last = block.let(_is_last(body, arguments.given(body, node, "last=")))
+    found = block.at(
+        dicts.keys(whole), block.either(last, construct.integer(-1), construct.integer(0))
+    )
+    nothing = construct.none(key if isinstance(key, OptionType) else OptionType(key))
+    empty = construct.calculated(Op.EQ, dicts.size(whole), 0)
+    block.local(
+        dicts.item(
+            whole,
+            block.either(empty, nothing, found),
+            meanings.label_of(block.body, whole),
+            block.span,
+        )
+    )
+    return block.done(found)
+
+
+@FUNCTIONS.entry(OrderedDict, OrderedDict.fromkeys)
+def _constructed(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    start = dicts.type_of(
+        dict_reads.of_family(dict_making.empty_dict(body, expected), dicts.ORDERED)
+    )
+    return made(body, node, start, keys=body.called(node) == OrderedDict.fromkeys)

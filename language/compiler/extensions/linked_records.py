@@ -1,0 +1,61 @@
+"""Converts the records of a chain between its levels. See NOTE(chains)."""
+
+from __future__ import annotations
+
+import ast
+
+from ...ir.nodes import Apply, Const, Expr, Op
+from ...ir.types import BOOL, OptionType, RecordType, SeqType, Type
+from ...schema.recursive_records import class_name, is_end
+from ..core import construct, hooks
+from ..core.builder import Builder
+from ..values import blocks
+
+
+def _inner(kind: Type) -> Type:
+    return kind.inner if isinstance(kind, OptionType) else kind
+
+
+@hooks.outermost_level.register
+def outermost(body: Builder, value: Expr, node: ast.expr) -> Expr:
+    """A chain in its outermost type. Any other value is returned as it is."""
+    if "chain" not in body.shape.resolver.features:
+        return value
+    whole = body.shape.resolver.record_types.get(class_name(_inner(value.type)))
+    return value if whole is None else converted(body, value, whole, node)
+
+
+@hooks.at_level.register
+def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
+    """A chain at the level of a target. Any other value is returned as it is."""
+    old, new = _inner(value.type), _inner(target)
+    if not (isinstance(old, RecordType) and isinstance(new, RecordType)):
+        return value
+    if old.name == new.name or class_name(old) != class_name(new):
+        return value
+    return _moved(body, value, new, node)
+
+
+def _moved(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
+    block, old = blocks.Block(body, node), value.type
+    if is_end(_inner(old)) or (isinstance(value, Const) and value.value is None):
+        return construct.none(OptionType(target))
+    if isinstance(old, OptionType):
+        value = block.let(value)
+        some = _moved(body, Apply(old.inner, Op.NARROW, (value,)), target, node)
+        some = Apply(OptionType(target), Op.COERCE, (some,))
+        absent = Apply(BOOL, Op.IS_NONE, (value,))
+        return block.done(
+            construct.conditional(absent, construct.none(OptionType(target)), some, block.span)
+        )
+    if isinstance(target, SeqType):  # A list that is too long asks for more room.
+        items = (construct.truth(False),) * (target.capacity + 1)
+        many = Apply(SeqType(BOOL, len(items)), Op.SEQ, items)
+        return Apply(target, Op.COERCE, (many,), span=block.span)
+    assert isinstance(old, RecordType)
+    assert isinstance(target, RecordType)
+    value, args = block.let(value), []
+    for (name, kind), (_, wanted) in zip(old.fields, target.fields, strict=True):
+        field: Expr = Apply(kind, Op.FIELD, (value,), name=name)
+        args.append(field if kind == wanted else _moved(body, field, _inner(wanted), node))
+    return block.done(Apply(target, Op.RECORD, tuple(args), span=block.span))

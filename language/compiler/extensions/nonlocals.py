@@ -1,0 +1,66 @@
+"""Rewrites a `nonlocal` into a list of one item, which inner functions change in place."""
+
+from __future__ import annotations
+
+import ast
+import copy
+
+from ...reference.instrumented import text_of
+from ..syntax import rewrites
+from ..syntax.scopes import assigned_in, own_statements
+
+
+@rewrites.box_nonlocal.register
+def box(function: ast.FunctionDef, name: str) -> None:
+    """Turn `name` into `name[0]`, if it is one variable that is first set at the top level."""
+    first = next((one for one in function.body if _mentions(one, name)), None)
+    if not isinstance(first, ast.Assign | ast.AnnAssign) or first.value is None:
+        return
+    targets = first.targets if isinstance(first, ast.Assign) else [first.target]
+    if [getattr(one, "id", "") for one in targets] != [name] or _mentions(first.value, name):
+        return
+    if isinstance(first, ast.Assign) and ast.unparse(first.value) == "None":
+        return
+    if any(_binds(one, name) for one in ast.walk(function) if one is not function) or not _binds(
+        function, name
+    ):
+        return
+    first.value = ast.copy_location(ast.List([first.value], ast.Load()), first.value)
+    if isinstance(first, ast.AnnAssign):
+        first.annotation = ast.Subscript(ast.Name("list", ast.Load()), first.annotation, ast.Load())
+    for one in ast.walk(function):
+        if isinstance(one, ast.Assert | ast.Raise):
+            vars(one)["text"] = text_of(one)
+    function.body = [one if one is first else _Boxed(name).visit(one) for one in function.body]
+    ast.fix_missing_locations(function)
+
+
+def _mentions(node: ast.AST, name: str) -> bool:
+    return any(isinstance(one, ast.Name) and one.id == name for one in ast.walk(node))
+
+
+def _binds(node: ast.AST, name: str) -> bool:
+    """True if a node binds a name in a scope of its own, or where no subscript can stand."""
+    match node:
+        case ast.For() | ast.comprehension() | ast.NamedExpr():
+            return _mentions(node.target, name)
+        case ast.FunctionDef() if node.name != name:
+            node = copy.deepcopy(node)  # The answers below are cached, and the original may change.
+            shared = (one for one in own_statements(node) if isinstance(one, ast.Nonlocal))
+            return name in assigned_in(node.body) and all(name not in one.names for one in shared)
+        case ast.arg():
+            return node.arg == name
+    return getattr(node, "name", None) == name
+
+
+class _Boxed(ast.NodeTransformer):
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+    def visit_Name(self, node: ast.Name) -> ast.expr:
+        item = ast.Subscript(ast.Name(node.id, ast.Load()), ast.Constant(0), node.ctx)
+        return ast.copy_location(item, node) if node.id == self.name else node
+
+    def visit_Nonlocal(self, node: ast.Nonlocal) -> ast.stmt:
+        node.names = [name for name in node.names if name != self.name]
+        return node if node.names else ast.copy_location(ast.Pass(), node)

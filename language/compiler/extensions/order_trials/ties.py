@@ -1,0 +1,88 @@
+"""Prepares a tie in `min` or `max` over a dict for trials, as in `v, n = c.most_common(1)[0]`.
+
+Such a tie is often harmless, because a test of the count follows. The loop that picks a candidate
+moves out of its expression, so that `placement.py` can try the code after it with each.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TypeVar, cast
+
+from ....ir.capacity import is_open
+from ....ir.nodes import Action, Apply, Bind, Do, Expr, For, If, Local, Op, Refinement, Stmt
+from ....ir.walk import locals_read, rewritten, statements_of
+from ...analysis.ordering import Orders
+from ...core.context import LoopKey, Unit
+
+N = TypeVar("N")
+
+
+def lifted(unit: Unit, root: N, found: set[LoopKey]) -> N:
+    """A unit in which the ties of stores to locals are statements. `found` gains their loops."""
+
+    def lift(store: Bind) -> Bind | tuple[Stmt, ...]:
+        if not _has_tie(unit, store.value):
+            return store
+        out: list[Stmt] = []
+        value = _flat(unit, store.value, out)
+        loops = (one for one in statements_of(out) if isinstance(one, For))
+        found.update({(one.span, one.binder.name) for one in loops} & unit[Orders].picks.keys())
+        return *out, replace(store, value=value)
+
+    if not unit[Orders].picks or isinstance(root, Refinement):
+        return root
+    if not isinstance(root, Action):
+        return rewritten(root, Bind, lift)
+    # The guards that give parameters their values have to come before any trial.
+    drawn, at = {one.name for one in root.parameters if is_open(one.type)}, 0
+    while drawn and at < len(root.body):
+        drawn, at = drawn - locals_read(root.body[at]), at + 1
+    made = replace(root, body=root.body[:at] + rewritten(root.body[at:], Bind, lift))
+    return cast(N, made) if found else root
+
+
+def _is_check(unit: Unit, stmt: Stmt) -> bool:
+    return isinstance(stmt, Bind) and stmt.name in unit[Orders].picks.values()
+
+
+def _has_tie(unit: Unit, value: Expr) -> bool:
+    match value:
+        case Do(_, body, result):
+            loops = (one for one in statements_of(body) if isinstance(one, For))
+            here = any((one.span, one.binder.name) in unit[Orders].picks for one in loops)
+            return here or _has_tie(unit, result)
+        case Apply(op=op, args=args) if op not in (Op.AND, Op.OR):
+            return any(_has_tie(unit, one) for one in args)
+    return False
+
+
+def _flat(unit: Unit, value: Expr, out: list[Stmt]) -> Expr:
+    """A local with a value, which is computed by statements in `out`."""
+    result = Local(value.type, unit.fresh("held"))
+
+    def arm(part: Expr) -> tuple[Stmt, ...]:
+        inner: list[Stmt] = []
+        last = Bind(result.name, result.type, _flat(unit, part, inner))
+        return *inner, last
+
+    match value if _has_tie(unit, value) else None:
+        case Do(
+            _, body, last
+        ):  # The same expression may stand elsewhere too, so it gets new names.
+            body = tuple(one for one in body if not _is_check(unit, one))
+            own = (one.name for one in statements_of(body) if isinstance(one, Bind))
+            names = {name: unit.fresh(name) for name in dict.fromkeys(own)}
+            out += rewritten(
+                (*body, *arm(last)),
+                Local | Bind,
+                lambda n: replace(n, name=names.get(n.name, n.name)),
+            )
+        case Apply(op=Op.IF, args=(test, then, orelse)):
+            out.append(If(_flat(unit, test, out), arm(then), arm(orelse)))
+        case Apply(args=args) as whole:
+            args = tuple(_flat(unit, one, out) for one in args)
+            out.append(Bind(result.name, result.type, replace(whole, args=args)))
+        case _:
+            out.append(Bind(result.name, result.type, value))
+    return result

@@ -1,0 +1,162 @@
+"""Recursive helpers. They are inlined down to `recursion_limit`, and a deeper call is a trap."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import inspect
+
+from ...base.diagnostics import Code
+from ...evaluation.traps import CALLS
+from ...inference.variables import result_hint
+from ...ir.nodes import Expr, Stmt, TrapKind
+from ...ir.types import BOOL, IntType, OptionType, RecordType, SetType, Type, tuple_of
+from ...schema.annotations import AnnotationError
+from ..analysis import aliases, callees
+from ..analysis.callees import Inlined
+from ..analysis.effects import effects_of
+from ..core import construct, hooks
+from ..core.builder import Builder
+from ..core.context import Skip
+from ..core.typing_rules import BLANK_LIST
+from ..functions import assertions
+from ..syntax import scopes
+from ..syntax.nodes import TooDeep
+from ..syntax.templates import edited, located
+
+RECURSION_LIMIT, DEEPEST = 6, 20
+"""The default `recursion_limit`, and the largest."""
+
+MOST_COPIES = 400
+"""Recursive calls that are inlined into one action or property, at most."""
+
+
+@hooks.enter_recursion.register
+def enter(body: Builder, child: Builder, node: ast.Call) -> None:
+    """Count a recursive call, and cut it off if it is beyond the limit."""
+    shape, name = body.shape, child.node.name
+    if body.unit[Inlined].recursive > MOST_COPIES:  # It has been reported.
+        raise Skip
+    if child.function.__code__.co_name == "<lambda>":
+        body.fail(Code.RECURSION, "a lambda calls itself", node, f"write `def {name}(...):`")
+    usual = getattr(shape.spec, "recursion_limit", RECURSION_LIMIT)
+    limit = shape.parameters.get("recursion_limit", usual)
+    if "recursion_limit" in shape.variables or type(limit) is not int or not 0 < limit <= DEEPEST:
+        message = f"recursion_limit must be a constant from 1 to {DEEPEST}"
+        advice = "write `recursion_limit = 10` in the class, without a type"
+        body.fail(Code.DECLARATION, message, node, advice)
+    body.unit[Inlined].recursive += 1
+    if body.unit[Inlined].recursive > MOST_COPIES:
+        message = f"{name} calls itself, and {limit} levels take over {MOST_COPIES} copies of it"
+        advice = (
+            "write a loop, or in the class the depth that the calls really reach, "
+            f"such as `recursion_limit = {max(1, limit * 2 // 3, min(limit - 1, 3))}`"
+        )
+        body.fail(Code.RECURSION, message, node, advice)
+    assertions.instrument(child)
+    shape.while_limits[child.file.path, child.node.lineno] = limit
+    if body.calls.count(child.function) >= limit:
+        child.node = edited(child.node, body=[located(TooDeep(), child.node)])
+
+
+@hooks.too_deep.register
+def trap(body: Builder, node: TooDeep) -> Stmt:
+    """The check that fails in a call beyond the limit."""
+    label = f"{body.shape.while_limits[body.file.path, node.lineno]}{CALLS}{body.node.name}"
+    return assertions.check(body, construct.truth(False), node, TrapKind.LIMIT, label)
+
+
+def _least(kind: Type) -> Type:
+    """A type of the same form that adds as little as possible to those of the other results."""
+    match kind:
+        case IntType():
+            return IntType(0, 0)
+        case OptionType(inner):
+            return OptionType(_least(inner))
+        case RecordType("tuple", fields):
+            return tuple_of(_least(item) for _, item in fields)
+    return kind
+
+
+@hooks.declared_result.register
+def result_type(body: Builder) -> Type:
+    """The type of a call that reaches no `return`, such as one beyond the limit."""
+    written, _ = body.sources.function(body.function)
+    if body.tested:
+        return BOOL
+    if inspect.isgeneratorfunction(body.function):
+        item = getattr(written.returns, "slice", None)  # of `Iterator[T]` or `Generator[T, ...]`
+        element = item and body.hint(getattr(item, "elts", [item])[0])
+        return body.shape.resolver.list_of(element) if element else BLANK_LIST
+    kind = body.hint(written.returns) if written.returns else None
+    if kind is None and (hint := result_hint(body.shape.spec, body.function, written.lineno)):
+        with contextlib.suppress(AnnotationError):
+            kind = body.shape.resolver.resolve(hint, unbounded=True)
+    if kind is not None:
+        return _least(kind)
+    message = f"{written.name} calls itself, so it has to declare the type of its result"
+    advice = f"write `def {written.name}({ast.unparse(written.args)}) -> ...:`"
+    body.fail(Code.RECURSION, message, written, advice)
+
+
+@hooks.visits_in_any_order.register
+def visits_in_any_order(body: Builder, loop: ast.For, source: Expr) -> bool:
+    """True for the loop of `def visit(n): seen.add(n); for m in edges[n]: visit(m)`.
+
+    The function or the call is guarded by a test of `seen`, and nothing else reads it.
+    """
+    nodes = scopes.without_docstring(body.node)
+    if nodes and isinstance(nodes[-1], ast.Return) and isinstance(nodes[-1].value, ast.Name):
+        nodes = nodes[:-1]
+    guard = ""
+    match nodes:
+        case [ast.If(test, [ast.Return(None | ast.Name())], []), *rest]:
+            guard, nodes = ast.unparse(test), rest
+        case [ast.If(ast.Compare(left, [ast.NotIn()], right), rest, [])]:
+            guard, nodes = ast.unparse(ast.Compare(left, [ast.In()], right)), rest
+    match nodes:
+        case [
+            ast.Expr(
+                ast.Call(
+                    ast.Attribute(ast.Name() | ast.Attribute(ast.Name()) as seen, "add"),
+                    [ast.Name(own)],
+                    [],
+                )
+            ),
+            ast.For(ast.Name(other), edges, [inner], []) as written,
+        ] if written.lineno == loop.lineno:
+            marks = ast.unparse(seen)
+        case _:
+            return False
+    match inner:
+        case ast.If(test, [call], []) if ast.unparse(test) == f"{other} not in {marks}":
+            inner, guard = call, guard or f"{own} in {marks}"
+    if (
+        guard != f"{own} in {marks}"
+        or own in marks.split(".")
+        or not _recurs(body, inner, own, other)
+    ):
+        return False
+    whole = body.peek(seen)
+    named = any(ast.unparse(one) == marks for one in ast.walk(edges))
+    apart = not (named or effects_of(body, edges) or aliases.reads_object(body, source, whole))
+    return isinstance(whole.type, SetType) and apart
+
+
+def _recurs(body: Builder, node: ast.stmt, own: str, other: str) -> bool:
+    """True for a call of the function itself, with `other` for `own` and no further change."""
+    match node:
+        case ast.Expr(ast.Call(function, args, [])) if target := callees.helper_of(body, function):
+            names = [one.arg for one in body.node.args.args][target.spec is not None :]
+            passed = [other if name == own else name for name in names]
+            alone = (
+                own in names
+                and other not in names
+                and not (target.bound or body.node.args.kwonlyargs)
+            )
+            return (
+                target.function is body.function
+                and alone
+                and list(map(ast.unparse, args)) == passed
+            )
+    return False

@@ -1,0 +1,227 @@
+"""Operations on strings. CPython computes each for all values of its operands, in advance.
+
+The result is a decision tree. An int without bounds gets provisional room, and a new string joins
+`str` when it is first stored (see `ir/capacity.py`).
+"""
+
+from __future__ import annotations
+
+import ast
+import itertools
+import math
+import operator
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from ...base.diagnostics import Code
+from ...evaluation.traps import OTHER_TYPE
+from ...ir.capacity import BUILDS, JOINS, Room, parts
+from ...ir.nodes import Apply, Const, Expr, If, Op
+from ...ir.types import (
+    BOOL,
+    BoolType,
+    EnumType,
+    IntType,
+    NodeType,
+    OptionType,
+    Type,
+    UnionType,
+    is_string,
+    strings,
+)
+from ...ir.unions import is_variant
+from ..core import construct, hooks
+from ..core.builder import Builder
+from ..core.typing_rules import describe
+from ..values import blocks, constants, node_order
+
+MOST = 4096
+"""Combinations of operands, at most."""
+
+MANY = 256
+"""Combinations, at most, of a `+` of strings that gets its full table at once."""
+FEW = 64
+"""Values, at most, of an int that needs no provisional room."""
+
+_FAILS = object()
+_ADVICE = (
+    'keep the parts in a tuple, `("w", n)`, edit text as a `list[str]`, '
+    'or declare the operands as `Literal["a", "b"]`'
+)
+
+
+class _Operand(NamedTuple):
+    """The values of an operand, and the test that it is one of the first so many."""
+
+    values: Sequence[Any]
+    before: Callable[[int], Expr]
+
+
+@hooks.tabulated.register
+def tabulated(
+    body: Builder,
+    node: ast.expr,
+    function: Callable[..., Any],
+    *values: Expr,
+    most: int = MOST,
+    advice: str = _ADVICE,
+) -> Expr:
+    """The result of a pure function of Python on scalars."""
+    block = blocks.Block(body, node)
+    operands = [_operand(block, block.let(value)) for value in values]
+    count = math.prod(len(one.values) for one in operands)
+    if function is operator.add and all(is_string(one.type) for one in values):
+        rooms = body.shape.resolver.rooms
+        rooms.used.add(JOINS)
+        if MANY < count <= MOST * FEW and JOINS not in rooms.sizes:
+            return block.done(_joined(block, operands))
+    if count > most:
+        message = f"these operands have {count:,} combinations, and {most:,} is the limit"
+        body.fail(Code.SIZE, message, node, advice)
+    rows = list(itertools.product(*(one.values for one in operands)))
+    results = [_result(block, function, row) for row in rows]
+    good = [one for one in results if one is not _FAILS] or [0 if function is int else ""]
+    kind = constants.type_of(body, good, node)
+    if any(map(is_string, parts(kind))):
+        resolver = body.shape.resolver
+        resolver.rooms.learn(BUILDS)
+        texts = [set(one.values) for one in operands if isinstance(one.values[-1], str)]
+        if is_string(kind) and not any(one >= resolver.texts() for one in texts):
+            usual = (all(type(one) is not int or one >= 0 for one in row) for row in rows)
+            if len(made := set(itertools.compress(results, usual)) - {_FAILS}) <= FEW:
+                resolver.rooms.related.add(frozenset(made))
+    return block.done(_Tree(block, kind, good[0]).of(operands, results))
+
+
+def _joined(block: blocks.Block, operands: list[_Operand]) -> Expr:
+    """`a + b`, where that is a part of a known string. Any other result asks for the full table."""
+    resolver = block.body.shape.resolver
+    resolver.rooms.learn(BUILDS)
+    known = {
+        text[a:b]
+        for text in resolver.texts()
+        for a in range(len(text) + 1)
+        for b in range(a, len(text) + 1)
+    }
+    sums = (a + b for a, b in itertools.product(*(one.values for one in operands)))
+    results = [one if one in known else None for one in sums]
+    kind = strings(one or "" for one in results)
+    found = block.let(_Tree(block, OptionType(kind), None).of(operands, results))
+    missing = block.body.require_int(Apply(BOOL, Op.IS_NONE, (found,)), block.node)
+    block.local(Apply(IntType(0, Room(0, JOINS)), Op.COERCE, (missing,), span=block.span))
+    return Apply(kind, Op.NARROW, (found,), span=block.span)
+
+
+@hooks.constant_at.register
+def selected(block: blocks.Block, index: Expr, values: list[Any], kind: Type) -> Expr:
+    """The constant at an index that is known to be valid."""
+    operand = _Operand(values, lambda at: construct.calculated(Op.LT, index, at))
+    return _Tree(block, kind, values[0]).of([operand], values)
+
+
+def _result(block: blocks.Block, function: Callable[..., Any], row: Sequence[Any]) -> Any:
+    try:
+        return function(*row)
+    except (TypeError, LookupError, ValueError, AttributeError, OverflowError) as error:
+        if isinstance(error, IndexError) or str(error).startswith(("invalid literal", "substring")):
+            return _FAILS
+        message = f"for {', '.join(map(repr, row))} this raises {type(error).__name__}: {error}"
+        block.body.fail(Code.TYPE, message, block.node)
+
+
+def _operand(block: blocks.Block, value: Expr) -> _Operand:
+    universe, kind = block.body.shape.universe, value.type
+    match kind:
+        case BoolType():
+            return _Operand([False, True], lambda _: construct.negation(value))
+        case IntType(low, high):
+            if high - low >= FEW:
+                room = block.body.shape.resolver.rooms.of("a tabulated int")
+                size = construct.calculated(
+                    Op.MAX,
+                    value,
+                    construct.calculated(Op.NEG, value),
+                )
+                block.local(
+                    block.body.coerce(
+                        size,
+                        IntType(0, room),
+                        block.node,
+                        "the table of an operation on an int",
+                    )
+                )
+                low, high = max(low, -room), min(high, +room)
+            numbers = range(low, max(low, high) + 1)
+            return _Operand(numbers, lambda at: construct.calculated(Op.LT, value, numbers[at]))
+        case EnumType(name, names):
+            names = (str(value.value),) if isinstance(value, Const) else names
+            found = names if is_string(kind) else [universe.member(name, one) for one in names]
+            return _Operand(found, lambda at: Apply(BOOL, Op.LT, (value, Const(kind, names[at]))))
+        case NodeType(sort):
+            nodes = universe.nodes[sort.name]
+            return _Operand(
+                nodes, lambda at: construct.calculated(Op.LT, node_order.rank(block, value), at)
+            )
+        case UnionType(variants) if all(map(is_variant, variants)):
+            cases = [
+                construct.opened(value, one)
+                for one in hooks.printable_variants(block.body, kind, block.node)
+            ]
+            if len(cases) < len(variants):
+                block.require(construct.junction(Op.OR, [test for test, _ in cases]), OTHER_TYPE)
+            return _either(block, cases)
+        case OptionType(inner):
+            absent = Apply(BOOL, Op.IS_NONE, (value,))
+            guarded = blocks.Block(block.body, block.node)
+            rest = _operand(guarded, Apply(inner, Op.NARROW, (value,), span=block.span))
+            if guarded.out:
+                block.out.append(If(construct.negation(absent), tuple(guarded.out)))
+            return _Operand(
+                [None, *rest.values],
+                lambda at: (
+                    absent if at == 1 else construct.junction(Op.OR, [absent, rest.before(at - 1)])
+                ),
+            )
+    message = f"{describe(kind)} cannot be part of a string"
+    block.body.fail(Code.SUBSET, message, block.node, 'keep the parts in a tuple: `("w", n)`')
+
+
+def _either(block: blocks.Block, cases: list[tuple[Expr, Expr]]) -> _Operand:
+    """An operand that is one of several values, each under its test."""
+    tests: list[Expr] = []
+    values: list[Any] = []
+    for count, (test, value) in enumerate(cases):
+        guarded = blocks.Block(block.body, block.node)
+        own, earlier = _operand(guarded, value), [one for one, _ in cases[:count]]
+        if guarded.out:
+            block.out.append(If(test, tuple(guarded.out)))
+        values += own.values
+        for at in range(len(own.values)):
+            inside = [construct.junction(Op.AND, [test, own.before(at)])] if at else []
+            tests.append(construct.junction(Op.OR, earlier + inside))
+    return _Operand(values, tests.__getitem__)
+
+
+class _Tree(NamedTuple):
+    """Builds the decisions. `sample` is any value of the type `kind`."""
+
+    block: blocks.Block
+    kind: Type
+    sample: Any
+
+    def of(self, operands: Sequence[_Operand], results: list[Any], first: int = 0) -> Expr:
+        """Select among the results for the values of the first operand from `first` on."""
+        if all(one == results[0] for one in results):
+            return self._leaf(results[0])
+        stride = math.prod(len(one.values) for one in operands[1:])
+        if not (half := len(results) // stride // 2):
+            return self.of(operands[1:], results)
+        low = self.of(operands, results[: half * stride], first)
+        high = self.of(operands, results[half * stride :], first + half)
+        return construct.conditional(operands[0].before(first + half), low, high, self.block.span)
+
+    def _leaf(self, value: Any) -> Expr:
+        block = self.block
+        if value is _FAILS:
+            return block.at(block.listed(self._leaf(self.sample)), construct.integer(1), "string")
+        return block.body.plain_value(value, self.kind, block.node)

@@ -1,0 +1,168 @@
+"""Iterators and `**fields` on their way to their use. Neither is a value of the IR."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Sequence
+
+from ...base.diagnostics import Code
+from ...ir.nodes import Expr, Local, Stmt
+from ...ir.types import Type
+from ...ir.walk import find, state_read
+from ..analysis import aliases
+from ..analysis.effects import effects_of, position_of
+from ..core import hooks
+from ..core.builder import Builder
+from ..core.context import Constant, Keywords
+from ..syntax import idioms, scopes
+from ..syntax.scopes import assigned_in, parents_in
+from ..syntax.templates import edited
+from ..values import entries, streams
+from ..variables import revisions
+
+_FOLDS = "all", "any", "frozenset", "list", "max", "min", "set", "sorted", "sum", "tuple"
+_METHODS = "difference", "difference_update", "extend", "intersection", "union", "update"
+
+
+def keywords(body: Builder, given: dict[str, ast.expr], out: list[Stmt]) -> Constant:
+    """Evaluate the arguments for `**fields`."""
+    values: dict[str, Expr | None] = dict.fromkeys(given)
+    for name, node in given.items():
+        if not scopes.is_none(node):
+            value = body.expression(node)
+            if aliases.holds_live(value.type) and not aliases.is_value(body.unit, value):
+                message = "`**` cannot pass on anything mutable"
+                body.fail(Code.SUBSET, message, node, f"give the helper a parameter `{name}`")
+            values[name] = body.bind_local(name, value, out, node)
+    return Constant(Keywords(values))
+
+
+def spread(body: Builder, node: ast.Call) -> ast.Call:
+    """A call with a keyword for each of the `**fields` at its end."""
+    match node.keywords:
+        case [*first, ast.keyword(None, whole)]:
+            found = entries.known(body, whole)
+            if found is not None and not any(one.arg in found for one in first):
+                more = [ast.copy_location(ast.keyword(*pair), whole) for pair in found.items()]
+                return edited(node, keywords=first + more)
+    return node
+
+
+def iterator(
+    body: Builder, child: Builder, name: str, node: ast.expr, call: ast.Call
+) -> Expr | None:
+    """An iterator as a list, if the helper that takes it could not tell them apart."""
+    if not body.is_lazy(node) or not _is_run_once(child.node, name):
+        return None
+    if streams.may_fail(body.stream(node)):
+        return None
+    items = body.listed(node)
+    changed = {one.root for one in effects_of(body, call)} - {""}
+    if not all(root[0] == "." for root in changed) or _updates_locals(child.node):
+        return None
+    read = set(state_read(items))
+    for local in find(items, Local):
+        read |= aliases.variables_shared(body.unit, local)
+    return items if read.isdisjoint(root[1:] for root in changed) else None
+
+
+def is_undisturbed(body: Builder, node: ast.expr) -> bool:
+    """True for a named iterator that is run once, before anything that it reads can change."""
+    match store := parents_in(body.node).get(node):
+        case ast.Assign([ast.Name(name) as target]) if _is_run_once(body.node, name, target):
+            read = {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}
+        case _:
+            return False
+    if any(isinstance(one, ast.FunctionDef) for one in parents_in(body.node)):
+        return False
+    for later in idioms.following(body.node, store):
+        value = later.value if isinstance(later, ast.Assign) else later
+        used = any(getattr(one, "id", "") == name for one in ast.walk(value))
+        if any(one.root for one in effects_of(body, value if used else later)):
+            return False
+        if _updates_locals(later) or not read.isdisjoint(assigned_in([later])):
+            return False
+        if used:
+            return True
+    return False
+
+
+def is_stable(body: Builder, node: ast.expr, items: Expr, later: Sequence[ast.AST]) -> bool:
+    """True if later code cannot change the elements that an iterable has yet to give."""
+    if isinstance(node, ast.List | ast.Tuple | ast.ListComp) or any(
+        body.is_call_of(node, one) for one in (list, tuple, sorted, range)
+    ):
+        return True
+    changed = {one.root for part in later for one in effects_of(body, part)} - {""}
+    parts = [one for part in later for one in ast.walk(part)]
+    changed |= {position_of(one.target).root for one in parts if isinstance(one, ast.AugAssign)}
+    names = {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}
+    stored = {one.id for one in parts if isinstance(one, ast.Name) and type(one.ctx) is ast.Store}
+    if stored & names and body.is_lazy(node):
+        return False
+    for root in changed:
+        found = body.names.get(root)
+        if variable := root[0] == "." and body.shape.variables.get(root[1:]):
+            shared = (aliases.variables_shared(body.unit, one) for one in find(items, Local))
+            if variable.name in set(state_read(items)).union(*shared):
+                return False
+        elif not isinstance(found, Expr) or (
+            aliases.holds_live(found.type)
+            and (root in stored or aliases.reads_object(body, items, found))
+        ):
+            return False
+    return True
+
+
+def _updates_locals(node: ast.AST) -> bool:
+    """True if there is an `x += ...`, which may change a collection that has other names."""
+    updates = (one for one in ast.walk(node) if isinstance(one, ast.AugAssign))
+    return any(isinstance(one.target, ast.Name) for one in updates)
+
+
+def _is_run_once(function: ast.FunctionDef, name: str, store: ast.AST | None = None) -> bool:
+    """True if the only use of a name runs over its elements, at once and at most once."""
+    parents = parents_in(function)
+    uses = [one for one in parents if getattr(one, "id", "") == name and one is not store]
+    return len(uses) == 1 and runs_once(parents, uses[0], function)
+
+
+def runs_once(parents: dict[ast.AST, ast.AST], node: ast.AST, *scopes: ast.AST) -> bool:
+    """True if the elements of an expression are read at once, and at most once in a scope."""
+    match parents[node]:
+        case ast.Call(ast.Name(fold), [_]) if fold in _FOLDS:
+            pass
+        case ast.Call(ast.Name("next"), [first, *_]) if hasattr(first, "is_iterator"):
+            pass
+        case ast.Call(ast.Name("enumerate" | "filter" | "map" | "zip")) as user:
+            return runs_once(parents, user, *scopes)
+        case ast.Starred() | ast.Assign([ast.Tuple()]):
+            pass
+        case ast.Call(ast.Attribute(owner, method)) if method in _METHODS:
+            if getattr(owner, "id", "") == "self":
+                return False
+        case user if getattr(user, "iter", None) is not node:
+            return False
+    while (parent := parents[node]) not in scopes:
+        first = getattr(parent, "generators", [getattr(parent, "iter", node)])[0]
+        if first is not node or isinstance(parent, ast.While | ast.Lambda | ast.FunctionDef):
+            return False
+        node = parent
+    return True
+
+
+def as_value(body: Builder, node: ast.expr, _: Type | None) -> Expr:
+    """Refuse an iterator as a value, unless a list in its place would mean the same."""
+    if idioms.is_consumed_at_once(body.node, node) and not streams.may_fail(body.stream(node)):
+        return body.listed(node)
+    if body.iterators is not None and isinstance(parents_in(body.node).get(node), ast.Return):
+        body.iterators.append(streams.may_fail(body.stream(node)))
+        return body.listed(node)
+    revisions.forward(body, node)
+    if is_undisturbed(body, node) and not streams.may_fail(body.stream(node)):
+        return body.listed(node)
+    hooks.name_iterator(body, node)
+    text = ast.unparse(node)
+    advice = f"[{text[1:-1]}]" if isinstance(node, ast.GeneratorExp) else f"list({text})"
+    message = "an iterator is used up as it is read, so it cannot be kept or passed on"
+    body.fail(Code.SUBSET, message, node, f"make a list: `{advice}`")

@@ -1,0 +1,139 @@
+"""`return`, and the value of a function with several statements."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Sequence
+from functools import lru_cache
+
+from ...base.diagnostics import Code
+from ...ir.nodes import Bind, Const, Do, Local, Stmt
+from ...ir.types import BOOL, OptionType, Type
+from ...ir.walk import rewritten
+from ..analysis.alias_facts import Aliases
+from ..analysis.callees import Inlined
+from ..core import construct, hooks
+from ..core.builder import Builder
+from ..core.context import Skip
+from ..passes import searches
+from ..syntax import scopes
+from ..syntax.nodes import Abandon, TooDeep
+from ..syntax.scopes import is_none, own_statements
+from ..syntax.templates import located
+from ..values.eager import Claims
+from . import assertions
+
+_UNUSED = Const(BOOL, False)
+"""The result of a helper that has raised, until its type is known."""
+
+
+def leave(body: Builder, node: ast.Return, result: str | None) -> list[Stmt]:
+    """Translate `return`. `result` is the local for its value, if the caller uses that."""
+    body.stale_at_return.update(body.unit[Aliases].stale)
+    value = node.value or located(ast.Constant(None), node)
+    out: list[Stmt] = []
+    result = body.loop.result if body.loop else result
+    if result is not None and isinstance(node, Abandon):
+        out.append(Bind(result, BOOL, _UNUSED))
+    elif result is not None:
+        if is_none(value) and len(body.calls) == 1:
+            advice = "write `return True` or `return False`"
+            body.fail(Code.EFFECT, "a property returns a bool", node, advice)
+        if is_test(body, value):
+            made = body.condition(value)
+        else:
+            made = body.expression_hinted(value, body.unit.hints.get(result))
+        out.append(body.store_local(result, made, value))
+    elif not is_none(value):
+        if len(body.calls) == 1:
+            advice = "write `return`; to disable the step, write `require(...)`"
+            body.fail(Code.EFFECT, "an action returns no value", node, advice)
+        made = (body.condition if isinstance(value, ast.BoolOp) else body.expression)(value)
+        out.append(Bind(body.unit.fresh("unused"), made.type, made, made.span))
+    return [*out, *returned(body, node)]
+
+
+def is_test(body: Builder, value: ast.expr) -> bool:
+    """True if only the truth of a returned value matters.
+
+    A property that returns a bare collection or number has probably lost its `all` or comparison,
+    so it gets no such leniency.
+    """
+    return body.tested or (len(body.calls) == 1 and isinstance(value, ast.BoolOp))
+
+
+def returning(body: Builder, nodes: Sequence[ast.stmt], expected: Type | None) -> Do:
+    """The value of a helper with several statements."""
+    unit, function = body.unit, body.node
+    result = unit.fresh("result")
+    if expected is not None:
+        unit.hint(result, expected)
+    optional = expected is None or isinstance(expected, OptionType)
+    if (optional or body.tested) and len(body.calls) > 1 and scopes.has_value(function):
+        nodes = [*nodes, _implicit_return(function)]
+    names, narrowed, grown = dict(body.names), dict(body.narrowed), len(unit.grown)
+    taken, ruled_out, bound = dict(unit.names), set(unit.ruled_out), set(unit.bound)
+    made, ended = body.block(nodes, result)
+    once = body.effects or unit[Inlined].recursive  # Recursion would repeat it at each level.
+    if set(unit.grown[grown:]) == {result} and not once and not body.sink.all():
+        # Nothing has read the result yet, so repeating this helper saves a round of the unit.
+        del unit.grown[grown:]
+        body.names, body.narrowed, unit.names, unit.ruled_out = names, narrowed, taken, ruled_out
+        unit.bound = bound
+        made, ended = body.block(nodes, result)
+    if body.errors:
+        raise Skip
+    if not ended:
+        message = f"{function.name}() does not return a value on every way through"
+        advice = "end it with `return ...`, or with `assert False` if the end is never reached"
+        body.fail(Code.EFFECT, message, function, advice)
+    kind, block = unit.type_of(result, expected or BOOL), tuple(made)
+    own = own_statements(function)
+    raises = function.returns is not None and result not in unit.bound
+    if expected is None and (raises or any(isinstance(one, TooDeep) for one in own)):
+        kind = hooks.declared_result(body)
+    if any(isinstance(one, Abandon) for one in own):
+
+        def filled(one: Bind) -> Bind:
+            return (
+                Bind(result, kind, hooks.unused_result(body, kind)) if one.value is _UNUSED else one
+            )
+
+        return Do(
+            kind, assertions.with_results(rewritten(block, Bind, filled), kind), Local(kind, result)
+        )
+    if any(isinstance(one, ast.While) or scopes.always_fails(one) for one in own):
+        block = assertions.with_results(block, kind)
+    searching = any(isinstance(one, ast.For) and scopes.jumps(one) for one in own)
+    if (
+        searching
+        and kind == BOOL
+        and (formula := searches.as_formula(block, result, frozenset(taken)))
+    ):
+        return formula if isinstance(formula, Do) else Do(kind, (), formula)
+    return Do(kind, block, Local(kind, result))
+
+
+@lru_cache(maxsize=1024)
+def _implicit_return(function: ast.FunctionDef) -> ast.stmt:
+    return located(ast.Return(), function)
+
+
+def asserting(body: Builder) -> Do:
+    """The value of an invariant that returns nothing: True, unless one of its assertions fails."""
+    count = body.unit[Claims].assertions
+    body.function.only_asserts = True  # type: ignore[attr-defined]
+    made, _ = body.block(body.node.body, None)
+    if body.unit[Claims].assertions == count and not body.errors:
+        message = f"{body.node.name}() neither returns nor asserts anything"
+        body.fail(Code.EFFECT, message, body.node, "write `return ...` or `assert ...`")
+    return Do(BOOL, tuple(made), construct.truth(True), body.span(body.node))
+
+
+def returned(body: Builder, node: ast.stmt) -> list[Stmt]:
+    """The statement with which a `return` leaves the innermost loop, if there is one."""
+    return (
+        []
+        if body.loop is None
+        else [Bind(body.loop.returned, BOOL, construct.truth(True), body.span(node))]
+    )

@@ -1,0 +1,224 @@
+"""The constructors and methods of dicts."""
+
+from __future__ import annotations
+
+import ast
+from typing import cast
+
+from ...base.diagnostics import Code
+from ...ir import dicts
+from ...ir.nodes import Apply, Expr, Op, Stmt
+from ...ir.types import DictType, MapType, OptionType, SetType, Type, is_subtype
+from ..analysis import aliases, callees, narrowing, sharing
+from ..analysis.alias_facts import FROZEN, RESIZES, SAME, VIEW, Aliases
+from ..analysis.aliases import facts_of, marked, roots_in
+from ..changes import dict_changes, stores
+from ..core import construct, hooks, meanings
+from ..core.builder import Builder
+from ..core.meanings import label_of
+from ..core.tables import DICT_CHANGES, FUNCTIONS, METHODS
+from ..core.typing_rules import VIEWS, is_blank_dict, is_counter
+from ..syntax import idioms, scopes
+from ..syntax.nodes import Want, want_of
+from ..syntax.scopes import parents_in
+from ..syntax.templates import written
+from ..values import dict_making, dict_reads, eager, streams
+from ..values.dict_reads import as_dict, key_for, of_family
+
+Outcome = tuple[list[Stmt], Expr | None]
+
+
+@DICT_CHANGES.entry("pop")
+def _pop(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
+    kind = dict_changes.partial_type(body, whole, receiver)
+    if len(node.args) not in (1, 2) or node.keywords:
+        body.fail(Code.CALL, "pop() of a dict takes a key, and perhaps a default", node)
+    entry = written("D[K]", node, D=receiver, K=node.args[0])
+    defaults = [dict_making.value_for(body, one, kind.value) for one in node.args[1:]]
+    if node.args[1:]:
+        read = written("D.get(K, V)", node, D=receiver, K=node.args[0], V=node.args[1])
+        value = body.expression(read)
+    else:
+        whole = body.expression(receiver)
+        plain = (
+            whole if dicts.is_ordered(kind) else of_family(as_dict(body, whole, receiver), "dict")
+        )
+        key = key_for(body, kind, node.args[0])
+        value = dicts.item(plain, key, label_of(body, whole), body.span(node))
+    out: list[Stmt] = []
+    taken = body.bind_local("taken", value, out, node)
+    out += stores.store(body, entry, dicts.absent(kind.value), node)
+    if all(aliases.is_new(body.unit, one) for one in defaults):
+        sharing.note_taken(body.unit, taken, whole)
+        body.unit[Aliases].stale.pop(taken.name, None)
+    return out, taken
+
+
+@DICT_CHANGES.entry("popitem")
+def _pop_item(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
+    if not dicts.is_ordered(whole.type):
+        return None
+    first: list[Stmt] = []
+    key = body.bind_local(
+        "key", hooks.key_at_end(body, body.expression(receiver), node), first, node
+    )
+    call = written("D.pop(K)", node, D=receiver, K=meanings.named(body, key, node))
+    out, value = cast(tuple[list[Stmt], Expr], _pop(body, whole, receiver, call))
+    return [*first, *out], construct.tuple_display([key, value])
+
+
+@DICT_CHANGES.entry("update", "subtract")
+def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
+    name = cast(ast.Attribute, node.func).attr
+    if name == "subtract" and not is_counter(whole):
+        return None
+    if getattr(whole.type, "family", "") == "Counter":
+        other, sign = dict_making.counted(body, node, None), "+" if name == "update" else "-"
+    elif dicts.is_ordered(whole.type):
+        other, sign = hooks.ordered_items(body, node, dicts.blank(dicts.ORDERED)), ""
+    else:
+        other, sign = dict_making.from_arguments(body, node, whole.type), ""
+    out = eager.evaluated(body, [body.expression(receiver)])
+    if is_blank_dict(other.type):
+        return out, None
+    for given in node.args:
+        streams.require_apart(body, given, other, whole)
+    local = body.bind_local("other", other, out, node)
+    if meanings.in_state(body, receiver):  # The state takes copies.
+        body.unit[Aliases].facts[local.name] = frozenset()
+    template = f"for _key, _value in O.items(): D[_key] {sign}= _value"
+    loop = written(template, node, D=receiver, O=meanings.named(body, local, node))
+    out += body.block([loop], None)[0]
+    if meanings.in_state(body, receiver):
+        at = (*meanings.position(body, receiver), RESIZES)
+        sharing.note_store(body, at, whole.type, other, node)
+    return out, None
+
+
+def _view(body: Builder, whole: Expr, made: Expr, node: ast.Call) -> Expr:
+    """A view that may get a name shares with its dict, so a change makes that name stale."""
+    parent = parents_in(body.node).get(node)
+    kept = isinstance(
+        parent,
+        ast.Return
+        | ast.Assign
+        | ast.AnnAssign
+        | ast.NamedExpr
+        | ast.Tuple
+        | ast.List
+        | ast.ListComp
+        | ast.Dict
+        | ast.DictComp
+        | ast.BoolOp
+        | ast.IfExp
+        | ast.keyword,
+    )
+    passed = isinstance(parent, ast.Call) and (
+        getattr(parent.func, "attr", "") in _KEEPING or callees.helper_of(body, parent.func)
+    )
+    if not (isinstance(whole.type, DictType) and (kept or passed)):
+        return made
+    return marked(body, made, node, roots_in(facts_of(body.unit, whole)) | {SAME, FROZEN, VIEW})
+
+
+@METHODS.entry((dict, "get"))
+def _get(body: Builder, whole: Expr, name: str, node: ast.Call) -> Expr | None:
+    if len(node.args) not in (1, 2) or node.keywords:
+        return None
+    kind, span = whole.type, body.span(node)
+    assert isinstance(kind, DictType | MapType)
+    key = key_for(body, kind, node.args[0])
+    hint = None if is_blank_dict(kind) else kind.value
+    if len(node.args) == 1 or scopes.is_none(node.args[1]):
+        optional = kind.value if isinstance(kind.value, OptionType) else OptionType(kind.value)
+        default: Expr = construct.none(optional, span)
+    elif (
+        isinstance(hint, SetType)
+        and getattr(node.args[1], "elts", None) == []
+        and idioms.is_only_searched(body.node, node)
+    ):
+        default = Apply(hint, Op.SET, span=span)
+    else:
+        given = node.args[1]
+        default = narrowing.narrowed(body, given, body.translate(given, hint))
+    if hint is None:
+        return eager.after(body, [key], default)
+    if isinstance(kind, MapType) and is_subtype(key.type, kind.key):
+        found = dict_reads.value_at(whole, body.coerce(key, kind.key, node))
+        return eager.after(body, [default], found)
+    first: list[Stmt] = []
+    whole = as_dict(body, whole, node)
+    if construct.may_trap(default):
+        default = dict_reads.held(body, default, first, node)
+    arms = body.unify(dicts.known(whole, key), default, node)
+    return dict_reads.after(first, construct.conditional(dicts.has(whole, key), *arms, span))
+
+
+_KEEPING = ("append", "appendleft", "insert", "setdefault", "get")
+
+
+@DICT_CHANGES.entry("move_to_end")
+def _move_to_end(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
+    if not dicts.is_ordered(whole.type):
+        return None
+    moved = hooks.moved_to_end(body, body.expression(receiver), node)
+    return stores.store(body, receiver, moved, node, gains=frozenset()), None
+
+
+@DICT_CHANGES.entry("clear")
+def _clear(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
+    if node.args or node.keywords:
+        return None
+    empty = dicts.empty(dict_changes.partial_type(body, whole, receiver))
+    return stores.store(body, receiver, empty, node), None
+
+
+@DICT_CHANGES.entry("setdefault")
+def _setdefault(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
+    if len(node.args) not in (1, 2) or node.keywords:
+        return None
+    value = node.args[1] if node.args[1:] else written("None", node)
+    assert isinstance(whole.type, DictType | MapType)
+    first = eager.evaluated(body, [dict_making.value_for(body, value, whole.type.value)])
+    store = written("if K not in D: D[K] = V", node, D=receiver, K=node.args[0], V=value)
+    return [*first, *body.statement(store)], None
+
+
+@METHODS.entry((dict, "copy"))
+def _copy(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None:
+    return None if node.args or node.keywords else dicts.copy(as_dict(body, base, node))
+
+
+@METHODS.entry(*((dict, name) for name in VIEWS))
+def _views(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None:
+    if node.args or node.keywords:
+        return None
+    if name == "keys":
+        return _view(body, base, dict_reads.keys_of(body, dict_reads.unordered(base)), node)
+    form = (
+        "[_value for _value in D.values()]"
+        if name == "values"
+        else "{_item for _item in D.items()}"
+    )
+    listed = written(form, node, D=cast(ast.Attribute, node.func).value)
+    if want_of(node) is Want.ELEMENTS:
+        listed.want, listed.elt.want = Want.OUTER, Want.ADDRESS
+    return _view(body, base, body.expression(listed), node)
+
+
+@FUNCTIONS.entry(dict.fromkeys)
+def _fromkeys(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    if len(node.args) not in (1, 2) or node.keywords:
+        body.fail(Code.CALL, "dict.fromkeys() takes the keys and one value", node)
+    value = node.args[1] if node.args[1:] else written("None", node)
+    made = body.translate(
+        written("{_key: V for _key in K}", node, K=node.args[0], V=value), expected
+    )
+    assert isinstance(made.type, DictType | MapType)
+    if aliases.may_be_live(made.type.value):
+        advice = f"write `{{key: {ast.unparse(value)} for key in {ast.unparse(node.args[0])}}}`"
+        body.fail(Code.ALIAS, "all keys would share one object", node, advice)
+    return eager.after(body, [dict_making.value_for(body, value, made.type.value)], made)
+
+
+FUNCTIONS.add(dict, dict_making.from_arguments)

@@ -1,0 +1,139 @@
+"""The methods of lists, deques and tuples."""
+
+from __future__ import annotations
+
+import ast
+
+from ...ir.nodes import Apply, Expr, Op
+from ..analysis import aliases, loop_sources, ordering, sharing
+from ..analysis.alias_facts import DEQUE, FROZEN
+from ..core import construct, hooks
+from ..core.builder import Builder
+from ..core.construct import calculated, integer, size
+from ..core.tables import CHANGES, METHODS, Changed, InPlace
+from ..core.typing_rules import most_elements
+from ..functions import arguments
+from ..values import blocks, selection, slices, streams, tuples
+
+
+def _popped(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+    body = block.body
+    loose = ordering.is_loose(body.unit, old) and not hooks.computes_closure(body, node)
+    at_end = all(ast.unparse(one) in ("0", "-1") for one in node.args)
+    loop = loop_sources.draining(body, node) if loose and at_end else None
+    if loose and not loop:
+        ordering.require_fixed(body, old, node)
+    index: Expr
+    if loop:
+        index = hooks.any_element(block, block.below(size(old))[0].source, loop)
+        rest = block.joined(block.take(old, index), block.drop(old, calculated(Op.ADD, index, 1)))
+        new = block.within(rest, most_elements(old.type))
+    elif node.args:
+        index = block.let(body.int_expression(node.args[0]))
+        new = slices.with_item(block, old, index, None)
+    elif name == "pop":
+        index, new = integer(-1), block.take(old, integer(-1))
+    else:
+        index, new = integer(0), block.drop(old, integer(1))
+    taken = body.bind_local("taken", block.at(old, index), block.out, node)
+    sharing.note_taken(body.unit, taken, old)
+    return Changed(new, taken)
+
+
+def _position(block: blocks.Block, items: Expr, node: ast.Call) -> Expr:
+    ordering.require_fixed(block.body, items, node)
+    wanted = arguments.item(block.body, node.args[0], arguments.element_hint(items))
+    ends = [block.body.int_expression(end) for end in node.args[1:]]
+    if not ends:
+        return slices.first_index(block, items, wanted)
+    skipped = block.let(size(block.take(items, ends[0])))
+    part = block.let(block.drop(block.take(items, ends[1]) if ends[1:] else items, skipped))
+    return calculated(Op.ADD, skipped, slices.first_index(block, part, wanted))
+
+
+def _extended(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+    body = block.body
+    if name == "extendleft":
+        ordering.require_fixed(body, old, node)
+    more = body.listed(node.args[0], old.type)
+    streams.require_apart(body, node.args[0], more, old)
+    gains = aliases.elements_of(body.unit, more)
+    parts = (old, more) if name == "extend" else (slices.backwards(block, more), old)
+    return Changed(block.joined(*parts), gains=gains)
+
+
+def _added(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+    body = block.body
+    if name != "append":
+        ordering.require_fixed(body, old, node)
+    more = block.listed(arguments.item(body, node.args[-1], arguments.element_hint(old)))
+    gains = aliases.elements_of(body.unit, more)
+    if name != "insert":
+        return Changed(
+            block.joined(old, more) if name == "append" else block.joined(more, old), gains=gains
+        )
+    at = block.let(body.int_expression(node.args[0]))
+    whole = block.joined(block.take(old, at), more, block.drop(old, at))
+    return Changed(block.within(whole, most_elements(old.type) + 1), gains=gains)
+
+
+def _cleared(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+    return Changed(Apply(old.type, Op.SEQ, span=block.span))
+
+
+def _reversed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+    ordering.require_fixed(block.body, old, node)
+    return Changed(slices.backwards(block, old))
+
+
+def _sorted(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+    return Changed(selection.in_order(block, streams.over(block, old), node))
+
+
+def _removed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+    item = arguments.item(block.body, node.args[0], arguments.element_hint(old))
+    return Changed(slices.with_item(block, old, slices.first_index(block, old, item), None))
+
+
+def _rotated(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:
+    ordering.require_fixed(block.body, old, node)
+    steps = block.body.int_expression(node.args[0]) if node.args else integer(1)
+    at = block.let(calculated(Op.MOD, calculated(Op.NEG, steps), calculated(Op.MAX, size(old), 1)))
+    whole = block.joined(block.drop(old, at), block.take(old, at))
+    return Changed(block.within(whole, most_elements(old.type)))
+
+
+CHANGES.add((list, "append"), InPlace(range(1, 2), _added))
+CHANGES.add((list, "appendleft"), InPlace(range(1, 2), _added, of_deques=True))
+CHANGES.add((list, "clear"), InPlace(range(1), _cleared))
+CHANGES.add((list, "extend"), InPlace(range(1, 2), _extended))
+CHANGES.add((list, "extendleft"), InPlace(range(1, 2), _extended, of_deques=True))
+CHANGES.add((list, "insert"), InPlace(range(2, 3), _added))
+CHANGES.add((list, "pop"), InPlace(range(2), _popped))
+CHANGES.add((list, "popleft"), InPlace(range(1), _popped, of_deques=True))
+CHANGES.add((list, "remove"), InPlace(range(1, 2), _removed))
+CHANGES.add((list, "reverse"), InPlace(range(1), _reversed))
+CHANGES.add((list, "rotate"), InPlace(range(2), _rotated, of_deques=True))
+CHANGES.add((list, "sort"), InPlace(range(1), _sorted))
+
+
+@METHODS.entry((list, "copy"))
+def _copy(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
+    arguments.require_count(body, node, name, range(1))
+    return aliases.copy_of(body, base, node, aliases.facts_of(body.unit, base) & {FROZEN, DEQUE})
+
+
+@METHODS.entry((list, "count"), (tuple, "count"))
+def _count(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
+    block, base = blocks.Block(body, node), tuples.as_sequence(body, base, node)
+    arguments.require_count(body, node, name, range(1, 2))
+    binder, one = block.each(base)
+    wanted = block.let(arguments.item(body, node.args[0], arguments.element_hint(base)))
+    return block.done(block.count([construct.where(binder, block.equal(one, wanted))]))
+
+
+@METHODS.entry((list, "index"), (tuple, "index"))
+def _index(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
+    block, base = blocks.Block(body, node), tuples.as_sequence(body, base, node)
+    arguments.require_count(body, node, name, range(1, 4))
+    return block.done(_position(block, block.let(base), node))

@@ -1,0 +1,111 @@
+"""The functions of the spec language: `require`, `within`, `each`, `empty`, `is_quorum`."""
+
+from __future__ import annotations
+
+import ast
+from enum import Enum
+
+from ...base.diagnostics import Code
+from ...declare import declarations
+from ...ir.nodes import Apply, Expr, Op, Require, Stmt
+from ...ir.types import BOOL, DictType, MapType, Type
+from ..analysis import aliases
+from ..analysis.alias_facts import FROZEN
+from ..analysis.narrowing import learn
+from ..core import construct, hooks
+from ..core.builder import Builder
+from ..core.tables import PROCEDURES
+from ..core.typing_rules import describe, join
+from ..functions import arguments
+from ..functions.signatures import without_keywords
+from ..values import dict_making, eager, initial
+
+
+@without_keywords(declarations.empty)
+def _nothing(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    return aliases.marked(body, initial.empty_like(body, node, expected), node, frozenset({FROZEN}))
+
+
+@without_keywords(declarations.each)
+def _each(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    (argument,) = arguments.exactly(body, node, 1)
+    if isinstance(expected, DictType):
+        value = body.expression_hinted(argument, expected.value)
+        return dict_making.each(body, value, expected, node)
+    if not isinstance(expected, MapType):
+        body.fail(Code.TYPE, "each(...) is the value of a map", node)
+    value = body.expression_hinted(argument, expected.value)
+    return Apply(MapType(expected.key, value.type), Op.EACH, (value,), span=body.span(node))
+
+
+@without_keywords(declarations.is_quorum)
+def _is_quorum(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    subset, nodes = (body.source_of(argument) for argument in arguments.exactly(body, node, 2))
+    if join(subset.type, nodes.type) is None:
+        message = f"{describe(subset.type)} is not part of {describe(nodes.type)}"
+        body.fail(Code.TYPE, message, node)
+    if "mixed" in body.shape.resolver.features:
+        subset, nodes = body.unify(subset, nodes, node)
+    return Apply(BOOL, Op.QUORUM, (subset, nodes), span=body.span(node))
+
+
+@without_keywords(declarations.require, declarations.within, declarations.choose)
+def _statement_only(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    name = ast.unparse(node.func)
+    form = "x = choose(...)" if name.endswith("choose") else f"{name}(...)"
+    advice = f"write `{form}` as a line of its own"
+    body.fail(Code.EFFECT, f"{name}() cannot be part of an expression", node, advice)
+
+
+@PROCEDURES.entry(declarations.require)
+def _require(body: Builder, node: ast.Call) -> list[Stmt]:
+    if not node.args or [
+        *node.args[2:],
+        *(one for one in node.keywords if one.arg != "reason" or node.args[1:]),
+    ]:
+        body.fail(Code.CALL, "require() takes a condition, and perhaps a reason", node)
+    reasons = [*node.args[1:], *(one.value for one in node.keywords)]
+    if reasons and not hooks.is_text(body, reasons[0]):
+        advice = "join conditions with `and`"
+        body.fail(
+            Code.CALL, "require() takes one condition, and a string as its reason", node, advice
+        )
+    shown = (
+        hooks.evaluate_message(body, ast.copy_location(ast.Call(node.func, reasons, []), node))
+        if reasons
+        else []
+    )
+    first = eager.evaluated(body, [body.condition(node.args[0])]) if shown else []
+    return [*first, *shown, *_guard(body, node, "")]
+
+
+@PROCEDURES.entry(declarations.within)
+def _within(body: Builder, node: ast.Call) -> list[Stmt]:
+    match node.args:
+        case [limit] if not node.keywords:
+            beyond = f"beyond {ast.unparse(limit)}".replace("self.", "")
+        case [limit, ast.Constant(value=str(beyond))] if beyond and not node.keywords:
+            pass
+        case _:
+            advice = 'write `within(self.crashes < self.max_crashes, "more crashes")`'
+            message = "within() takes a condition, and a text that says what lies beyond it"
+            body.fail(Code.CALL, message, node, advice)
+    return _guard(body, node, _with_parameters(body, beyond, limit))
+
+
+def _with_parameters(body: Builder, beyond: str, limit: ast.expr) -> str:
+    """The description of a bound in the IR, including the parameters that it depends on."""
+    read = [inner.attr for inner in ast.walk(limit) if isinstance(inner, ast.Attribute)]
+    given = {name: body.shape.parameters.get(name) for name in read}
+    shown = {n: v.name if isinstance(v, Enum) else v for n, v in given.items()}
+    values = [f"{n}={str(v).lower()}" for n, v in shown.items() if isinstance(v, int | str)]
+    told = f"{beyond} ({', '.join(values)})" if values else beyond
+    return " ".join(told.replace('"', "'").split())
+
+
+def _guard(body: Builder, node: ast.Call, beyond: str) -> list[Stmt]:
+    if not body.guards:
+        body.fail(Code.EFFECT, f"{ast.unparse(node.func)}() belongs in an action", node)
+    test = body.condition(node.args[0])
+    body.narrowed = {**body.narrowed, **learn(body, node.args[0], True)}
+    return [] if construct.is_true(test) else [Require(test, body.span(node.args[0]), beyond)]

@@ -1,0 +1,190 @@
+"""Source files: each is parsed once, and a function is found by its first line."""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+import inspect
+import os
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from functools import lru_cache
+from types import CodeType
+from typing import Any
+
+from ...base.diagnostics import read_source
+from ...base.files import lines_of
+from ...declare.records import own_code
+from ...declare.strings import named_strings
+from ...ir.nodes import Span
+from . import dispatch, imports, rewrites, scopes, wrappers
+from .desugaring import desugared, flattened
+
+
+class SourceError(Exception):
+    """The source of a function or class cannot be had."""
+
+
+class WrapperError(SourceError):
+    """A decorator has replaced a function by a wrapper that cannot be translated."""
+
+    def __init__(self, message: str, advice: str, span: Span) -> None:
+        super().__init__(message)
+        self.advice, self.span = advice, span
+
+
+@dataclass
+class SourceFile:
+    """A parsed file: functions by first line (decorators included), classes."""
+
+    path: str
+    lines: list[str]
+    functions: dict[int, ast.FunctionDef] = field(default_factory=dict)
+    classes: dict[str, ast.ClassDef] = field(default_factory=dict)  # by qualified name
+    # Helpers are translated again at each call, and a file for each instance: what is asked of a
+    # node once is kept.
+    spans: dict[ast.AST, Span] = field(default_factory=dict)
+    annotations: dict[ast.expr, Any] = field(default_factory=dict)
+
+    def span(self, node: ast.AST) -> Span:
+        """The place of a node. `ast` counts columns in UTF-8 bytes; spans count characters."""
+        found = self.spans.get(node)
+        if found is None:
+            found = self.spans[node] = self._span(node)
+        return found
+
+    def _span(self, node: ast.AST) -> Span:
+        line, end_line = getattr(node, "lineno", 1), getattr(node, "end_lineno", 1) or 1
+        start = self._characters(line, getattr(node, "col_offset", 0))
+        end = self._characters(end_line, getattr(node, "end_col_offset", 0) or 0)
+        return Span(self.path, line, start + 1, end_line, end + 1)
+
+    def _characters(self, line: int, offset: int) -> int:
+        if not 0 < line <= len(self.lines):
+            return offset
+        return len(self.lines[line - 1].encode()[:offset].decode(errors="replace"))
+
+
+class Sources:
+    """The files read so far."""
+
+    def __init__(self) -> None:
+        self._files: dict[str, SourceFile] = {}
+        self.parts: frozenset[tuple[str, str]] = frozenset()  # as (part, member)
+        self.helpers: tuple[str, ...] = ()  # the methods of the spec that have no role
+        self.variables: tuple[str, ...] = ()  # and the int parameters
+        self.spec: type = object
+        self._opened: dict[tuple[type, ast.AST], ast.FunctionDef] = {}  # see `context_managers.py`
+        self.effects: dict[tuple[Any, ast.AST], frozenset[Any]] = {}  # of calls, for each spec
+        self.pending: dict[tuple[Any, ast.AST], bool] = {}  # calls being searched; True: met again
+
+    def function(self, function: Callable[..., Any]) -> tuple[ast.FunctionDef, SourceFile]:
+        """The syntax of a function; SourceError where it cannot be found."""
+        code = getattr(function, "__code__", None)
+        if code is None:
+            raise SourceError(f"{function!r} is not a Python function")
+        file = self._file(code.co_filename)
+        node = file.functions.get(code.co_firstlineno)
+        name = function.__name__
+        if node is not None and wrappers.is_wrapper(function) and own_code(code):
+            if reason := wrappers.objection(function):
+                raise WrapperError(*reason, file.span(node))
+            name = code.co_name
+        if node is None or name not in (node.name, getattr(node, "code_name", "")):
+            raise SourceError(f"the source of {function.__qualname__} is not in {file.path}")
+        if "super" in code.co_names and "__class__" in code.co_freevars:
+            node = dispatch.without_super(node, function)
+        node = imports.removed(function, node)
+        if "getattr" in code.co_names and "getattr" not in function.__globals__:
+            node = rewrites.with_methods_named(node, self.helpers)
+        if (used := accessors(code)) and (
+            used.isdisjoint(function.__globals__)
+            and any(code.co_qualname.startswith(f"{c.__qualname__}.") for c in self.spec.__mro__)
+        ):
+            node = rewrites.with_variables_named(node, self.variables, named_strings(self.spec))
+        if scopes.has_with(node):
+            if (key := (self.spec, node)) not in self._opened:
+                self._opened[key] = node  # for a manager that uses itself
+                self._opened[key] = rewrites.with_managers_opened(
+                    node, function, self.spec, lambda one: self.function(one)[0]
+                )
+            node = self._opened[key]
+        return flattened(node, self.parts) if self.parts else node, file
+
+    def attribute(self, owner: type, name: str | None) -> Span | None:
+        """The place where a class body declares a name (or the class, for None)."""
+        found = self.class_body(owner)
+        if found is None:
+            return None
+        body, file = found
+        for statement in body.body:
+            match statement:
+                case ast.AnnAssign(ast.Name(target)) | ast.Assign([ast.Name(target)]) if (
+                    target == name
+                ):
+                    return file.span(statement)
+                case ast.FunctionDef() | ast.AsyncFunctionDef() if statement.name == name:
+                    return file.span(statement)
+        return _heading(file.span(body), file)
+
+    def class_body(self, owner: type) -> tuple[ast.ClassDef, SourceFile] | None:
+        """The syntax of a class, where it can be had."""
+        try:
+            file = self._file(_path_of(owner))
+        except (SourceError, TypeError, OSError):
+            return None
+        body = file.classes.get(owner.__qualname__)
+        return None if body is None else (body, file)
+
+    def _file(self, path: str) -> SourceFile:
+        if path not in self._files:
+            # Annotations mean classes of a module as it is loaded now, so they are not shared.
+            self._files[path] = dataclasses.replace(_parsed(path), annotations={})
+        return self._files[path]
+
+
+_known: dict[tuple[object, ...], SourceFile] = {}
+
+
+@lru_cache(maxsize=256)
+def _path_of(owner: type) -> str:
+    return inspect.getsourcefile(owner) or ""
+
+
+def _parsed(path: str) -> SourceFile:
+    """The file as it is on disk, parsed once for all instances."""
+    try:
+        stat = os.stat(path) if os.path.exists(path) else None  # A part's copy is in memory.
+        key = (path, stat.st_mtime_ns, stat.st_size) if stat else (path, read_source(path))
+        if key not in _known:
+            text = read_source(path)
+            _known[key] = _index(SourceFile(path, lines_of(text)), desugared(text))
+    except (OSError, UnicodeDecodeError, SyntaxError, RecursionError) as error:
+        raise SourceError(f"the source file {path} cannot be read: {error}") from None
+    return _known[key]
+
+
+def _index(file: SourceFile, tree: ast.AST, scope: str = "") -> SourceFile:
+    for node in ast.iter_child_nodes(tree):
+        inner = scope
+        if isinstance(node, ast.FunctionDef):
+            first = min([node.lineno, *(d.lineno for d in node.decorator_list)])
+            file.functions[first] = node
+            inner = f"{scope}{node.name}.<locals>."
+        elif isinstance(node, ast.ClassDef):
+            file.classes[scope + node.name] = node
+            inner = f"{scope}{node.name}."
+        if isinstance(node, ast.stmt | ast.match_case | ast.ExceptHandler):
+            _index(file, node, inner)
+    return file
+
+
+def _heading(span: Span, file: SourceFile) -> Span:
+    end = len(file.lines[span.line - 1]) + 1
+    return Span(span.file, span.line, span.column, span.line, end)
+
+
+def accessors(code: CodeType) -> set[str]:
+    """Those of `getattr` and `setattr` that a function or its inner scopes use."""
+    inner = (accessors(one) for one in code.co_consts if isinstance(one, CodeType))
+    return {"getattr", "setattr"}.intersection(code.co_names).union(*inner)

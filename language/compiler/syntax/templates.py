@@ -1,0 +1,69 @@
+"""Builds Python syntax for the parts of the front end that rewrite statements."""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import copy
+from functools import lru_cache
+from typing import Any, TypeVar
+
+N = TypeVar("N", bound=ast.AST)
+
+
+def standing_for(made: N, node: ast.expr) -> N:
+    """New syntax with the demand on the expression that it replaces."""
+    return edited(made, want=node.want) if made is not node and hasattr(node, "want") else made
+
+
+def edited(node: N, **fields: Any) -> N:
+    """A copy of a node with other fields."""
+    made = type(node).__new__(type(node))
+    vars(made).update(vars(node), **fields)
+    return made
+
+
+def located(made: N, at: ast.AST) -> N:
+    """Give new syntax the position of the source that it stands for."""
+    return ast.fix_missing_locations(ast.copy_location(made, at))
+
+
+@lru_cache(maxsize=4096)
+def written(template: str, at: ast.AST, **holes: ast.expr) -> Any:
+    """The statement or expression of a template, at a place in the source, with names replaced.
+
+    Names that start with `_` get the place as a suffix, so they are none of the author's.
+    Built-in functions keep their meaning, even if the author has taken their names.
+    """
+    suffix = f"_{getattr(at, 'lineno', 0)}_{getattr(at, 'col_offset', 0)}"
+
+    class Filler(ast.NodeTransformer):
+        def visit_Name(self, node: ast.Name) -> ast.expr:
+            if node.id.startswith("_"):
+                node.id = node.id[1:] + suffix
+            found: Any = holes.get(node.id, node)
+            if type(getattr(found, "ctx", node.ctx)) is not type(node.ctx):
+                found = copy.copy(found)
+                found.ctx = node.ctx
+            return found  # type: ignore[no-any-return]
+
+    (tree,) = ast.parse(template).body
+    for part in ast.walk(tree):
+        ast.copy_location(part, at)
+        if isinstance(part, ast.Call) and hasattr(builtins, name := getattr(part.func, "id", "")):
+            vars(part.func)["builtin"] = getattr(builtins, name)
+    return Filler().visit(tree.value if isinstance(tree, ast.Expr) else tree)
+
+
+def root_of(node: ast.expr) -> ast.expr:
+    """The start of a chain of subscripts and attributes."""
+    while isinstance(node, ast.Subscript | ast.Attribute):
+        node = node.value
+    return node
+
+
+def with_root(node: ast.expr, root: ast.expr) -> ast.expr:
+    """A chain of subscripts and attributes with another start."""
+    if isinstance(node, ast.Subscript | ast.Attribute):
+        return edited(node, value=with_root(node.value, root))
+    return root

@@ -1,0 +1,110 @@
+"""From a spec class, parameters and properties to its IR. Start reading here.
+
+Errors are collected over the whole spec and raised together.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ..base.diagnostics import Code, Diagnostics
+from ..declare.members import DeclarationError, DeclarationErrors, Method
+from ..declare.parts import members_of
+from ..declare.temporal import fairness_of, progress_of
+from ..ir.nodes import Op, Property, Refinement, SpecIR
+from ..ir.types import Sort
+from ..reference.interpreter import property_mark
+from ..schema.shape import Shape, shape_of
+from ..spec import Spec
+from .core import construct
+from .core.context import Unit
+from .declarations import fairness, units
+from .declarations.methods import check_methods
+from .declarations.properties import Stated
+from .declarations.refinement import refinement_mapping, with_abstract_claims
+from .syntax.source import Sources
+
+
+def build_ir(
+    shape: Shape,
+    properties: Mapping[str, tuple[Callable[..., Any], type | None]],
+    sources: Sources,
+    sink: Diagnostics,
+    *,
+    followed: bool = False,
+) -> SpecIR:
+    """The IR of a shaped spec with these properties (function and, for methods, owner).
+
+    `followed`: steps will be supplied, so no engine has to enumerate the parameters of actions.
+    """
+    builder = units.Units(shape, sources, sink, followed)
+    sources.parts |= members_of(shape.spec)
+    for owner in shape.spec.__mro__:
+        if issubclass(owner, Spec) and owner is not Spec:
+            check_methods(owner, sources, sink)
+    by_role: dict[str, list[Method]] = {}
+    for method in shape.methods:
+        by_role.setdefault(method.mark.role, []).append(method)
+    actions = [builder.action(method) for method in by_role.get("action", [])]
+    enabled = [a for a in actions if a is not None and not units.never_enabled(a)]
+    found = [
+        Stated(builder, name, function, owner, property_mark(function)).translated()
+        for name, (function, owner) in properties.items()
+    ]
+    names = {action.name for action in enabled}
+    built = list(filter(None, actions))
+    fair = fairness.resolved(shape.spec, built, sources, sink) if not sink.all() else []
+    constraints = [builder.predicate(m.function, m.owner) for m in by_role.get("constraint", [])]
+    allowed = [c for c in constraints if c is not None]
+    for method in by_role.get("assumption", []):  # for its errors: of an instance, it is true
+        builder.predicate(method.function, method.owner, states=0)
+    made = SpecIR(
+        name=shape.spec.__name__,
+        sorts=_sorts(shape),
+        variables=tuple(v for v in map(builder.variable, shape.variables) if v is not None),
+        actions=tuple(enabled),
+        start=builder.start(by_role.get("start", [])),
+        constraint=construct.junction(Op.AND, allowed) if allowed else None,
+        properties=tuple(_restricted(p, names) for p in found if p is not None),
+        refinements=tuple(
+            r for m in by_role.get("refinement", []) if (r := _refinement(builder, m)) is not None
+        ),
+        fairness=tuple(
+            dataclasses.replace(one, actions=tuple(name for name in one.actions if name in names))
+            for one in fair
+        ),
+    )
+    builder.needs.learn(sink)
+    builder.ledger.judge(sink)
+    return with_abstract_claims(made)
+
+
+def _restricted(found: Property, actions: set[str]) -> Property:
+    by = tuple(name for name in found.by if name in actions)
+    return dataclasses.replace(found, by=by)
+
+
+def _sorts(shape: Shape) -> tuple[Sort, ...]:
+    return tuple(shape.resolver.sorts.values())
+
+
+def _refinement(builder: units.Units, method: Method) -> Refinement | None:
+    abstract_class = method.mark.abstract
+
+    def build(unit: Unit, sink: Diagnostics) -> Refinement:
+        body = builder.body(unit, sink, method.function, method.owner)
+        arguments, mapping = refinement_mapping(body, abstract_class)
+        try:
+            abstract_shape = shape_of(abstract_class, arguments, builder.shape.resolver.rooms)
+        except (DeclarationError, DeclarationErrors, ValueError) as error:
+            body.fail(Code.DECLARATION, f"{abstract_class.__name__}: {error}", body.node)
+        claims = progress_of(abstract_class) if fairness_of(builder.shape.spec) else {}
+        abstract = build_ir(abstract_shape, claims, builder.sources, sink)
+        for name, enumeration in abstract_shape.resolver.enums.items() if claims else ():
+            builder.shape.resolver.enums.setdefault(name, enumeration)  # for their parameters
+        values = mapping(abstract_shape)
+        return Refinement(method.name, abstract, values, body.span(body.node))
+
+    return builder.attempt(build)

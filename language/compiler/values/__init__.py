@@ -1,0 +1,1 @@
+"""Builds the IR for operations on values, by their type. Handlers share these."""

@@ -1,0 +1,266 @@
+"""Comprehensions and generators: binders, conditions, folds."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+from collections.abc import Iterator
+
+from ...base.diagnostics import Code
+from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Stmt
+from ...ir.types import (
+    ANY_INT,
+    BOOL,
+    BagType,
+    BoolType,
+    DictType,
+    EnumType,
+    IntType,
+    MapType,
+    NodeType,
+    SeqType,
+    SetType,
+    Type,
+    is_string,
+)
+from ...ir.unions import NUMBERS
+from ..analysis import aliases, ordering
+from ..analysis.narrowing import learn
+from ..core import construct, hooks, meanings
+from ..core.builder import Builder
+from ..core.typing_rules import BLANK_SET, describe, is_blank, most_elements
+from ..variables import targets
+from . import (
+    blocks,
+    constants,
+    dict_reads,
+    eager,
+    enumerations,
+    key_orders,
+    none_checks,
+    streams,
+    tuples,
+)
+
+
+def source_of(body: Builder, node: ast.expr) -> Expr:
+    """Translate the source of a loop: a collection, the keys of a map, or a range."""
+    if body.is_lazy(node):
+        return body.listed(node)
+    expr = (
+        constants.in_order(body, node)
+        or key_orders.view(body, node)
+        or tuples.as_sequence(
+            body, hooks.mixed_collection(body, none_checks.iterable(body, node), node), node
+        )
+    )
+    expr = hooks.call_special(body, expr, "__iter__", node) or expr
+    if isinstance(expr.type, DictType):
+        return key_orders.keys(body, expr, node)
+    if isinstance(expr.type, MapType):
+        return construct.domain(expr.type.key, body.span(node))
+    if isinstance(expr.type, SetType | SeqType | BagType):
+        return expr
+    if is_string(expr.type) or meanings.is_flag(body, expr):
+        return hooks.apply_to_scalars(body, node, list, expr)
+    hooks.refuse_mixed(body, expr, node)
+    body.fail(Code.TYPE, f"{describe(expr.type)} is not a collection to run over", node)
+
+
+def as_set(body: Builder, node: ast.expr) -> Expr:
+    """The distinct elements of a collection, or the keys of a map: `Set(x)`, `{*x}`."""
+    if isinstance(node, ast.ListComp) or body.is_lazy(node):
+        return blocks.Block(body, node).gathered(*body.stream(node))
+    source = source_of(body, node)
+    if isinstance(source.type, SetType):
+        return source
+    if is_blank(source.type) and not construct.may_trap(source):
+        return Apply(BLANK_SET, Op.SET, span=source.span)
+    local = Local(element_type(source), body.unit.fresh("element"))
+    binder = Binder(local.name, local.type, source)
+    return Comprehension(SetType(local.type), Fold.SET, (binder,), local, span=body.span(node))
+
+
+def element_type(source: Expr) -> Type:
+    """The type of the elements of a collection."""
+    assert isinstance(source.type, SetType | SeqType | BagType)
+    return source.type.element
+
+
+@contextlib.contextmanager
+def binders_of(body: Builder, generators: list[ast.comprehension]) -> Iterator[tuple[Binder, ...]]:
+    """Binders for the `for ... in ... if ...` parts; the names are bound within the context."""
+    names, before = dict(body.names), dict(body.narrowed)
+    defined = set(body.unit.defined)
+    binders: list[Binder] = []
+    try:
+        for generator in generators:
+            if generator.is_async:
+                body.fail(Code.SUBSET, "async is outside the language", generator.target)
+            binders += _binders(body, generator)
+        yield tuple(binders)
+    finally:
+        body.names, body.narrowed = names, before
+        body.unit.defined = defined
+
+
+def _binders(body: Builder, generator: ast.comprehension) -> list[Binder]:
+    if isinstance(generator.iter, ast.ListComp) or body.is_lazy(generator.iter):
+        (*outer, last), value = streams.evaluated(body, generator.iter)
+        return [*outer, _filtered(body, generator, _unpacking(body, generator.target, value, last))]
+    return [_filtered(body, generator, _binder(body, generator))]
+
+
+def _binder(body: Builder, generator: ast.comprehension) -> Binder:
+    pair = _map_view(body, generator)
+    source = pair[0] if pair else source_of(body, generator.iter)
+    target = generator.target
+    name = body.unit.fresh(target.id if isinstance(target, ast.Name) else "key")
+    local = Local(element_type(source), name)
+    binder = Binder(name, local.type, source)
+    if pair:
+        _bind_view(body, target, pair[1], local)
+    else:
+        binder = _unpacking(body, target, local, binder)
+    aliases.note_element(body.unit, name, local.type, source)
+    return binder
+
+
+def _unpacking(body: Builder, target: ast.expr, value: Expr, binder: Binder) -> Binder:
+    """Bind a target. The binder gets the checks of lengths as a condition."""
+    checks: list[Stmt] = []
+    targets.bind(body, target, value, checks)
+    return (
+        construct.where(binder, Do(BOOL, tuple(checks), construct.truth(True)))
+        if checks
+        else binder
+    )
+
+
+def _filtered(body: Builder, generator: ast.comprehension, binder: Binder) -> Binder:
+    for bound in ast.walk(generator.target):
+        if isinstance(bound, ast.Name):
+            body.narrowed = _without(body.narrowed, bound.id)
+    tests = []
+    for test in generator.ifs:
+        tests.append(body.condition(test))
+        body.narrowed = {**body.narrowed, **learn(body, test, True)}
+    return construct.where(binder, construct.junction(Op.AND, tests)) if tests else binder
+
+
+def _without(narrowed: dict[str, Type], name: str) -> dict[str, Type]:
+    """Forget what was shown of a name that is bound anew."""
+    return {
+        key: kind
+        for key, kind in narrowed.items()
+        if name not in {n.id for n in ast.walk(ast.parse(key)) if isinstance(n, ast.Name)}
+    }
+
+
+def _map_view(body: Builder, generator: ast.comprehension) -> tuple[Expr, tuple[str, Expr]] | None:
+    """`m.values()` and `m.items()`: the keys to run over, the method and the map."""
+    match generator.iter:
+        case ast.Call(
+            func=ast.Attribute(value=inner, attr="keys" | "values" | "items" as method), args=[]
+        ) if not meanings.constant_named(body, inner):
+            base = body.expression(inner)
+            if isinstance(base.type, MapType | DictType):
+                return key_orders.keys(body, base, inner), (method, base)
+    return None
+
+
+def _bind_view(body: Builder, target: ast.expr, view: tuple[str, Expr], key: Local) -> None:
+    method, base = view
+    value = dict_reads.value_at(base, key)
+    match method, target:
+        case "items", ast.Tuple(elts=[first, second]):
+            targets.bind(body, first, key)
+            targets.bind(body, second, value)
+        case "items", _:
+            targets.bind(body, target, construct.tuple_display([key, value]))
+        case _:
+            targets.bind(body, target, key if method == "keys" else value)
+
+
+def fold_bool(body: Builder, fold: Fold, node: ast.GeneratorExp) -> Expr:
+    """any(...) and all(...)."""
+    with binders_of(body, node.generators) as binders:
+        test = body.condition(node.elt)
+    span = body.span(node)
+    decided = isinstance(test, Const) and test.value is (fold is Fold.ALL)
+    if decided and not any(map(_may_trap, binders)):
+        return construct.truth(fold is Fold.ALL, span)
+    ordering.note_search(body.unit, binders)
+    return Comprehension(BOOL, fold, binders, test, span=span)
+
+
+def _may_trap(binder: Binder) -> bool:
+    condition = binder.condition
+    return construct.may_trap(binder.source) or (
+        condition is not None and construct.may_trap(condition)
+    )
+
+
+def fold_int(body: Builder, fold: Fold, node: ast.GeneratorExp, default: ast.expr | None) -> Expr:
+    """sum(...), min(...), max(...)."""
+    with binders_of(body, node.generators) as binders:
+        value = body.expression(node.elt)
+        if fold is not Fold.SUM and isinstance(value.type, EnumType | NodeType):
+            sign = "<=" if fold is Fold.MIN else ">="
+            message = f"{fold.value}() of a collection is for ints, this is {describe(value.type)}"
+            advice = f"it is the x of which `all(x {sign} y for y in ...)` is true"
+            body.fail(Code.TYPE, message, node.elt, advice)
+        value = none_checks.present(body, value, node.elt) if fold is Fold.SUM else value
+        if fold is Fold.SUM and value.type == NUMBERS:
+            return hooks.sum_of_floats(body, binders, value, node)
+        value = as_int(body, value, node.elt)
+    return folded(body, fold, binders, value, node, default)
+
+
+def folded(
+    body: Builder,
+    fold: Fold,
+    binders: tuple[Binder, ...],
+    value: Expr,
+    node: ast.GeneratorExp,
+    default: ast.expr | None,
+) -> Expr:
+    """The same for a generator of ints that has been translated."""
+    assert isinstance(value.type, IntType)
+    span = body.span(node)
+    if fold is Fold.SUM:
+        count = 1
+        for binder in binders:
+            count *= most_elements(binder.source.type)
+        kind = IntType(min(0, value.type.low * count), max(0, value.type.high * count))
+        return construct.checked(Comprehension(kind, fold, binders, value, span=span))
+    if default is None:
+        return Comprehension(value.type, fold, binders, value, span=span)
+    other = as_int(body, body.expression(default), default)
+    assert isinstance(other.type, IntType)
+    kind = IntType(min(value.type.low, other.type.low), max(value.type.high, other.type.high))
+    value, other = body.coerce(value, kind, node.elt), body.coerce(other, kind, default)
+    return eager.after(body, [other], Comprehension(kind, fold, binders, value, other, span=span))
+
+
+def as_int(body: Builder, expr: Expr, node: ast.expr) -> Expr:
+    """An int; a bool counts as 0 or 1, as in sum(test for ...)."""
+    if isinstance(expr.type, BoolType):
+        unit = IntType(0, 1)
+        return construct.conditional(expr, Const(unit, 1), Const(unit, 0), body.span(node))
+    expr = construct.plain_part(expr)
+    if not isinstance(expr.type, IntType):
+        advice = enumerations.apart(body, ANY_INT, expr.type)
+        body.fail(Code.TYPE, f"an int is needed, this is {describe(expr.type)}", node, advice)
+    return expr
+
+
+def set_comprehension(
+    body: Builder, node: ast.SetComp | ast.GeneratorExp, expected: Type | None
+) -> Expr:
+    """{f(x) for x in s if p(x)}."""
+    hint = expected.element if isinstance(expected, SetType) else None
+    with binders_of(body, node.generators) as binders:
+        value = body.expression_hinted(node.elt, hint)
+    ordering.require_fixed(body, value, node.elt)
+    return Comprehension(SetType(value.type), Fold.SET, binders, value, span=body.span(node))

@@ -1,0 +1,115 @@
+"""Methods, properties and order of the author's records and enumerations."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+from enum import Enum
+from types import FunctionType
+from typing import Any
+
+from ...base.diagnostics import Code
+from ...declare.records import own_method
+from ...ir.nodes import Apply, Expr, Op
+from ...ir.types import BOOL, OptionType, RecordType, Type, UnionType
+from ..core import construct, meanings
+from ..core.builder import Builder, Target
+from ..core.context import Constant
+from ..syntax.templates import standing_for
+from . import eager, none_checks
+
+
+def defined(body: Builder, kind: Type, name: str) -> Any:
+    """The author's method, property or constant of that name in a type's class; else None."""
+    cls = meanings.class_of(body, kind)
+    if cls is None or (isinstance(kind, RecordType) and kind.field(name) is not None):
+        return None
+    if name in ("_replace", "_asdict", "_make", "_fields"):
+        return None
+    if name.startswith("__") and not (name.endswith("__") and own_method(cls, name)):
+        return None
+    found = inspect.getattr_static(cls, name, None)
+    known = FunctionType, property, staticmethod, classmethod, int, str, Enum, tuple, frozenset
+    return found if isinstance(found, known) else None
+
+
+def use(
+    body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | None = None
+) -> Expr | None:
+    """The value of a property or of a method's call; None if the class has no such member."""
+    kind = base.type.inner if isinstance(base.type, OptionType) else base.type
+    kinds = kind.variants if isinstance(kind, UnionType) else (kind,)
+    if any(defined(body, one, node.attr) is None for one in kinds):
+        if call and isinstance(base.type, UnionType):
+            able = [v for v in base.type.variants if defined(body, v, node.attr) is not None]
+            if only_in(body, base.type, able, node.attr):
+                return none_checks.by_variant(
+                    body, base, able, lambda v: _of_one(body, v, node, call), node.value, node.attr
+                )
+        return None
+    if kind is not base.type:
+        body.fail(Code.NONE, "this may be None here", node.value, "guard it: `if x is not None`")
+    if not isinstance(kind, UnionType):
+        return eager.after(body, [base], _of_one(body, base, node, call))
+    span = body.span(node)
+    arms = [_of_one(body, Apply(v, Op.NARROW, (base,), span=span), node, call) for v in kinds]
+    result = arms.pop()
+    for variant, arm in zip(kind.variants, arms, strict=False):
+        test = Apply(BOOL, Op.IS, (base,), name=variant.name, span=span)
+        result = construct.conditional(test, *body.unify(arm, result, node), span)
+    return result
+
+
+def only_in(body: Builder, union: UnionType, able: list[RecordType], name: str) -> bool:
+    """True if some variants have an attribute, and reading it of any other raises."""
+    others = [one for one in union.variants if one not in able]
+    return bool(able) and not any(
+        one.field(name) or hasattr(meanings.class_of(body, one), known)
+        for one in others
+        for known in (name, "__getattr__")
+    )
+
+
+def _of_one(body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | None) -> Expr:
+    found = defined(body, base.type, node.attr)
+    if isinstance(found, FunctionType | staticmethod | classmethod) != (call is not None):
+        advice = f"write `{ast.unparse(node)}{'' if call else '()'}`"
+        body.fail(Code.CALL, f"{node.attr!r} is {'not ' if call else ''}a method", node, advice)
+    if isinstance(found, int | str | Enum | tuple | frozenset):
+        return body.constant(found, node)
+    function = found.fget if isinstance(found, property) else getattr(found, "__func__", found)
+    assert function is not None
+    name = body.unit.fresh("_receiver")
+    first = (
+        []
+        if isinstance(found, staticmethod)
+        else [ast.copy_location(ast.Name(name, ast.Load()), node)]
+    )
+    made = ast.Call(node, [*first, *(call.args if call else ())], call.keywords if call else [])
+    vars(made)["written"] = call or node
+    body.names[name] = (
+        Constant(meanings.class_of(body, base.type)) if isinstance(found, classmethod) else base
+    )
+    try:
+        return body.inline_value(
+            Target(function, None, None),
+            standing_for(ast.copy_location(made, call or node), call or node),
+        )
+    finally:
+        del body.names[name]
+
+
+def with_receiver(call: ast.Call) -> ast.Call:
+    """`x.f(a)` with the arguments of `f(x, a)`."""
+    assert isinstance(call.func, ast.Attribute)
+    return ast.copy_location(
+        ast.Call(call.func, [call.func.value, *call.args], call.keywords), call
+    )
+
+
+def require_order(body: Builder, kind: RecordType, node: ast.expr) -> None:
+    """Refuse `<` of a dataclass that does not compare its fields."""
+    options = getattr(meanings.class_of(body, kind), "__dataclass_params__", None)
+    if options is None or not options.order:
+        advice = "declare it with `@dataclass(frozen=True, order=True)`" if options else ""
+        body.fail(Code.TYPE, f"{kind.name} has no order", node, advice)

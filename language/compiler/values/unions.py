@@ -1,0 +1,93 @@
+"""Values of unions such as `int | str`, and tuples of several shapes. See NOTE(mixed).
+
+A use that needs one of the types checks at run time that the value has it.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ...ir.nodes import Apply, Const, Expr, Op
+from ...ir.types import (
+    BOOL,
+    INT,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+    is_string,
+)
+from ...ir.unions import BOOLS, is_mixed, is_variant, variant_for
+from ..core import construct, hooks
+from ..core.builder import Builder
+from ..core.typing_rules import is_blank, join
+
+
+def wrapped(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
+    """A plain value as a variant of the target, if that has one for it."""
+    target = target.inner if isinstance(target, OptionType) else target
+    if type(target) is not UnionType:
+        return value
+    if is_mixed(target):
+        value = hooks.enter_mixed(body, value, target, node)
+    variant = variant_for(target, value.type)
+    if variant is None or not is_variant(variant):
+        return value
+    inner = body.require_int(value, node) if variant == BOOLS else value
+    inner = body.coerce(inner, variant.fields[0][1], node)
+    made = Apply(variant, Op.RECORD, (inner,), span=value.span)
+    return Apply(target, Op.COERCE, (made,), span=value.span)
+
+
+def testable(body: Builder, value: Expr, named: Sequence[RecordType], node: ast.expr) -> Expr:
+    """A plain value in a union with the classes that it is tested for."""
+    if (
+        isinstance(value.type, RecordType | UnionType)
+        or "mixed" not in body.shape.resolver.features
+    ):
+        return value
+    kind = hooks.mixed_type(body, [value.type, *named, INT], node) or hooks.mixed_type(
+        body, [value.type, construct.TEXT], node
+    )
+    return wrapped(body, value, kind or value.type, node)
+
+
+def operands(left: Expr, right: Expr) -> tuple[Expr, Expr]:
+    """The operands of an operator. A mixed one is a string beside a string, and else an int."""
+    like = construct.TEXT if is_string(left.type) or is_string(right.type) else INT
+    return construct.plain_part(left, like), construct.plain_part(right, like)
+
+
+def opened_option(body: Builder, subject: Expr, node: ast.AST) -> tuple[list[Expr], Expr]:
+    """For a pattern on the inside of an option: the test that there is a value, and the value."""
+    if not isinstance(subject.type, OptionType):
+        return [], subject
+    span = body.span(node)
+    absent = Apply(BOOL, Op.IS_NONE, (subject,), span=span)
+    inner = Apply(subject.type.inner, Op.NARROW, (subject,), span=span)
+    return [construct.negation(absent)], inner
+
+
+def with_typed_none(parts: list[Expr]) -> list[Expr]:
+    """The parts of a display. One that holds only None takes its type from the others."""
+    bare = {
+        at: part
+        for at, part in enumerate(parts)
+        if isinstance(part, Apply) and part.op in (Op.SEQ, Op.SET) and part.args
+        if all(isinstance(one, Const) and one.value is None for one in part.args)
+    }
+    others = (one.type for at, one in enumerate(parts) if at not in bare and not is_blank(one.type))
+    if (element := getattr(next(others, None), "element", None)) is None:
+        return parts
+    kind = element if isinstance(element, OptionType) else OptionType(element)
+    typed = list(parts)
+    for at, part in bare.items():
+        assert isinstance(part.type, SeqType | SetType)
+        if join(part.type.element, kind) is None:
+            args = tuple(construct.none(kind, one.span) for one in part.args)
+            typed[at] = replace(part, type=replace(part.type, element=kind), args=args)
+    return typed

@@ -1,0 +1,1 @@
+"""Locals: their stores, and how they get their types."""

@@ -1,0 +1,130 @@
+"""Empty collections whose element type is not known yet: `[]`, `set()`.
+
+Their type has no room, so it converts to any other list or set. A local that starts so takes its
+type from a later store, and the unit is translated again with that knowledge.
+"""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+from typing import cast
+
+from ...base.diagnostics import Code
+from ...ir.nodes import Apply, Binder, Comprehension, Expr, Fold, Local, Op
+from ...ir.types import (
+    BOOL,
+    DictType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    is_tuple,
+)
+from ..analysis import aliases, class_flow
+from ..core import construct
+from ..core.builder import Builder
+from ..core.context import Constant, Lasting, Restart
+from ..core.typing_rules import has_blank, is_blank, join
+from ..values import blocks
+
+
+@dataclasses.dataclass
+class ElementTypes(Lasting):
+    """The types that later stores have shown, by the place of the empty collection."""
+
+    known: dict[object, Type] = dataclasses.field(default_factory=dict)
+
+
+@dataclasses.dataclass
+class Unfilled:
+    """The locals of one round that were only given `[]` or `set()`."""
+
+    locals: dict[str, list[object]] = dataclasses.field(default_factory=dict)
+
+
+def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
+    """A value with blanks in it, with the element types of the target in their place."""
+    if isinstance(value, Local):
+        _learn(body, value.name, target.inner if isinstance(target, OptionType) else target)
+    block = blocks.Block(body, node)
+    made = block.done(_converted(block, value, target))
+    made = aliases.marked(body, made, node, aliases.facts_of(body.unit, value))
+    return class_flow.note_class(body.unit, made, (value,))
+
+
+def typed(body: Builder, local: str, value: Expr, node: ast.AST) -> Expr:
+    """The value to store to a local, with the element types that later stores have shown."""
+    unit = body.unit
+    if not has_blank(value.type):
+        _learn(body, local, value.type)
+        return value
+    # The numbers in the names of locals change when skipped code comes back.
+    key = (*body.site, body.span(node), value.span)
+    if key not in unit[ElementTypes].known:
+        unit[Unfilled].locals.setdefault(local, []).append(key)
+        return value
+    kind = join(value.type, unit[ElementTypes].known[key]) or value.type
+    return blocks.Block(body, cast(ast.expr, node)).fitted(value, kind)
+
+
+def _learn(body: Builder, local: str, kind: Type) -> None:
+    unit = body.unit
+    if local in unit[Unfilled].locals and not has_blank(kind):
+        unit[ElementTypes].known |= dict.fromkeys(unit[Unfilled].locals[local], kind)
+        raise Restart
+
+
+def _converted(block: blocks.Block, value: Expr, target: Type) -> Expr:
+    span = block.span
+    match value.type, target:
+        case OptionType(inner), OptionType():
+            present = block.fitted(Apply(inner, Op.NARROW, (value,)), target)
+            return block.either(Apply(BOOL, Op.IS_NONE, (value,)), construct.none(target), present)
+        case _, OptionType(inner):
+            return _converted(block, value, inner)
+        case _ if is_blank(value.type):
+            if construct.may_trap(value):
+                block.local(value)
+            return Apply(target, Op.SEQ if isinstance(target, SeqType) else Op.SET, span=span)
+        case _, DictType():
+            return Apply(target, Op.COERCE, (value,), span=span)
+        case SeqType(_, capacity), SeqType(element):
+            binder, item = block.each(value)
+            return block.collected([binder], block.fitted(item, element), capacity)
+        case SetType(), SetType(element):
+            binder, item = block.each(value)
+            return block.gathered([binder], block.fitted(item, element))
+        case MapType(key, old), MapType(_, new):
+            binder, item = block.each(construct.domain(key))
+            entry = block.fitted(Apply(old, Op.GET, (block.let(value), item)), new)
+            binders: tuple[Binder, ...] = (binder,)
+            return Comprehension(target, Fold.MAP, binders, entry, span=span)
+        case RecordType(), RecordType(_, fields) if is_tuple(target):
+            pairs = zip(construct.fields_of(block.let(value)), fields, strict=True)
+            return construct.tuple_display(
+                [block.fitted(item, kind) for item, (_, kind) in pairs], span
+            )
+    advice = "say the type where it is first set: `found: list[Node] = []`"
+    block.body.fail(Code.TYPE, "an empty collection of what?", block.node, advice)
+
+
+def never_runs(body: Builder, node: ast.stmt) -> bool:
+    """True for a loop over an empty default, whose elements have no type to translate it with."""
+    match node:
+        case ast.For(iter=ast.Name(name), orelse=[]):
+            found = body.names.get(name)
+            value = found.value if isinstance(found, Constant) else None
+            return type(value) in (tuple, frozenset) and not value
+    return False
+
+
+def explore(body: Builder, node: ast.stmt) -> None:
+    """Look for stores below a test that has failed, perhaps for want of an element type."""
+    if isinstance(node, ast.If) and body.unit[Unfilled].locals:
+        sink, body.sink = body.sink, type(body.sink)()
+        for arm in (node.body, node.orelse):
+            body.block(arm, None)
+        body.sink = sink

@@ -1,0 +1,53 @@
+"""Types `x = None` by the next value that is stored to `x`.
+
+Until then the local is blank: it can only be None, so code that needs a value is skipped. The first
+other value is noted in `Unit.optional`, and the translation starts again.
+"""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+from typing import cast
+
+from ...ir.nodes import Const, Expr, Local, Span, Stmt
+from ...ir.types import BOOL, OptionType, Type
+from ..core import construct
+from ..core.builder import Builder
+from ..core.context import Lasting, Restart
+
+_UNKNOWN = OptionType(BOOL)
+
+
+@dataclasses.dataclass
+class OptionalTypes(Lasting):
+    """The types that later stores have shown, by the place of the first None."""
+
+    known: dict[tuple[Span, ...], Type] = dataclasses.field(default_factory=dict)
+
+
+def parameter(child: Builder, name: str, out: list[Stmt]) -> Local:
+    """Bind a helper's parameter that is given None."""
+    node = next(n for n in ast.walk(child.node.args) if isinstance(n, ast.arg) and n.arg == name)
+    target = ast.copy_location(ast.Name(name, ast.Store()), node)
+    out.append(child.assign_local(target, construct.none(_UNKNOWN), None))
+    return cast(Local, child.names[name])
+
+
+def typed(body: Builder, local: str, value: Expr, node: ast.expr) -> Expr:
+    """The value to store to a local, with the local's type if it is a bare None."""
+    unit = body.unit
+    if unit.is_blank(value):
+        value = construct.none(_UNKNOWN, value.span)
+    if not (isinstance(value, Const) and value.type == _UNKNOWN) or local in unit.hints:
+        if local in unit.blank:
+            unit[OptionalTypes].known[unit.blank[local]] = value.type
+            raise Restart
+        return value
+    # The numbers in the names of locals change when skipped code comes back.
+    key = (*body.site, body.span(node))
+    known: Type | None = unit[OptionalTypes].known.get(key) or unit.types.get(local)
+    if known is None or (key not in unit[OptionalTypes].known and local not in unit.bound):
+        unit.blank[local] = key
+        return value
+    return construct.none(known if isinstance(known, OptionType) else OptionType(known), value.span)

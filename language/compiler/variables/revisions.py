@@ -1,0 +1,148 @@
+"""Rewrites a function whose translation has met an obstacle, and starts the unit again.
+
+- A name that may have no value starts as None, and reading that None is a trap.
+- A loop whose name is read afterwards gets another, and assigns to the first in each round.
+- A change through a computed index of a tuple gets a branch for each position.
+- An iterator that the next statement uses up moves into that statement.
+"""
+
+from __future__ import annotations
+
+import ast
+import copy
+from typing import NoReturn
+
+from ...base.diagnostics import Code
+from ...evaluation.traps import UNBOUND
+from ...ir.nodes import Apply, Expr, Op
+from ...ir.types import OptionType
+from ...reference.instrumented import text_of
+from ..core.builder import Builder
+from ..core.context import Restart
+from ..syntax.dispatch import is_pure
+from ..syntax.scopes import assigned_in, own_statements, parents_in
+from ..syntax.templates import edited, located
+from ..values.eager import Claims
+
+
+def restart(body: Builder, changes: dict[ast.AST, ast.AST], *first: ast.stmt) -> NoReturn:
+    """Replace nodes of the function, put statements in front, and start again."""
+
+    def changed(node: object) -> object:
+        if isinstance(node, list):
+            return [changed(one) for one in node]
+        if not isinstance(node, ast.AST):
+            return node
+        made = copy.copy(changes.get(node, node))
+        if isinstance(node, ast.Assert | ast.Raise):
+            vars(made)["text"] = text_of(node)
+        vars(made).update({name: changed(one) for name, one in ast.iter_fields(made)})
+        return made
+
+    original = body.sources.function(body.function)[0]
+    body.unit.revised[original] = edited(body.node, body=changed([*first, *body.node.body]))
+    raise Restart
+
+
+def keep_loop_name(body: Builder, name: str) -> None:
+    """Make a name outlive the loops that bind it. Returns if there are none."""
+    changes: dict[ast.AST, ast.AST] = {}
+    for loop in own_statements(body.node):
+        if isinstance(loop, ast.For):
+            found = [n for n in ast.walk(loop.target) if isinstance(n, ast.Name) and n.id == name]
+            if len(found) == 1 and isinstance(found[0].ctx, ast.Store):
+                other = body.new_name(found[0], f"{name}_in_{loop.lineno}_")
+                store = located(ast.Assign([edited(found[0])], other), found[0])
+                changes[found[0]] = edited(other, ctx=ast.Store())
+                changes[loop] = edited(loop, body=[store, *loop.body])
+    if changes and name not in body.failed:
+        restart(body, changes)
+
+
+def by_position(body: Builder, node: ast.expr, length: int) -> None:
+    """Give each position of `pair[i]` a branch. Returns if the function has no such subscript."""
+    for one in parents_in(body.node) if length > 1 else ():
+        match one:
+            case ast.Subscript(_, index, ast.Load()) if not isinstance(index, ast.Constant):
+                if body.span(one) == body.span(node) and is_pure(one) and not hasattr(one, "own"):
+                    arms = [edited(one, slice=ast.Constant(at)) for at in range(length)]
+                    numbers = ast.List([arm.slice for arm in arms], ast.Load())
+                    position = edited(one, value=numbers, own=True)
+                    made: ast.expr = arms.pop()
+                    for arm in arms:
+                        made = ast.IfExp(ast.Compare(position, [ast.Eq()], [arm.slice]), arm, made)
+                    restart(body, {one: located(made, one)})
+
+
+def unbound(body: Builder, node: ast.Name) -> NoReturn:
+    """Handle the read of a name that may have no value."""
+    name, nodes = node.id, body.node.body
+    keep_loop_name(body, name)
+    nested = assigned_in([one for one in nodes if own_statements(one)])
+    other = any(
+        name in (getattr(one, field, None) for field in ("name", "late"))
+        for one in ast.walk(body.node)
+        if one is not body.node
+    )
+    given = any(getattr(one, "arg", "") == name for one in ast.walk(body.node.args))
+    if name in nested and not (other or given or name in body.failed):
+        target = edited(node, ctx=ast.Store(), late=name)
+        restart(body, {}, located(ast.Assign([target], ast.Constant(None)), node))
+    _refuse(body, node)
+
+
+def _refuse(body: Builder, node: ast.Name) -> NoReturn:
+    advice = f"give it a value before the branch or loop: `{node.id} = None`"
+    body.fail(Code.NAME, f"{node.id!r} may have no value here", node, advice)
+
+
+def note_store(body: Builder, local: str, value: Expr, target: ast.expr) -> None:
+    """Keep a None of the author's out of a local in which None stands for no value."""
+    if isinstance(target, ast.Name) and hasattr(target, "late"):
+        body.unit[Claims].late[local] = target
+    elif local in body.unit[Claims].late and isinstance(value.type, OptionType):
+        _refuse(body, body.unit[Claims].late[local])
+
+
+def present(body: Builder, value: Expr, node: ast.Name) -> Expr:
+    """The value of a local that started without one."""
+    if body.unit.is_blank(value):
+        _refuse(body, node)  # A later store gives it a type, and starts the unit again.
+    if not isinstance(value.type, OptionType):
+        return value
+    body.unit[
+        Claims
+    ].late_reads += 1  # Like an assertion, the read has to survive constant folding.
+    label = UNBOUND + node.id
+    return Apply(value.type.inner, Op.NARROW, (value,), label=label, span=body.span(node))
+
+
+def forward(body: Builder, iterator: ast.expr) -> None:
+    """Move an iterator to its only use, if that is evaluated next. Returns otherwise."""
+    parents = parents_in(body.node)
+    match parents.get(iterator):
+        case ast.Assign([ast.Name(name) as target]) as store:
+            uses = {one for one in parents if getattr(one, "id", "") == name} - {target}
+            for _, block in ast.iter_fields(parents[store]):
+                if isinstance(block, list) and store in block[:-1]:
+                    use = _first(block[block.index(store) + 1])
+                    if uses == {use}:
+                        restart(body, {store: located(ast.Pass(), store), use: iterator})
+
+
+def _first(node: ast.AST) -> ast.AST:
+    """The operand that is evaluated first, and once."""
+    match node:
+        case ast.Return(ast.expr() as part) | ast.Assign(_, part) | ast.Expr(part):
+            return _first(part)
+        case ast.If(part) | ast.Assert(part) | ast.For(_, part) | ast.IfExp(part):
+            return _first(part)
+        case ast.Compare(part) | ast.BinOp(part) | ast.UnaryOp(_, part):
+            return _first(part)
+        case ast.BoolOp(_, [part, *_]) | ast.List([part, *_]):
+            return _first(part)
+        case ast.Call(ast.Name(name), [part, *_]) if name != "print":
+            return _first(part)
+        case ast.GeneratorExp() | ast.ListComp() | ast.SetComp() | ast.DictComp():
+            return _first(node.generators[0].iter)
+    return node
