@@ -1,40 +1,122 @@
-"""The facts that `aliases.py` and its neighbours keep about each local."""
+"""The facts that `aliases.py` and its neighbours keep about each local.
+
+A root is something that a value may share an object with. A position is a root and some steps.
+"""
 
 from __future__ import annotations
 
 import dataclasses
+from collections.abc import Iterable
+from enum import Enum, auto
+from typing import NamedTuple
 
 from ...ir.nodes import Expr, Span
 
-Facts = frozenset[str]
 
-LOCAL, SAME, LINK = "$", "^", "@"
-UNKNOWN = "$?"  # a root that never changes: a constant, or another element of the same list
-FROZEN, STORED, DEQUE = "!frozen", "!stored", "!deque"
-VIEW = "!view"  # the keys, values or items of a dict among its roots
-CHANGEABLE = "!changeable"  # it is not known to be a tuple or a frozenset
+class Trait(Enum):
+    """A fact without details."""
+
+    SAME = auto()  # the object itself, not only an element, has another name
+    UNLINKED = auto()  # the local may be another path than that of its `Link`, or none
+    FROZEN = auto()  # it cannot be changed in place
+    CHANGEABLE = auto()  # it is not known to be a tuple or a frozenset
+    STORED = auto()  # the state has taken a copy of it
+    DEQUE = auto()
+    VIEW = auto()  # the keys, values or items of a dict among its roots
+    CONVERTED = auto()  # by `Seq(...)`, which gives the sets inside it the canonical order
+
+    __hash__ = object.__hash__  # much faster than that of `Enum`
+
+
+SAME, UNLINKED, FROZEN, CHANGEABLE, STORED, DEQUE, VIEW, CONVERTED = Trait
+
+
+class LocalRoot(NamedTuple):
+    """The object of a local; if `former`, the one that it had before it got another."""
+
+    name: str
+    former: bool = False
+
+
+UNKNOWN = LocalRoot("", former=True)
+"""A root that never changes: a constant, or another element of the same list."""
+
+
+class Token(NamedTuple):
+    """The objects of some forms that one store has copied into the state. See `sharing.py`."""
+
+    number: int
+    forms: frozenset[str]
+
+
+class SameAs(NamedTuple):
+    """The object itself is that of a local."""
+
+    local: LocalRoot
+
+
+class Link(NamedTuple):
+    """The local is exactly the path `Aliases.links[number]`."""
+
+    number: int
+
+
+Root = str | LocalRoot | Token
+"""A string is the name of a variable."""
+Fact = Root | Trait | SameAs | Link
+Facts = frozenset[Fact]
+Position = tuple[Root, ...]
+
 ITEM, GROWS, RESIZES = "[]", "+", "*"
-"""Steps in the position of a change: a subscript, an append, any other method."""
+"""Steps in the position of a change, besides fields: a subscript, an append, any other method."""
+
+
+def is_link(fact: Fact) -> bool:
+    """True for a fact about the path that a local stands for."""
+    return fact is UNLINKED or type(fact) is Link
+
+
+def has_other_name(facts: Iterable[Fact]) -> bool:
+    """True if some facts say that the object itself has another name."""
+    return any(fact is SAME or type(fact) is SameAs for fact in facts)
+
+
+def in_variable(at: Position) -> bool:
+    """True for a position in the state."""
+    return isinstance(at[0], str)
+
+
+def local_of(root: Fact) -> str:
+    """The local that has the object of a root now; empty for any other fact."""
+    return root.name if isinstance(root, LocalRoot) and not root.former else ""
+
+
+class Order(Enum):
+    """A fact about the order of a collection. See `ordering.py`."""
+
+    FIXED = auto()
+    COUNTED = auto()  # that of a range
+    LOOSE = auto()  # an accident
+    NATIVE = auto()  # of Python's own `set`: with a `Set` as the other operand it gives a `Set`
+
+    __hash__ = object.__hash__
 
 
 @dataclasses.dataclass
 class Aliases:
-    """The second names and the changes of one round."""
+    """The second names and the changes of one round. Branches merge the first three by union."""
 
     facts: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by local
+    orders: dict[str, frozenset[Order]] = dataclasses.field(default_factory=dict)  # by local
+    places: dict[Token, frozenset[Position]] = dataclasses.field(default_factory=dict)
     # The locals whose object was changed since, with the place of that.
     stale: dict[str, Span | None] = dataclasses.field(default_factory=dict)
     links: list[Expr] = dataclasses.field(default_factory=list)
-    # The links that read each root.
-    linked: dict[str, set[str]] = dataclasses.field(default_factory=dict)
-    marks: dict[int, tuple[Expr, Facts]] = dataclasses.field(
+    linked: dict[Root, set[Link]] = dataclasses.field(
         default_factory=dict
-    )  # see NOTE(marks)
-    # All positions, with their sites.
-    changes: list[tuple[tuple[str, ...], tuple[Span, ...]]] = dataclasses.field(
-        default_factory=list
-    )
-    # The position that the statement at hand changes.
-    writing: tuple[str, ...] = ()
-    # The facts of what that statement puts in.
-    gains: Facts | None = None
+    )  # those that read a root
+    marks: dict[int, tuple[Expr, Facts]] = dataclasses.field(default_factory=dict)  # NOTE(marks)
+    # All changed positions, with their sites.
+    changes: list[tuple[Position, tuple[Span, ...]]] = dataclasses.field(default_factory=list)
+    writing: Position = ()  # the position that the statement at hand changes
+    gains: Facts | None = None  # the facts of what that statement puts in

@@ -3,10 +3,10 @@
 The IR has only values, but a local of Python's is a second name. Each such local has a set of
 facts, and branches merge by union:
 
-- `log`, `$rows`: it shares an object with this variable or local, its roots. A change in place of a
-  root makes the local stale.
-- `^...`: the object itself, not only an element, has another name.
-- `@3`: it is exactly the path `Unit.links[3]`. With any other `@` fact, the link is lost.
+- A root: it shares an object with this variable or local. A change in place of a root makes the
+  local stale.
+- `SAME` or `SameAs`: the object itself, not only an element, has another name.
+- A `Link`: it is exactly that path. With another link, or `UNLINKED`, the link is lost.
 
 A stale local is read and changed through its link (`links.py`), or refused if it has none.
 
@@ -52,19 +52,28 @@ from .alias_facts import (
     FROZEN,
     GROWS,
     ITEM,
-    LINK,
-    LOCAL,
     RESIZES,
     SAME,
     STORED,
     UNKNOWN,
+    UNLINKED,
     Aliases,
+    Fact,
     Facts,
+    Link,
+    LocalRoot,
+    Position,
+    Root,
+    SameAs,
+    has_other_name,
+    in_variable,
+    is_link,
+    local_of,
 )
 from .ordering import Orders
 
 _NONE: Facts = frozenset()
-_FOREIGN = frozenset({UNKNOWN, SAME})
+_FOREIGN: Facts = frozenset({UNKNOWN, SAME})
 _STEPS = Op.GET, Op.AT, Op.FIELD
 _JOINS = Op.UNION, Op.INTERSECTION, Op.DIFFERENCE, Op.CONCAT, Op.TAKE, Op.DROP
 
@@ -98,12 +107,12 @@ def is_immutable(kind: Type) -> bool:
 
 def itself(local: str) -> Facts:
     """The facts that say that a value is the object of a local."""
-    return frozenset({LOCAL + local, SAME + LOCAL + local})
+    return frozenset({root := LocalRoot(local), SameAs(root)})
 
 
-def roots_in(facts: Facts) -> Facts:
+def roots_in(facts: Facts) -> frozenset[Root]:
     """The roots among some facts."""
-    return frozenset(fact for fact in facts if fact[0] not in "^@!")
+    return frozenset(fact for fact in facts if isinstance(fact, Root))
 
 
 def as_element(facts: Facts) -> Facts:
@@ -124,14 +133,15 @@ def elements_of(unit: Unit, collection: Expr) -> Facts:
     return as_element(facts_of(unit, collection)) if any(map(holds_live, inner)) else _NONE
 
 
-def variables_shared(unit: Unit, expr: Expr) -> Facts:
+def variables_shared(unit: Unit, expr: Expr) -> frozenset[Root]:
     """The variables and locals that the value of an expression shares an object with."""
     return roots_in(facts_of(unit, expr)) - {UNKNOWN}
 
 
 def is_new(unit: Unit, expr: Expr) -> bool:
     """True for a mutable object that has no name yet."""
-    return not any(fact[0] == SAME or fact == FROZEN for fact in facts_of(unit, expr))
+    facts = facts_of(unit, expr)
+    return not (FROZEN in facts or has_other_name(facts))
 
 
 def is_value(unit: Unit, expr: Expr) -> bool:
@@ -194,9 +204,9 @@ def facts_of(unit: Unit, expr: Expr) -> Facts:
         return mark | {FROZEN} if getattr(expr.type, "spelled", "") == "tuple" else mark
     match expr:
         case Var() if may_be_live(expr.type) and not expr.after:
-            return declared(expr.type) | {expr.name, SAME}
+            return declared(expr.type).union([expr.name, SAME])
         case Local(name=name) if name in unit[Aliases].facts or name in unit.types:
-            return itself(name) | {f for f in unit[Aliases].facts.get(name, ()) if f[0] != LINK}
+            return itself(name) | {f for f in unit[Aliases].facts.get(name, ()) if not is_link(f)}
         case Var() | Local():
             return _FOREIGN | {FROZEN}
         case Do():
@@ -210,8 +220,8 @@ def facts_of(unit: Unit, expr: Expr) -> Facts:
 
 def without(facts: Facts, gone: frozenset[str]) -> Facts:
     """The facts of a result once the locals that held it are gone."""
-    held = (fact[2:] for fact in facts if fact.startswith(SAME + LOCAL))
-    return facts.difference(*(itself(name) for name in held if name.rstrip("'") in gone))
+    held = (fact for fact in facts if isinstance(fact, SameAs) and fact.local.name in gone)
+    return facts.difference(*((fact, fact.local) for fact in held))
 
 
 def declared(kind: Type) -> Facts:
@@ -229,8 +239,8 @@ def _of_operator(unit: Unit, expr: Apply) -> Facts:
         return elements_of(unit, args[0]) if isinstance(expr.type, DictType) else _NONE
     if op in _STEPS:
         outer = facts_of(unit, args[0])
-        roots = roots_in(outer)
-        if not may_be_live(expr.type) and not any(root[0] == LOCAL for root in roots):
+        roots: Facts = roots_in(outer)
+        if not may_be_live(expr.type) and all(isinstance(root, str) for root in roots):
             roots = _NONE if path_of(unit, args[0]) else roots  # The state has frozen it.
         frozen = FROZEN in outer or not may_be_live(args[0].type)
         return (roots or _FOREIGN) | {SAME} | ({FROZEN} if frozen else declared(expr.type))
@@ -285,21 +295,21 @@ def _present(unit: Unit, option: Expr) -> Expr | None:
 
 def link_of(unit: Unit, local: str) -> Expr | None:
     """The path that a local stands for, if it still does."""
-    found = [fact[1:] for fact in unit[Aliases].facts.get(local, ()) if fact[0] == LINK]
-    if len(found) != 1 or not found[0]:
+    found = [fact for fact in unit[Aliases].facts.get(local, ()) if is_link(fact)]
+    if len(found) != 1 or not isinstance(found[0], Link):
         return None
-    path = unit[Aliases].links[int(found[0])]
+    path = unit[Aliases].links[found[0].number]
     gone = any(name in unit.types and name not in unit.defined for name in locals_read(path))
     return None if gone else path
 
 
-def positions(path: Expr) -> list[tuple[str, ...]]:
+def positions(path: Expr) -> list[Position]:
     """The root and the steps of a path, for each way through its conditions."""
     match path:
         case Var():
             return [(path.name,)]
         case Local():
-            return [(LOCAL + path.name,)]
+            return [(LocalRoot(path.name),)]
         case Apply(op=Op.IF, args=(_, then, orelse)):
             return [*positions(then), *positions(orelse)]
         case Apply(op=Op.NARROW, args=(outer,)):
@@ -311,7 +321,7 @@ def positions(path: Expr) -> list[tuple[str, ...]]:
     return []
 
 
-def key_roots(path: Expr) -> set[str]:
+def key_roots(path: Expr) -> set[Root]:
     """The roots that the keys and conditions of a path read."""
     if not isinstance(path, Apply):
         return set()
@@ -319,7 +329,7 @@ def key_roots(path: Expr) -> set[str]:
     if path.op is Op.IF:
         # The test of `d.get(k)` changes only if the entry is replaced.
         keys, outer = () if _is_get(path) else outer, keys
-    own = {*state_read(keys), *(LOCAL + name for name in locals_read(keys))}
+    own: set[Root] = {*state_read(keys), *(LocalRoot(name) for name in locals_read(keys))}
     return own.union(*map(key_roots, outer))
 
 
@@ -336,9 +346,7 @@ def _counts_from_end(path: Expr) -> bool:
     return negative or any(map(_counts_from_end, path.args))
 
 
-def note_change(
-    unit: Unit, at: tuple[str, ...], span: Span | None, *, shallow: bool = False
-) -> None:
+def note_change(unit: Unit, at: Position, span: Span | None, *, shallow: bool = False) -> None:
     """Record that the object at a position is replaced, or with GROWS or RESIZES, changed.
 
     A `shallow` change adds, moves or removes elements, but leaves each of them as it is.
@@ -350,21 +358,21 @@ def note_change(
     for local, facts in unit[Aliases].facts.items():
         if concerned.isdisjoint(facts):
             continue
-        linked = [unit[Aliases].links[int(f[1:])] for f in facts if f[0] == LINK and f != LINK]
+        linked = [unit[Aliases].links[fact.number] for fact in facts if isinstance(fact, Link)]
         ways = [way for path in linked for way in positions(path)]
         below = [way for way in ways if way[: len(whole)] == whole and len(way) >= len(at)]
         moved = below and (at[-1] != GROWS or any(map(_counts_from_end, linked)))
-        untouched = (whole == at or shallow) and LINK not in facts and below == ways != []
+        untouched = (whole == at or shallow) and UNLINKED not in facts and below == ways != []
         if root in facts and len(at) > 1 and not untouched:
             unit[Aliases].stale[local] = span
         if moved or any(root in key_roots(path) for path in linked):
-            unit[Aliases].facts[local] = facts | {LINK}
+            unit[Aliases].facts[local] = facts | {UNLINKED}
 
 
 def note_rebound(unit: Unit, local: str) -> None:
     """Record that a local gets another value, or goes out of scope."""
-    if LOCAL + local in unit[Aliases].linked:
-        note_change(unit, (LOCAL + local,), None)
+    if LocalRoot(local) in unit[Aliases].linked:
+        note_change(unit, (LocalRoot(local),), None)
     if unit[Aliases].facts.pop(local, None) is not None:
         own = itself(local)
         for other, facts in unit[Aliases].facts.items():
@@ -375,7 +383,8 @@ def note_rebound(unit: Unit, local: str) -> None:
 
 def _renamed(facts: Facts, local: str) -> Facts:
     old = facts & itself(local)
-    return facts - old | {f"{fact}'" for fact in old} if old else facts
+    former = LocalRoot(local, former=True)
+    return facts - old | {SameAs(former) if isinstance(one, SameAs) else former for one in old}
 
 
 def note_alias(unit: Unit, local: str, value: Expr) -> None:
@@ -383,12 +392,13 @@ def note_alias(unit: Unit, local: str, value: Expr) -> None:
     if not holds_live(value.type):
         note_rebound(unit, local)
         return
-    facts, path, link = facts_of(unit, value), path_of(unit, value), LINK
+    facts, path = facts_of(unit, value), path_of(unit, value)
+    link: Fact = UNLINKED
     if path is not None and local not in (read := locals_read(path)):
         if path not in unit[Aliases].links:
             unit[Aliases].links.append(path)
-        link += str(unit[Aliases].links.index(path))
-        for root in (*state_read(path), *(LOCAL + name for name in read)):
+        link = Link(unit[Aliases].links.index(path))
+        for root in list[Root]([*state_read(path), *map(LocalRoot, read)]):
             unit[Aliases].linked.setdefault(root, set()).add(link)
     facts = facts - {CHANGEABLE} if is_value(unit, value) else facts | {CHANGEABLE}
     ordering.note_local(unit, local, value)
@@ -406,7 +416,7 @@ def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
         inert = not may_be_live(kind) and (stored or not isinstance(source.type, SeqType))
         inert = inert or (is_immutable(kind) and isinstance(source.type, SetType))
         shared = _NONE if inert else elements_of(unit, source)
-        unit[Aliases].facts[local] = shared.union(_FOREIGN, [LINK], [FROZEN] * frozen)
+        unit[Aliases].facts[local] = shared.union(_FOREIGN, [UNLINKED], [FROZEN] * frozen)
         unit[Aliases].facts[local] |= _NONE if is_immutable(kind) else {CHANGEABLE}
 
 
@@ -466,32 +476,35 @@ def routes_in(unit: Unit, kind: Type) -> list[Expr]:
     return [route for route, flag in zip(unit.routes, flags, strict=True) if flag != IntType(0, 0)]
 
 
-def is_moved(unit: Unit, kind: Type, at: tuple[str, ...]) -> bool:
+def is_moved(unit: Unit, kind: Type, at: Position) -> bool:
     """True if a change resizes or replaces something on the way to an address in a value."""
     whole = at[:-1] if at[-1] in (GROWS, RESIZES) else at
     ways = (way for route in routes_in(unit, kind) for way in positions(route))
     return any(way[: len(whole)] == whole and len(way) >= len(at) for way in ways)
 
 
-def note_moved(unit: Unit, at: tuple[str, ...], span: Span | None) -> None:
+def note_moved(unit: Unit, at: Position, span: Span | None) -> None:
     """Make the locals stale whose addresses a change in the state may spoil."""
     for local, kind in unit.types.items() if unit.routes and at[-1] != GROWS else ():
         if local in unit.names and is_moved(unit, unit.type_of(local, kind), at):
             unit[Aliases].stale[local] = span
             if local in unit[Aliases].facts:
-                unit[Aliases].facts[local] |= {LINK}
+                unit[Aliases].facts[local] |= {UNLINKED}
 
 
 def state_path(body: Builder, value: Expr) -> Expr | None:
     """The path of a value, if it starts at a variable."""
     path = path_of(body.unit, value)
     ways = positions(path) if path else []
-    return path if ways and all(way[0][0] != LOCAL for way in ways) else None
+    return path if ways and all(map(in_variable, ways)) else None
 
 
 def reads_object(body: Builder, source: Expr, changed: Expr) -> bool:
     """True if an expression may read a collection, by any name."""
-    roots = {fact.lstrip(LOCAL) for fact in facts_of(body.unit, changed)}
+
+    def named(facts: Facts) -> set[Root]:
+        return {local_of(root) or root for root in roots_in(facts)}
+
     read = {part.name for part in parts_of(source) if isinstance(part, Var | Local)}
-    read |= {fact.lstrip(LOCAL) for one in read for fact in body.unit[Aliases].facts.get(one, ())}
-    return bool(roots_in(frozenset(roots & read)))
+    shared = (named(body.unit[Aliases].facts.get(one, _NONE)) for one in read)
+    return not named(facts_of(body.unit, changed)).isdisjoint(set[Root](read).union(*shared))

@@ -24,7 +24,7 @@ from ..core import hooks
 from ..core.builder import Builder
 from ..core.context import Skip, Unit
 from ..syntax.scopes import parents_in
-from .alias_facts import GROWS, RESIZES
+from .alias_facts import GROWS, RESIZES, Position
 from .aliases import is_range
 from .class_flow import (
     BOXED,
@@ -270,11 +270,11 @@ def stored(body: Builder, value: Expr, node: ast.AST) -> None:
         body.unit[Uses].checks.append(use)
 
 
-def recast(body: Builder, at: tuple[str, ...], kind: Type, value: Expr, node: ast.AST) -> None:
+def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) -> None:
     """Note a store in a variable. Only an annotation asks for a copy of another class."""
     if not _has(kind, (SeqType, SetType)):
         return
-    name, in_place = at[0], at[-1] in (GROWS, RESIZES)
+    name, in_place = str(at[0]), at[-1] in (GROWS, RESIZES)
     inferred = name in body.shape.unannotated
     if inferred and _has_range(body, name, node):
         message = f"{name} would hold a list in place of a range, which Python tells apart"

@@ -10,7 +10,8 @@ import ast
 import bisect
 import contextlib
 import inspect
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from enum import Enum, auto
 from functools import lru_cache
 from types import FunctionType
 from typing import Any, NamedTuple
@@ -33,18 +34,37 @@ _CHANGING_FIRST = bisect.insort_left, bisect.insort_right, *HEAP_FUNCTIONS
 _STEERING = declarations.choose, declarations.require, declarations.within
 
 
+class OfSpec(NamedTuple):
+    """A variable, or another attribute of the spec."""
+
+    name: str
+
+
+class Unplaced(Enum):
+    """The root of an effect whose place is not known."""
+
+    ANYWHERE = auto()
+
+
+ANYWHERE = Unplaced.ANYWHERE
+
+
 class Effect(NamedTuple):
     """The replacement of an object, `depth` subscripts or fields below `root`.
 
-    `root` is a local, `.name` for a variable, ANYWHERE, or empty for a choice or a guard.
+    A string is the name of a local. A choice or a guard has no root.
     """
 
-    root: str
+    root: str | OfSpec | Unplaced | None
     depth: int = 0
 
 
-ANYWHERE = "*"
-CHOICE = Effect("", 1)
+GUARD, CHOICE = Effect(None), Effect(None, 1)
+
+
+def attributes_among(roots: Iterable[object]) -> set[str]:
+    """The names of those roots of effects that belong to the spec."""
+    return {root.name for root in roots if isinstance(root, OfSpec)}
 
 
 def effects_of(body: Builder, node: ast.AST) -> set[Effect]:
@@ -66,7 +86,7 @@ def position_of(node: ast.expr) -> Effect:
         case ast.Name():
             return Effect(node.id)
         case ast.Attribute(value=ast.Name(id="self")):
-            return Effect(f".{node.attr}")
+            return Effect(OfSpec(node.attr))
         case (
             ast.Attribute(value=inner)
             | ast.Subscript(value=inner)
@@ -127,13 +147,13 @@ def _of_call(
                     source, _ = body.sources.function(method)
                     for own in _of_helper(body, method, source, source):
                         # Its `self` is the receiver, not the spec.
-                        inside = own.root.startswith(".")
+                        inside = isinstance(own.root, OfSpec)
                         yield Effect(ANYWHERE, own.depth + 1) if inside else own
             scope = within
             if root in function.__code__.co_freevars and hasattr(function, "enclosing"):
                 scope = function.enclosing.node
             builtin = name in CHANGING and root != "self" and _is_private(scope, root)
-            if depth == 0 and not root.startswith(".") and not builtin:
+            if depth == 0 and not isinstance(root, OfSpec) and not builtin:
                 called += [vars(one)[name] for one in body.shape.spec.__mro__ if name in vars(one)]
         case ast.Name(id=name) if called[0] is None or called[0] is Unassigned:
             while not any(inner.name == name for inner in _nested(within)):
@@ -145,7 +165,7 @@ def _of_call(
                     yield from _of_helper(body, function, within, inner)
     for one in (getattr(one, "__func__", one) for one in called):
         if any(one is steering for steering in _STEERING):
-            yield CHOICE if one is declarations.choose else Effect("")
+            yield CHOICE if one is declarations.choose else GUARD
         elif any(one is changing for changing in _CHANGING_FIRST) and node.args:
             root, depth = position_of(node.args[0])
             yield Effect(root, depth + 1)
@@ -183,7 +203,7 @@ def _of_helper(
     """The effects of a helper that its caller can observe."""
     for part in (part for statement in helper.body for part in _candidates(statement)):
         for effect in _own(body, function, within, part):
-            if not effect.root.isidentifier():
+            if not isinstance(effect.root, str):
                 yield effect
             elif effect.depth and not _is_private(helper, effect.root):
                 # The name may stand for the spec, whose attributes are the variables.
@@ -191,7 +211,7 @@ def _of_helper(
 
 
 @lru_cache(maxsize=1024)
-def _is_private(function: ast.FunctionDef, name: str) -> bool:
+def _is_private(function: ast.FunctionDef, name: object) -> bool:
     """True if a local only ever holds collections that the function itself creates."""
     values = []
     for node in ast.walk(function):

@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ...ir.types import Type
 from ..core.builder import Builder
 from ..core.typing_rules import join
 from .alias_facts import Aliases
+
+
+def _copies(known: Aliases) -> tuple[dict[Any, Any], ...]:
+    return dict(known.facts), dict(known.orders), dict(known.places)
 
 
 class Flow:
@@ -17,28 +23,31 @@ class Flow:
         self._narrowed = dict(body.narrowed)
         self._defined = set(unit.defined)
         self._stale = dict(unit[Aliases].stale)
-        self._aliases = dict(unit[Aliases].facts)
+        self._known = _copies(unit[Aliases])
         self._ends: list[tuple[dict[str, Type], set[str]]] = []
         self._types = None if unit.flow is None else dict(unit.flow)
         self._all_types: dict[str, Type] = {}
         self._all_stale = dict(unit[Aliases].stale)
-        self._all_aliases = dict(unit[Aliases].facts)
+        self._all_known = _copies(unit[Aliases])
 
     def enter(self, learnt: dict[str, Type]) -> None:
         """Start an arm."""
         unit = self._body.unit
         self._body.narrowed = {**self._narrowed, **learnt}
         unit.defined = set(self._defined)
-        unit[Aliases].stale, unit[Aliases].facts = dict(self._stale), dict(self._aliases)
+        now = unit[Aliases]
+        now.stale, (now.facts, now.orders, now.places) = dict(self._stale), map(dict, self._known)
         unit.flow = None if self._types is None else dict(self._types)
 
     def leave(self, ended: bool) -> None:
         """End an arm; one that returned does not reach the meeting point."""
         unit = self._body.unit
         # The result of a helper is bound in arms that end: what it shares is needed after them.
-        if unit[Aliases].facts != self._aliases:
-            for local, shared in unit[Aliases].facts.items() - self._aliases.items():
-                self._all_aliases[local] = shared | self._all_aliases.get(local, frozenset())
+        now = unit[Aliases]
+        current: tuple[dict[Any, Any], ...] = now.facts, now.orders, now.places
+        for new, old, merged in zip(current, self._known, self._all_known, strict=True):
+            for key, facts in new.items() - old.items() if new != old else ():
+                merged[key] = facts | merged.get(key, frozenset())
         for local, kind in (unit.flow or {}).items():
             self._all_types[local] = join(self._all_types.get(local, kind), kind) or kind
         if not ended:
@@ -54,6 +63,7 @@ class Flow:
             narrowed = {k: t for k, t in narrowed.items() if other.get(k) == t}
             defined &= names
         self._body.narrowed, unit.defined = narrowed, defined
-        unit[Aliases].stale, unit[Aliases].facts = self._all_stale, self._all_aliases
+        now = unit[Aliases]
+        now.stale, (now.facts, now.orders, now.places) = self._all_stale, self._all_known
         if self._types is not None:
             unit.flow = {**self._types, **self._all_types}

@@ -29,7 +29,7 @@ from ..core.context import Unit
 from ..core.typing_rules import is_table
 from ..values.constants import ConstantObjects
 from . import sharing
-from .alias_facts import Aliases
+from .alias_facts import Aliases, Root, local_of
 from .class_uses import Uses
 from .sharing import Stores
 
@@ -64,7 +64,7 @@ class Ledger:
         self._stored: dict[tuple[str, str], Span] = {}  # the evident ones, by variable and form
         self._evident: dict[str, Span] = {}
         self._identified: dict[str, Span] = {}
-        self._changed: dict[tuple[str, str], Span] = {}  # by variable and form
+        self._changed: dict[tuple[Root, str], Span] = {}  # by variable and form
         self._constants: set[str] = set()  # the classes of which a constant holds objects
         self._boxed: Span | None = None
         self._hashed: Span | None = None
@@ -78,7 +78,7 @@ class Ledger:
         self._identified |= unit[Identities].identified
         self._constants |= unit[ConstantObjects].classes
         for (site, forms, _), token in unit[Stores].tokens.items():
-            if len(unit[Aliases].facts.get(token, ())) > 1:
+            if len(unit[Aliases].places.get(token, ())) > 1:
                 self._possible |= dict.fromkeys(forms, site[-1])
                 evident = sharing.stays_twice(body, token, forms, starting=unit is self.start)
                 self._evident |= dict.fromkeys(forms if evident else (), site[-1])
@@ -110,6 +110,8 @@ class Ledger:
     def _copies(self) -> Iterator[str]:
         """Describe the accepted changes that Python may show in a second place."""
         for name, form in self._changed:
+            if not isinstance(name, str):
+                continue
             if store := self._stored.get((name, form)):
                 yield f"line {store.line} stores a copy"
             elif name in self._shape.variables and self._starts_shared(form, name):
@@ -119,11 +121,13 @@ class Ledger:
         for form, span in sorted(self._identified.items()):
             if form in self._possible or self._starts_shared(form, *self._shape.variables):
                 yield "compares", span, self._possible.get(form)
-        for (name, form), span in sorted(self._changed.items()):
+        for (name, form), span in sorted(self._changed.items(), key=_locals_first):
             if form in self._evident and has_identity(self._shape.resolver.records.get(form)):
                 yield "changes", span, self._evident[form]
             elif form in self._constants and form in self._possible:
                 yield "changes", span, self._possible[form]
+            if not isinstance(name, str):
+                continue
             if (name, form) in self._started:
                 yield "changes", span, self._started[name, form]
             if name in self._inferred and self._starts_shared(form, name):
@@ -151,6 +155,11 @@ class Ledger:
         )
         every = [*tables, *(one.initial for one in shape.variables.values())]
         return Counter(map(id, list(parts_of(every))))
+
+
+def _locals_first(change: tuple[tuple[Root, str], Span]) -> tuple[bool, str, str]:
+    (root, form), _ = change
+    return isinstance(root, str), local_of(root) or str(root), form
 
 
 def _class_name(value: object) -> str:

@@ -18,6 +18,7 @@ from ..core.context import Unit
 from ..core.ir_paths import bare, path_of
 from ..syntax.templates import root_of
 from . import aliases
+from .alias_facts import Position, Token
 
 
 @dataclass
@@ -26,23 +27,23 @@ class LoopElement:
 
     body: Builder
     name: str
-    ways: list[tuple[str, ...]]
-    barred: set[str]  # the tokens that may stand for the element of a later round
-    earlier: set[str] = field(default_factory=set)  # the tokens of earlier rounds
-    now: set[str] = field(default_factory=set)  # those of this round
+    ways: list[Position]
+    barred: set[Token]  # the tokens that may stand for the element of a later round
+    earlier: set[Token] = field(default_factory=set)  # the tokens of earlier rounds
+    now: set[Token] = field(default_factory=set)  # those of this round
     spoilt: bool = False  # an old object may have been put into the collection
     active: bool = False  # the change at hand is one of the element
 
-    def note_store(self, token: str, at: tuple[str, ...], value: Expr | None) -> None:
+    def note_store(self, token: Token, at: Position, value: Expr | None) -> None:
         """Record that a position gets the objects of a token, from a value if that is known."""
         (self.now if value and self.has(value) else self.barred).add(token)
         self.note_gain(at)
 
-    def note_gain(self, at: tuple[str, ...]) -> None:
+    def note_gain(self, at: Position) -> None:
         """Record that a position gets objects that are not new."""
         self.spoilt |= any(way[: len(at)] == at[: len(way)] for way in self.ways)
 
-    def apart(self) -> set[str]:
+    def apart(self) -> set[Token]:
         """The tokens that the change at hand does not concern."""
         return self.earlier - self.now - self.barred if self.active and not self.spoilt else set()
 

@@ -22,11 +22,23 @@ from ..core import construct, hooks, ir_paths, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
 from ..syntax import scopes
-from ..syntax.nodes import Want, want_of
-from ..syntax.templates import edited, located
+from ..syntax.nodes import Want, notes, want_of
+from ..syntax.templates import edited, located, noted
 from ..values import blocks, none_checks
 from . import aliases, ordering, sharing
-from .alias_facts import GROWS, LOCAL, RESIZES, SAME, VIEW, Aliases
+from .alias_facts import (
+    GROWS,
+    RESIZES,
+    VIEW,
+    Aliases,
+    Fact,
+    LocalRoot,
+    Position,
+    Root,
+    has_other_name,
+    in_variable,
+    local_of,
+)
 from .effects import CHOICE, effects_of
 from .ordering import Orders
 
@@ -36,11 +48,11 @@ def _live_path(body: Builder, value: Expr) -> Expr | None:
     path = aliases.path_of(body.unit, value)
     if path is None or not isinstance(path.type, SeqType | SetType):
         return None
-    local = any(at[0][0] == LOCAL for at in aliases.positions(path))
+    local = any(not in_variable(at) for at in aliases.positions(path))
     return path if local or path.type.spelled else None
 
 
-def _unfollowed(body: Builder, value: Expr) -> Iterator[str]:
+def _unfollowed(body: Builder, value: Expr) -> Iterator[Root]:
     """The roots through which a list may change, if it is not known where in them it is."""
     unit = body.unit
     path = aliases.path_of(unit, value) or value
@@ -48,11 +60,11 @@ def _unfollowed(body: Builder, value: Expr) -> Iterator[str]:
     facts -= aliases.itself(path.name) if isinstance(path, Local) else frozenset()
     if VIEW in facts:
         yield from aliases.roots_in(facts)
-    if not isinstance(value.type, SeqType) or not any(one[0] == SAME for one in facts):
+    if not isinstance(value.type, SeqType) or not has_other_name(facts):
         return
     known = {at[0] for at in aliases.positions(path)} if aliases.path_of(unit, value) else set()
     for root in aliases.roots_in(facts) - known:
-        variable = body.shape.variables.get(root)
+        variable = body.shape.variables.get(root) if isinstance(root, str) else None
         if variable is None or any(getattr(one, "spelled", "") for one in parts(variable.type)):
             yield root
 
@@ -102,11 +114,13 @@ def by_index(body: Builder, node: ast.For) -> ast.For:
         first, target = [ast.Assign([target.elts[0]], number)], target.elts[1]
     first = [located(one, node.target) for one in (*first, ast.Assign([target], value))]
     count = blocks.Block(body, source).below(construct.size(path))[0].source
-    return edited(
-        node,
-        target=edited(index, ctx=ast.Store()),
-        iter=meanings.named(body, count, node.iter),
-        body=[*first, *node.body],
+    return noted(
+        edited(
+            node,
+            target=edited(index, ctx=ast.Store()),
+            iter=meanings.named(body, count, node.iter),
+            body=[*first, *node.body],
+        ),
         indexed=source,
     )
 
@@ -122,13 +136,13 @@ class Watch:
 
     def __init__(self, body: Builder, node: ast.For, source: Expr) -> None:
         self.body, self.node = body, node
-        self.first = getattr(node, "since", len(body.unit[Aliases].changes))
+        self.first = notes(node).get("since", len(body.unit[Aliases].changes))
         self.kind = source.type
         self.outer = set(body.unit.names)
         self.loose = ordering.is_loose(body.unit, source)
         self.visits = self.loose and hooks.visits_in_any_order(body, node, source)
-        self.indexed: ast.expr | None = getattr(node, "indexed", None)
-        self.lazy: set[str] = set()  # the roots that the source reads while the loop runs
+        self.indexed: ast.expr | None = notes(node).get("indexed")
+        self.lazy: set[Fact] = set()  # the roots that the source reads while the loop runs
         values = [source]
         if self.indexed or body.is_lazy(node.iter):
             values = list(self._operands(self.indexed or node.iter, source))
@@ -162,7 +176,7 @@ class Watch:
                 yield from self._operands(argument, source)
         elif name not in ("product", "combinations", "permutations"):  # These take a snapshot.
             read = locals_read(source)
-            self.lazy |= {*state_read(source), *(LOCAL + one for one in read)}
+            self.lazy |= {*state_read(source), *(LocalRoot(one) for one in read)}
             self.lazy.update(*(body.unit[Aliases].facts.get(one, ()) for one in read))
 
     def finish(self, loop: For) -> None:
@@ -177,17 +191,17 @@ class Watch:
         changes = [(at, site[len(body.site)]) for at, site in unit[Aliases].changes[self.first :]]
         in_place = {site[-1] for _, site in unit[Aliases].changes[self.first :]}
         changes += [
-            ((LOCAL + one.name,), one.span)
+            ((LocalRoot(one.name),), one.span)
             for one in bound
             if one.span and one.span not in in_place
         ]
-        changes = [one for one in changes if one[1] not in getattr(node, "excused", ())]
+        changes = [one for one in changes if one[1] not in notes(node).get("excused", ())]
         last = set(scopes.last_lines(node.body, ast.Break | ast.Return))
         if any(span.line not in last and self._disturbs(at) for at, span in changes):
             text = ast.unparse(self.indexed or node.iter)
             message = "the loop changes what it runs over, and goes on"
             advice = f"run over a copy: `list({text})`"
-            if hasattr(node, "since"):
+            if "since" in notes(node):
                 advice = f"change the elements in one loop, and {text} itself after it"
             body.fail(Code.ALIAS, message, node.iter, advice)
         forms = sharing.forms_in(loop.binder.type)
@@ -214,7 +228,7 @@ class Watch:
         for name in filled:
             ordering.loosen(unit, name)
 
-    def _disturbs(self, at: tuple[str, ...]) -> bool:
+    def _disturbs(self, at: Position) -> bool:
         if aliases.is_moved(self.body.unit, self.kind, at):
             return True
         resized = at[-1] in (GROWS, RESIZES)
@@ -228,10 +242,10 @@ class Watch:
                 return True
             for way in aliases.positions(path):
                 moved = self.indexed and way[: len(whole)] == whole
-                if moved or (at[:-1] == way and (not self.indexed or hasattr(self.node, "since"))):
+                if moved or (at[:-1] == way and (not self.indexed or "since" in notes(self.node))):
                     return True
                 # A list that is popped from its container is still the one that the loop reads.
-                if len(at) > 1 and at[0].startswith(f"{LOCAL}taken") and len(way) > 1:
+                if len(at) > 1 and local_of(at[0]).startswith("taken") and len(way) > 1:
                     return True
         return at[0] in self.lazy or (len(at) > 1 and at[0] in self.shared)
 

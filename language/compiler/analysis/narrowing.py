@@ -32,7 +32,7 @@ from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..core.typing_rules import describe, typed_dict
 from ..syntax.scopes import assigned_in, attributes_changed, attributes_in, is_none, key_of
-from . import aliases
+from . import aliases, effects
 from .effects import ANYWHERE, CHANGING, effects_of, own_effects, record_methods
 
 CONTRADICTION = RecordType("", ())
@@ -222,9 +222,9 @@ def stable(body: Builder, loop: ast.For) -> dict[str, Type]:
     written = attributes_changed(loop.body)
     if written is not None and body.narrowed:
         roots = {effect.root for effect in effects_of(body, loop)}
-        written = None if ANYWHERE in roots else written | {r[1:] for r in roots if r[:1] == "."}
+        written = None if ANYWHERE in roots else written | effects.attributes_among(roots)
     deep = [one.root for one in effects_of(body, loop) if one.depth] if body.narrowed else []
-    if any(root.isidentifier() for root in deep):  # The local may be a second name.
+    if any(isinstance(root, str) for root in deep):  # The local may be a second name.
         written = None
     kept = {}
     for key, kind in body.narrowed.items():

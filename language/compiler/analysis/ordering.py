@@ -19,17 +19,10 @@ from ...ir.walk import find
 from ..core.builder import Builder
 from ..core.context import LoopKey, Unit
 from ..syntax import idioms
-from .alias_facts import Aliases
+from .alias_facts import CONVERTED, Aliases, Order
 
-KEY = "~"
-"""The order of a local is kept in `Unit.aliases`, under its name with this prefix."""
-
-CONVERTED = "!converted"
-"""A mark of `Seq(...)`, which gives the sets inside it the canonical order."""
-
-_LOOSE, _FIXED, _COUNTED = frozenset({"~loose"}), frozenset({"~fixed"}), frozenset({"~counted"})
-_NATIVE = frozenset({"~loose", "~native"})
-"""A set of Python's own class. With a `Set` as the other operand, an operator gives a `Set`."""
+_LOOSE, _FIXED = frozenset({Order.LOOSE}), frozenset({Order.FIXED})
+_COUNTED, _NATIVE = frozenset({Order.COUNTED}), frozenset({Order.LOOSE, Order.NATIVE})
 
 
 @dataclasses.dataclass
@@ -37,7 +30,7 @@ class Orders:
     """The collections and loops of one round whose order is an accident."""
 
     # See NOTE(marks).
-    marks: dict[int, tuple[Span, type, frozenset[str]]] = dataclasses.field(default_factory=dict)
+    marks: dict[int, tuple[Span, type, frozenset[Order]]] = dataclasses.field(default_factory=dict)
     # The loops over loose collections, with their sources.
     loose_loops: dict[LoopKey, tuple[ast.expr, Span]] = dataclasses.field(default_factory=dict)
     # The lists that each of them fills.
@@ -54,15 +47,15 @@ class Orders:
     loosened: bool = False  # there is a loose list
 
 
-def _order(unit: Unit, expr: Expr) -> frozenset[str]:
+def _order(unit: Unit, expr: Expr) -> frozenset[Order]:
     kind = expr.type.inner if isinstance(expr.type, OptionType) else expr.type
     if not isinstance(kind, SetType | SeqType):
         return frozenset()
     if (mark := unit[Orders].marks.get(id(expr.span))) and mark[1] is type(kind):
         return mark[2]
     match expr:
-        case Local() if KEY + expr.name in unit[Aliases].facts:
-            return unit[Aliases].facts[KEY + expr.name]
+        case Local() if expr.name in unit[Aliases].orders:
+            return unit[Aliases].orders[expr.name]
         case Do():
             return _order(unit, expr.result)
         case Apply(op=Op.COERCE | Op.NARROW | Op.TAKE | Op.DROP | Op.CONCAT | Op.IF):
@@ -158,14 +151,14 @@ def counted(unit: Unit, expr: Expr) -> Expr:
 def note_local(unit: Unit, local: str, value: Expr) -> None:
     """Record the order of a local that is set to a value."""
     if order := _order(unit, value):
-        unit[Aliases].facts[KEY + local] = order
+        unit[Aliases].orders[local] = order
     if not isinstance(value.type, SetType) and has_sets(value.type) and _nests(unit, value):
         unit[Orders].nesting.add(local)
 
 
 def loosen(unit: Unit, local: str) -> None:
     """Record that a list was filled in an accidental order."""
-    unit[Aliases].facts[KEY + local] = _LOOSE
+    unit[Aliases].orders[local] = _LOOSE
     unit[Orders].loosened = True
 
 

@@ -2,8 +2,8 @@
 
 After `self.a = self.b`, plain Python has one list in two places. Each such store gets a token,
 which stands for the objects that it copied. The token is a root of the locals that may hold them,
-and `Unit.aliases` lists their places in the state. A change of such an object is refused if it has
-two places, and otherwise makes those locals stale.
+and `Aliases.places` lists their places in the state. A change of such an object is refused if it
+has two places, and otherwise makes those locals stale.
 
 Keys are not told apart. Objects at one place are told apart by their form: the class, and how
 deeply collections nest in it. `Set`, `Seq` and `Map` are defined to copy, so they get no tokens.
@@ -34,14 +34,28 @@ from ..core.ir_paths import bare, path_of
 from ..core.typing_rules import has_blank
 from ..syntax.scopes import parents_in
 from . import aliases, class_uses, loop_elements
-from .alias_facts import GROWS, ITEM, LINK, LOCAL, RESIZES, SAME, STORED, UNKNOWN, Aliases, Facts
+from .alias_facts import (
+    GROWS,
+    ITEM,
+    RESIZES,
+    SAME,
+    STORED,
+    UNKNOWN,
+    UNLINKED,
+    Aliases,
+    Fact,
+    Facts,
+    LocalRoot,
+    Position,
+    SameAs,
+    Token,
+    in_variable,
+    local_of,
+)
 
-Position = tuple[str, ...]
 Forms = frozenset[str]
 
-TOKEN = "$="
-_PLACE = "~"  # the prefix that keeps a place from being read as a root
-_ELSEWHERE = "~?"  # a constant, or another key of a place that is listed
+_ELSEWHERE: Position = (UNKNOWN,)  # a constant, or another key of a place that is listed
 
 
 @dataclasses.dataclass
@@ -49,9 +63,11 @@ class Stores:
     """The stores of one round that have copied an object."""
 
     # By site, forms and part.
-    tokens: dict[tuple[tuple[Span, ...], Forms, int], str] = dataclasses.field(default_factory=dict)
+    tokens: dict[tuple[tuple[Span, ...], Forms, int], Token] = dataclasses.field(
+        default_factory=dict
+    )
     # The places of each token, with the number of changes at the store.
-    homes: dict[str, dict[str, int]] = dataclasses.field(default_factory=dict)
+    homes: dict[Token, dict[Position, int]] = dataclasses.field(default_factory=dict)
     # The new and old forms of the values that were rebuilt.
     conversions: set[tuple[Forms, Forms]] = dataclasses.field(default_factory=set)
 
@@ -115,18 +131,18 @@ def forms_in(kind: Type, *, declared: bool = False) -> Forms:
 
 
 def _kinds_at(body: Builder, at: Position) -> list[Type]:
-    variable = body.shape.variables.get(at[0])
-    root = variable.type if variable else body.unit.types.get(at[0][1:])
+    variable = body.shape.variables.get(at[0]) if isinstance(at[0], str) else None
+    root = variable.type if variable else body.unit.types.get(local_of(at[0]))
     kinds = [root] if root is not None else []
     for step in at[1:]:
-        kinds = [inner for kind in kinds for inner in _children(kind, step)]
+        kinds = [inner for kind in kinds for inner in _children(kind, str(step))]
     return kinds
 
 
 def forms_changed(body: Builder, at: Position) -> Forms:
     """The forms of the object that a change at a position is made in."""
     kinds = _kinds_at(body, at[:-1]) if len(at) > 1 else []
-    return frozenset().union(*(own_forms(kind, declared=at[0][0] != LOCAL) for kind in kinds))
+    return frozenset().union(*(own_forms(kind, declared=in_variable(at)) for kind in kinds))
 
 
 def _with_converted(unit: Unit, forms: Forms) -> Forms:
@@ -134,43 +150,43 @@ def _with_converted(unit: Unit, forms: Forms) -> Forms:
     return forms.union(*(old for new, old in unit[Stores].conversions if new & forms))
 
 
-def _place(at: Position) -> str:
-    return _PLACE + "".join(f"{step}." for step in at)
-
-
-def _tokens(unit: Unit, forms: Forms) -> list[str]:
+def _tokens(unit: Unit, forms: Forms) -> list[Token]:
     return [
-        name
-        for (_, of, _), name in unit[Stores].tokens.items()
-        if of & forms and name in unit[Aliases].facts
+        one
+        for one in unit[Stores].tokens.values()
+        if one.forms & forms and one in unit[Aliases].places
     ]
 
 
-def _overlap(places: Iterable[str], others: Iterable[str]) -> bool:
-    return any(a.startswith(b) or b.startswith(a) for a in places for b in others)
+def _is_within(at: Position, outer: Position) -> bool:
+    return at[: len(outer)] == outer
 
 
-def _give(unit: Unit, token: str, roots: Facts) -> None:
+def _overlap(places: Iterable[Position], others: Iterable[Position]) -> bool:
+    return any(_is_within(a, b) or _is_within(b, a) for a in places for b in others)
+
+
+def _give(unit: Unit, token: Token, roots: Facts) -> None:
     """Add a token to the locals among some roots, and to those that share with them."""
     for local, facts in unit[Aliases].facts.items():
-        if LOCAL + local in roots or facts & roots:
+        if LocalRoot(local) in roots or facts & roots:
             unit[Aliases].facts[local] = facts | {token}
 
 
 def _is_one_object(unit: Unit, roots: Facts, forms: Forms) -> bool:
     """True if some roots are only names of an object, and no collections that it may come from."""
-    names = (root for root in roots if not root.startswith(TOKEN))
-    kinds = (unit.types.get(name[1:]) if name[0] == LOCAL else None for name in names)
+    names = (root for root in roots if not isinstance(root, Token))
+    kinds = (unit.types.get(local_of(name)) for name in names)
     return all(kind and own_forms(kind) & forms for kind in kinds)
 
 
 class _Store:
     """One store into the state. `old` is the place whose contents it replaces, if that is sure."""
 
-    def __init__(self, body: Builder, node: ast.AST, old: str) -> None:
+    def __init__(self, body: Builder, node: ast.AST, old: Position) -> None:
         self.unit, self.old = body.unit, old
         self.site = (*body.site, body.span(node))
-        self.before = dict(body.unit[Aliases].facts)
+        self.before = dict(body.unit[Aliases].places)
         self.parts = 0
         self.stored: Expr | None = None
 
@@ -197,8 +213,8 @@ class _Store:
         facts, path = aliases.facts_of(unit, value), aliases.path_of(unit, value)
         self.stored = value
         ways = aliases.positions(path) if path else []
-        names = {fact[1:] for fact in facts if fact.startswith(SAME + LOCAL)}
-        names |= {fact for fact in facts if names and fact.startswith(TOKEN)}
+        names: set[Fact] = {fact.local for fact in facts if isinstance(fact, SameAs)}
+        names |= {fact for fact in facts if names and isinstance(fact, Token)}
         own = facts if SAME in facts else frozenset(names)
         self.objects(at, own_forms(kind, declared=True), own, ways)
         return self.objects(at, _inner(kind, declared=True), facts, ways)
@@ -207,40 +223,42 @@ class _Store:
         self, at: Position, forms: Forms, facts: Facts, ways: Iterable[Position] = ()
     ) -> None:
         """Record that a position gets objects of some forms, which the roots of `facts` hold."""
-        unit, roots, here = self.unit, aliases.roots_in(facts), _place(at)
+        unit, roots, here = self.unit, aliases.roots_in(facts), at
         if not (forms and roots):
             return
         forms = _with_converted(unit, forms)
         sources = {
-            _place(way)
+            way
             for root in roots
-            if root[0] != LOCAL
+            if isinstance(root, str)
             for way in [way for way in ways if way[0] == root] or [(root,)]
         }
         for token in _tokens(unit, forms):
-            if token in roots or _overlap(unit[Aliases].facts[token], sources):
+            if token in roots or _overlap(unit[Aliases].places[token], sources):
                 moved = here == self.old and here in sources and token in self.before
-                twice = not moved and _overlap(unit[Aliases].facts[token], [here])
-                unit[Aliases].facts[token] |= {_ELSEWHERE if twice else here}
+                twice = not moved and _overlap(unit[Aliases].places[token], [here])
+                unit[Aliases].places[token] |= {_ELSEWHERE if twice else here}
                 again = twice and token in roots and _is_one_object(unit, roots, forms)
                 unit[Stores].homes[token][_ELSEWHERE if again else here] = len(
                     unit[Aliases].changes
                 )
             elif _overlap(self.before.get(token, ()), sources):
-                unit[Aliases].facts[token] |= {here}
-        sources = {one for one in sources if not (self.old and one.startswith(self.old))}
+                unit[Aliases].places[token] |= {here}
+        sources = {one for one in sources if not (self.old and _is_within(one, self.old))}
         if UNKNOWN in roots or here in sources:
             sources.add(_ELSEWHERE)
         self.parts += 1
         token = unit[Stores].tokens.setdefault(
-            (self.site, forms, self.parts), f"{TOKEN}{len(unit[Stores].tokens)}"
+            (self.site, forms, self.parts), Token(len(unit[Stores].tokens), forms)
         )
         unit[Stores].homes.setdefault(token, {})[here] = len(unit[Aliases].changes)
         for turn in unit[loop_elements.LoopElements].around:
             turn.note_store(token, at, self.stored)
         _give(unit, token, roots - {UNKNOWN})
-        unit[Aliases].facts[token] = unit[Aliases].facts.get(token, frozenset()) | sources | {here}
-        for local in (root[1:] for root in roots if root[0] == LOCAL):
+        unit[Aliases].places[token] = (
+            unit[Aliases].places.get(token, frozenset()) | sources | {here}
+        )
+        for local in map(local_of, roots):
             if (
                 local in unit[Aliases].facts
                 and local in unit.types
@@ -285,10 +303,10 @@ def note_store(body: Builder, at: Position, kind: Type, value: Expr, node: ast.A
     if not forms_in(kind, declared=True):
         return
     unit, in_place = body.unit, at[-1] in (GROWS, RESIZES)
-    store = _Store(body, node, "" if in_place or ITEM in at else _place(at))
+    store = _Store(body, node, () if in_place or ITEM in at else at)
     for token in _tokens(unit, forms_in(kind)) if store.old else ():
-        if gone := {one for one in unit[Aliases].facts[token] if one.startswith(store.old)}:
-            unit[Aliases].facts[token] -= gone
+        if gone := {one for one in unit[Aliases].places[token] if _is_within(one, store.old)}:
+            unit[Aliases].places[token] -= gone
             _give(unit, token, frozenset(at[:1]))
     if in_place and (gains := unit[Aliases].gains) is not None:
         store.objects(at[:-1], _inner(kind, declared=True), gains)
@@ -298,9 +316,9 @@ def note_store(body: Builder, at: Position, kind: Type, value: Expr, node: ast.A
 
 def note_chained(body: Builder, ways: list[Position], node: ast.AST) -> None:
     """Record `self.a = self.b = []`, where the display is translated once for each target."""
-    store = _Store(body, node, "")
+    store = _Store(body, node, ())
     for at in ways if len(ways) > 1 else ():
-        if at[0][0] != LOCAL:
+        if in_variable(at):
             for kind in _kinds_at(body, at):
                 store.objects(at, forms_in(kind, declared=True), frozenset({UNKNOWN}))
 
@@ -308,30 +326,30 @@ def note_chained(body: Builder, ways: list[Position], node: ast.AST) -> None:
 def _give_tokens(unit: Unit, local: str, kind: Type, ways: list[Position]) -> None:
     """Give an element that was removed from some positions the tokens that it had there."""
     for token in _tokens(unit, forms_in(kind)):
-        if _overlap(unit[Aliases].facts[token], [_place(way) for way in ways]):
+        if _overlap(unit[Aliases].places[token], ways):
             unit[Aliases].facts[local] |= {token}
     roots = {way[0] for way in ways}
     for other, facts in unit[Aliases].facts.items():
         if other != local and facts & roots and forms_in(unit.types.get(other, kind)):
-            unit[Aliases].facts[other] = facts | {LOCAL + local}
+            unit[Aliases].facts[other] = facts | {LocalRoot(local)}
 
 
 def may_be_twice(unit: Unit, kind: Type) -> bool:
     """True if the step may have put an object of a type in two places."""
-    return any(len(unit[Aliases].facts[token]) > 1 for token in _tokens(unit, own_forms(kind)))
+    return any(len(unit[Aliases].places[token]) > 1 for token in _tokens(unit, own_forms(kind)))
 
 
-def variables_with(unit: Unit, token: str) -> set[str]:
+def variables_with(unit: Unit, token: Token) -> set[str]:
     """The variables that may hold the objects of a token."""
-    return {one[1:].partition(".")[0] for one in unit[Aliases].facts[token] - {_ELSEWHERE}}
+    return {str(one[0]) for one in unit[Aliases].places[token] - {_ELSEWHERE}}
 
 
-def may_repeat(unit: Unit, token: str) -> bool:
+def may_repeat(unit: Unit, token: Token) -> bool:
     """True if a constant or another key may hold the objects of a token, as in `[[0]] * 3`."""
-    return _ELSEWHERE in unit[Aliases].facts[token]
+    return _ELSEWHERE in unit[Aliases].places[token]
 
 
-def stays_twice(body: Builder, token: str, forms: Forms, *, starting: bool) -> bool:
+def stays_twice(body: Builder, token: Token, forms: Forms, *, starting: bool) -> bool:
     """True if a step leaves objects in two places, unless it may have moved them out of one."""
     unit = body.unit
     homes = unit[Stores].homes[token]
@@ -341,16 +359,16 @@ def stays_twice(body: Builder, token: str, forms: Forms, *, starting: bool) -> b
         if at[-1] != GROWS and not forms_changed(body, at) & forms
     ]
 
-    def keeps(place: str) -> bool:
+    def keeps(place: Position) -> bool:
         if place == _ELSEWHERE:
-            resized = [_place(at[:-1]) for at, _ in losses if at[-1] == RESIZES]
+            resized = [at[:-1] for at, _ in losses if at[-1] == RESIZES]
             return place in homes and not _overlap(homes, resized)
         later = [at for at, index in losses if index >= homes.get(place, 0)]
         if starting or place in homes:  # `note_store` follows the stores that replace all of it.
             later = [at for at in later if ITEM in at or RESIZES in at]
-        return not _overlap([place], [_place(at[:-1] if at[-1] == RESIZES else at) for at in later])
+        return not _overlap([place], [at[:-1] if at[-1] == RESIZES else at for at in later])
 
-    return sum(map(keeps, unit[Aliases].facts[token])) > 1
+    return sum(map(keeps, unit[Aliases].places[token])) > 1
 
 
 def holds(body: Builder, local: str, at: Position) -> bool:
@@ -358,19 +376,19 @@ def holds(body: Builder, local: str, at: Position) -> bool:
     unit = body.unit
     tokens = _tokens(unit, forms_changed(body, at))
     own = unit[Aliases].facts.get(local, ())
-    return any(one in own and _overlap(unit[Aliases].facts[one], [_place(at)]) for one in tokens)
+    return any(one in own and _overlap(unit[Aliases].places[one], [at]) for one in tokens)
 
 
 def check_change(body: Builder, at: Position, node: ast.AST) -> None:
     """Refuse a change in place that plain Python would show in another part of the state."""
     unit = body.unit
     forms = _with_converted(unit, forms_changed(body, at)) if unit[Stores].tokens else frozenset()
-    held = unit[Aliases].facts.get(at[0][1:], frozenset()) if at[0][0] == LOCAL else frozenset()
+    held = unit[Aliases].facts.get(local_of(at[0]), frozenset())
     for token in _tokens(unit, forms):
         if any(token in turn.apart() for turn in unit[loop_elements.LoopElements].around):
             continue
-        places = unit[Aliases].facts[token]
-        if token not in held and not any(map(_place(at[:-1]).startswith, places)):
+        places = unit[Aliases].places[token]
+        if token not in held and not any(_is_within(at[:-1], one) for one in places):
             continue
         if len(places) > 1:
             _refuse(
@@ -382,7 +400,7 @@ def check_change(body: Builder, at: Position, node: ast.AST) -> None:
             kind = unit.types.get(local)
             if (
                 token in facts
-                and LOCAL + local != at[0]
+                and LocalRoot(local) != at[0]
                 and (not kind or has_blank(kind) or forms_in(kind) & forms)
             ):
                 unit[Aliases].stale[local] = body.span(node)
@@ -409,6 +427,6 @@ def note_taken(unit: Unit, taken: Local, source: Expr) -> None:
             at[0] for at in aliases.positions(path)
         }
         unit[Aliases].facts[taken.name] = aliases.declared(taken.type).union(
-            others, [LINK], others and [SAME]
+            others, [UNLINKED], others and [SAME]
         )
         _give_tokens(unit, taken.name, taken.type, aliases.positions(path))

@@ -17,8 +17,7 @@ from ...ir.types import IntType, Type
 from ..core.builder import Builder
 from ..core.context import Meaning, Unit
 from ..syntax.scopes import assigned_in
-from .alias_facts import Aliases
-from .sharing import Stores
+from .alias_facts import Aliases, is_link
 
 SHORT = 32
 """Rounds of a loop that is followed to its end."""
@@ -67,25 +66,27 @@ def passes(body: Builder, loop: ast.For, most: int, names: Mapping[str, Meaning]
 
 def _shared(unit: Unit, outer: set[str]) -> object:
     """The roots and orders of outer locals. In `c = b; b = a`, they move one name a pass."""
-    outer = outer.union(unit[Stores].tokens.values())
-    return {
+    known = unit[Aliases]
+    roots = {
         (local, fact)
-        for local, facts in unit[Aliases].facts.items()
-        if local.lstrip("~") in outer
+        for local, facts in known.facts.items()
+        if local in outer
         for fact in facts
-        if fact[0] != "@"
+        if not is_link(fact)
     }
+    return roots, _of(known.orders, outer), {token: at for token, at in known.places.items() if at}
 
 
 def _carried(body: Builder, names: Mapping[str, Meaning], outer: set[str]) -> object:
     """A snapshot of the facts that one pass hands to the next: types, names, shared collections."""
     unit = body.unit
-    outer = outer.union(unit[Stores].tokens.values())
-    aliases = {
-        local: shared for local, shared in unit[Aliases].facts.items() if local.lstrip("~") in outer
-    }
-    stale = {local: span for local, span in unit[Aliases].stale.items() if local in outer}
-    return len(unit.grown), dict(names), aliases, stale, dict(body.narrowed)
+    known = unit[Aliases]
+    shared = [_of(one, outer) for one in (known.facts, known.orders, known.stale)]
+    return len(unit.grown), dict(names), shared, dict(known.places), dict(body.narrowed)
+
+
+def _of(known: Mapping[str, object], some: set[str]) -> dict[str, object]:
+    return {local: facts for local, facts in known.items() if local in some}
 
 
 class _Steady:

@@ -57,7 +57,7 @@ def statement(body: Builder, node: ast.stmt) -> list[Stmt] | None:
     return None
 
 
-def _changed(body: Builder) -> set[str]:
+def _changed(body: Builder) -> set[object]:
     return {one.root for one in effects_of(body, body.node)}
 
 

@@ -24,7 +24,7 @@ from ..analysis.alias_facts import SAME
 from ..core import ir_paths, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
-from ..syntax.templates import written
+from ..syntax.templates import noted, written
 from . import dict_changes
 
 
@@ -63,7 +63,7 @@ def _owners(body: Builder, whole: Expr) -> list[Expr]:
     root = ir_paths.path_of(path)[0]
     if isinstance(root, Var) or SAME not in aliases.facts_of(body.unit, root):
         return [whole, path]
-    shared = aliases.variables_shared(body.unit, whole) & set(body.shape.variables)
+    shared = set(body.shape.variables) & aliases.variables_shared(body.unit, whole)
     return [whole, *(Var(body.shape.variables[name].type, name) for name in sorted(shared))]
 
 
@@ -79,8 +79,7 @@ def _rewritten(node: ast.For, source: ast.expr, view: str) -> ast.For:
             pass
         case "items", _:
             key, target, template = written("_key", node.target), node.target, "T = K, V"
-    entry = copy.copy(written("D[K]", node.iter, D=source, K=key))
-    entry.present = True
+    entry = noted(written("D[K]", node.iter, D=source, K=key), present=True)
     made.target = written("K = 0", node.target, K=key).targets[0]
     made.body = [written(template, node.target, T=target, K=key, V=entry), *node.body]
     return made

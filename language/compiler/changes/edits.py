@@ -14,7 +14,7 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Assign, Expr, If, Stmt
 from ...ir.types import DictType, MapType, SeqType, SetType, is_mutable, is_tuple
 from ..analysis import aliases, class_uses, loop_elements, narrowing, ordering
-from ..analysis.alias_facts import FROZEN, GROWS, RESIZES, SAME, Aliases
+from ..analysis.alias_facts import FROZEN, GROWS, RESIZES, Aliases, has_other_name
 from ..analysis.callees import helper_of
 from ..analysis.effects import CHANGING, own_effects
 from ..core import meanings
@@ -22,6 +22,7 @@ from ..core.builder import Builder
 from ..core.typing_rules import describe
 from ..functions import arguments
 from ..syntax import templates
+from ..syntax.nodes import notes
 from ..syntax.templates import located, root_of, with_root
 from ..values import blocks, constants, none_checks, slices
 from . import in_place, links, places, stores
@@ -47,7 +48,7 @@ def statement(body: Builder, node: ast.stmt, plain: Plain) -> list[Stmt]:
 
             def called(at: ast.expr) -> list[Stmt]:
                 made = call if at is receiver else edited(call, func=edited(method, value=at))
-                grows = name in ("append", "extend") and not hasattr(call, "heap")
+                grows = name in ("append", "extend") and "heap" not in notes(call)
                 with _writing(body, at, GROWS if grows else RESIZES):
                     done = in_place.change(body, made, valued=False)
                     return plain(body, edited(node, value=made)) if done is None else done[0]
@@ -138,9 +139,9 @@ def _through(
         with loop_elements.changing(body, given):
             return [*first, *none_checks.checked_path(body, whole), *make(path)]
     test, narrowed = body.condition(root.test), dict(body.narrowed)
-    body.narrowed = narrowed | getattr(root.body, "shown", {})
+    body.narrowed = narrowed | notes(root.body).get("shown", {})
     then = _through(body, with_root(path, root.body), make, itself)
-    kept, body.narrowed = body.narrowed, narrowed | getattr(root.orelse, "shown", {})
+    kept, body.narrowed = body.narrowed, narrowed | notes(root.orelse).get("shown", {})
     orelse = _through(body, with_root(path, root.orelse), make, itself)
     body.narrowed = {key: kind for key, kind in body.narrowed.items() if kept.get(key) == kind}
     return [*first, If(test, tuple(then), tuple(orelse), body.span(path))]
@@ -222,7 +223,7 @@ def _has_one_name(body: Builder, value: Expr) -> bool:
     own = aliases.itself(getattr(value, "name", ""))
     facts = aliases.facts_of(body.unit, value) - own
     alone = not any(own & other for other in body.unit[Aliases].facts.values())
-    return alone and not any(fact[0] == SAME for fact in facts)
+    return alone and not has_other_name(facts)
 
 
 def _augmented(body: Builder, node: ast.AugAssign, target: ast.expr, plain: Plain) -> list[Stmt]:

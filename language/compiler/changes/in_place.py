@@ -15,6 +15,7 @@ from ..core.builder import Builder
 from ..core.tables import CHANGES, changes_of, python_class
 from ..core.typing_rules import describe
 from ..functions import arguments
+from ..syntax.nodes import notes
 from ..syntax.templates import written
 from ..values import blocks, ranges, streams
 from . import places, stores
@@ -26,7 +27,7 @@ def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], 
     target, name = node.func.value, node.func.attr
     state, names = meanings.in_state(body, target), dict(body.unit.names)
     old = body.expression(target)
-    if hasattr(node, "heap"):
+    if "heap" in notes(node):
         places.require_mutable(body, old, target)
         new, result = hooks.changed_heap(block := blocks.Block(body, node), old, name, node)
         return [*block.out, *stores.store(body, target, new, node, frozenset())], result

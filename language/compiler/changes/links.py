@@ -9,7 +9,7 @@ from ...ir.dicts import KNOWN
 from ...ir.nodes import Apply, Expr, Local, Op, Var
 from ...ir.types import is_tuple
 from ..analysis import aliases
-from ..analysis.alias_facts import FROZEN, SAME, STORED, Aliases
+from ..analysis.alias_facts import FROZEN, SAME, STORED, Aliases, has_other_name
 from ..analysis.loop_elements import LoopElements
 from ..core import meanings
 from ..core.builder import Builder
@@ -18,7 +18,7 @@ from ..core.typing_rules import typed_dict
 from ..syntax import scopes
 from ..syntax.nodes import Want
 from ..syntax.scopes import parents_in
-from ..syntax.templates import edited, located, root_of, with_root
+from ..syntax.templates import edited, located, noted, root_of, with_root
 from ..values import fields
 
 _SPEC = "_spec_"
@@ -29,7 +29,7 @@ def _arm(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
     before, body.narrowed = body.narrowed, {}
     made = written(body, path, at)
     shown, body.narrowed = body.narrowed, before
-    return edited(made, shown=shown)
+    return noted(made, shown=shown)
 
 
 def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
@@ -44,7 +44,7 @@ def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
             index = meanings.named(body, key, at)
             made = ast.Subscript(written(body, outer, at), index, ast.Load())
             if path.name == KNOWN and getattr(outer.type, "family", "") == "defaultdict":
-                made = edited(made, present=True)  # This read inserts nothing.
+                made = noted(made, present=True)  # This read inserts nothing.
         case Apply(op=Op.FIELD, args=(outer,)) if typed_dict(outer.type):
             made = ast.Subscript(written(body, outer, at), ast.Constant(path.name), ast.Load())
         case Apply(op=Op.FIELD, args=(outer,)) if is_tuple(outer.type):
@@ -65,7 +65,7 @@ def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
                 n for n, f in body.names.items() if isinstance(f, Local) and f.name == path.name
             )
             made = ast.Name(next(names, "") or meanings.named(body, path, at).id, ast.Load())
-            made = edited(made, want=Want.OUTER)
+            made = noted(made, want=Want.OUTER)
         case _:
             made = meanings.named(body, path, at)
     return located(made, at)
@@ -108,7 +108,7 @@ def current(body: Builder, local: str, node: ast.expr) -> Expr | None:
     """The present value of a second name whose collection has changed; None if it is lost."""
     unit = body.unit
     path = aliases.link_of(unit, local)
-    if local in unit.types and not any(f[0] == SAME for f in unit[Aliases].facts.get(local, "^")):
+    if local in unit.types and not has_other_name(unit[Aliases].facts.get(local, [SAME])):
         match parents_in(body.node).get(node):  # Only elements have changed, not their number.
             case (
                 ast.If(test)
@@ -140,7 +140,7 @@ def require_own(body: Builder, node: ast.Name, depth: int) -> Local:
     if FROZEN in facts or not aliases.may_be_live(value.type):
         advice = of_record or f"build another value, or work on a copy: `{name} = {make}({name})`"
         body.fail(Code.EFFECT, f"{name!r} is a value that cannot be changed in place", node, advice)
-    shared = any(fact[0] == SAME for fact in facts)
+    shared = has_other_name(facts)
     if shared or not isinstance(found, Local) or found.name not in unit.types:
         message = (
             f"{name!r} may share its collection with another name, in a way that is not followed"

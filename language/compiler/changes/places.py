@@ -40,7 +40,7 @@ from ...ir.types import (
 from ...runtime.conversion import Each
 from ...schema.shape import VariableShape
 from ..analysis import aliases, class_uses, narrowing, ordering, sharing
-from ..analysis.alias_facts import ITEM, RESIZES, Aliases
+from ..analysis.alias_facts import ITEM, RESIZES, Aliases, Position
 from ..analysis.narrowing import forget_variable
 from ..core import construct, refusals
 from ..core.builder import Builder
@@ -163,7 +163,7 @@ def assign(body: Builder, where: Path, value: Expr, node: ast.expr) -> Stmt:
     return Assign(where, stored, body.span(node))
 
 
-def changed(body: Builder, where: Path, node: ast.AST, *, in_place: bool) -> tuple[str, ...]:
+def changed(body: Builder, where: Path, node: ast.AST, *, in_place: bool) -> Position:
     """Note a change for flow typing and for locals that share collections. Returns its position."""
     kept = narrowing.kept_narrowing(body, where)
     forget_variable(body, where.var)

@@ -19,7 +19,7 @@ from ..core.builder import Builder
 from ..core.context import Picked
 from ..syntax import idioms, scopes, templates
 from ..syntax.scopes import assigned_names, parents_in
-from ..syntax.templates import edited, located
+from ..syntax.templates import edited, located, noted
 
 
 def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.stmt:
@@ -127,7 +127,7 @@ def _loop(node: ast.For, picked: Picked, since: int) -> ast.For:
     first = templates.written("T = V", node.target, T=node.target, V=picked.value)
     key = edited(picked.key, ctx=ast.Store())
     made = edited(node, target=key, iter=picked.keys, body=[first, *node.body])
-    return edited(made, indexed=picked.whole, since=since)
+    return noted(made, indexed=picked.whole, since=since)
 
 
 def _is_augmented(body: Builder, target: ast.expr) -> bool:
@@ -184,6 +184,6 @@ def _picked(body: Builder, node: ast.expr) -> Picked | None:
     if not aliases.may_be_live(element):
         return None
     key = body.new_name(node, "key")
-    entry = edited(written("D[K]", node, D=whole, K=key), present=True)
+    entry = noted(written("D[K]", node, D=whole, K=key), present=True)
     value = written("K, V", node, K=key, V=entry) if view == "items" else entry
     return Picked(whole, keys, key, value, keyed)

@@ -15,18 +15,26 @@ from ...base.diagnostics import Code
 from ...declare import declarations
 from ...declare.records import SPECIAL
 from ...ir.nodes import Bind, Expr, Local, Stmt
-from ..analysis import callees, loop_sources, sharing
-from ..analysis.alias_facts import Aliases
+from ..analysis import callees, effects, loop_sources, sharing
+from ..analysis.alias_facts import Aliases, Facts
 from ..analysis.aliases import elements_of, itself, may_be_live, roots_in
 from ..analysis.callees import helper_of
-from ..analysis.effects import ANYWHERE, Effect, effects_of, is_property, own_effects, position_of
+from ..analysis.effects import (
+    ANYWHERE,
+    GUARD,
+    Effect,
+    effects_of,
+    is_property,
+    own_effects,
+    position_of,
+)
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
 from ..core.context import Constant, Skip
 from ..functions import assertions
 from ..functions.inlining import inline_effects
 from ..syntax import idioms, scopes
-from ..syntax.nodes import Comprehending
+from ..syntax.nodes import Comprehending, notes
 from ..syntax.templates import N, edited, located, standing_for
 from ..values import entries, none_checks
 from . import dict_changes, dict_loops, edits, links, places, references
@@ -58,7 +66,7 @@ def sequenced(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
         return hooks.endless_loop(body, node, order.emit)
     if isinstance(node, ast.For) and (loop := hooks.growing_loop(body, node, order.emit)):
         return loop
-    if body.unit.lost is None or hasattr(node, "by_name"):
+    if body.unit.lost is None or "by_name" in notes(node):
         node = references.by_key(body, node, order.emit)
     else:
         out += hooks.reread_names(body, node)
@@ -222,7 +230,7 @@ class _Order:
         value = self.pure(value)
         shared = len(targets) > 1 and not all(meanings.in_state(self.body, one) for one in targets)
         fresh = shared and not isinstance(value, ast.Constant)
-        value = self.saved(value) if fresh else self.operand(value, {Effect(""), *stores})
+        value = self.saved(value) if fresh else self.operand(value, {GUARD, *stores})
         for target in targets:
             made = located(ast.Assign([self.path(target, set())], value), node)
             self.out += self.body.statement(made)
@@ -425,12 +433,10 @@ class _Order:
             return self.operand(node, later)
         for other, level in later:
             # A local may be another name for any collection.
-            unknown = other.isidentifier() and other != root and level > 0 and depth > 0
-            facts = body.unit[Aliases].facts.get(
-                getattr(body.names.get(other), "name", ""), frozenset()
-            )
+            unknown = isinstance(other, str) and other != root and level > 0 and depth > 0
+            facts = self._facts(other)
             aliased = unknown and bool(roots_in(facts) or body.unit.routes)
-            same = other == root or (other == ANYWHERE and (depth or not root.isidentifier()))
+            same = other == root or (other == ANYWHERE and (depth or not isinstance(root, str)))
             if aliased or (same and level <= depth):
                 self._refuse(node)
         made = self.steps(node, later)
@@ -442,6 +448,10 @@ class _Order:
                 self.out.append(Bind(body.unit.fresh("operand"), value.type, value, value.span))
         return made
 
+    def _facts(self, root: object) -> Facts:
+        found = self.body.names.get(root) if isinstance(root, str) else None
+        return self.body.unit[Aliases].facts.get(getattr(found, "name", ""), frozenset())
+
     def _refuse(self, path: ast.expr) -> None:
         message = f"{ast.unparse(path)} may be replaced before this statement uses it"
         advice = "compute the operand on a line of its own: `value = ...`"
@@ -450,10 +460,10 @@ class _Order:
     def _is_hidden(self, node: ast.expr, later: set[Effect]) -> bool:
         """True if a property or a second name may hide that the effects replace a path."""
         body, (root, depth) = self.body, position_of(node)
-        changed = {one.root[1:] for one in later if one.root.startswith(".")}
-        facts = body.unit[Aliases].facts.get(getattr(body.names.get(root), "name", ""), frozenset())
+        changed = effects.attributes_among(one.root for one in later)
+        facts = self._facts(root)
         through = any(isinstance(body.shape.constant(name), property) for name in changed)
-        named = bool(changed & facts or (changed and body.unit.routes and root.isidentifier()))
+        named = bool(changed & facts or (changed and body.unit.routes and isinstance(root, str)))
         while isinstance(node, ast.Attribute | ast.Subscript) and not is_property(body, node):
             node = node.value
         computed = isinstance(node, ast.Call) and helper_of(body, node.func) is not None

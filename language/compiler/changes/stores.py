@@ -10,7 +10,7 @@ from ...ir import dicts
 from ...ir.nodes import Apply, Expr, Local, Op, Path, Stmt
 from ...ir.types import DictType, MapType, RecordType, SeqType, Type, is_mutable
 from ..analysis import aliases, narrowing, ordering, sharing
-from ..analysis.alias_facts import LOCAL, RESIZES, UNKNOWN, Aliases
+from ..analysis.alias_facts import RESIZES, UNKNOWN, Aliases, Facts, LocalRoot, Position
 from ..analysis.loop_elements import LoopElements
 from ..core import meanings
 from ..core.builder import Builder
@@ -37,7 +37,7 @@ def store(
     target: ast.expr,
     value: Expr,
     node: ast.expr,
-    gains: frozenset[str] | None = None,
+    gains: Facts | None = None,
 ) -> list[Stmt]:
     """Write back the value that a change in place leaves at a path.
 
@@ -60,7 +60,7 @@ def store(
     local = links.require_own(body, root, max(0, len(at) - 2))
     if gains is None:
         gains = aliases.facts_of(unit, value) - aliases.itself(local.name)
-    elif LOCAL + local.name in gains:  # One of its own parts may now be there twice.
+    elif LocalRoot(local.name) in gains:  # One of its own parts may now be there twice.
         gains |= {UNKNOWN}
     block = blocks.Block(body, node)
     while isinstance(target, ast.Subscript | ast.Attribute):
@@ -69,9 +69,7 @@ def store(
     return [*block.out, _rebound(block, local, value, at, gains)]
 
 
-def _rebound(
-    block: blocks.Block, local: Local, value: Expr, at: tuple[str, ...], gains: frozenset[str]
-) -> Stmt:
+def _rebound(block: blocks.Block, local: Local, value: Expr, at: Position, gains: Facts) -> Stmt:
     body, unit = block.body, block.body.unit
     old = unit.type_of(local.name, local.type)
     if isinstance(value.type, SeqType) and value.type.capacity > getattr(old, "capacity", 0):
@@ -84,10 +82,12 @@ def _rebound(
         turn.note_gain(at[:1])
     sharing.check_change(body, at, block.node)
     kept, before = dict(unit[Aliases].facts), unit[Aliases].facts.get(local.name, frozenset())
+    orders = dict(unit[Aliases].orders)
     made = body.store_local(local.name, value, block.node)
     if unit.flow is not None:  # The change may be one of two, under a test.
         unit.flow[local.name] = join(old, unit.flow[local.name]) or unit.flow[local.name]
     unit[Aliases].facts = {**kept, local.name: before | aliases.as_element(gains)}
+    unit[Aliases].orders = orders
     ordering.note_local(unit, local.name, value)
     for name, found in body.names.items():
         if isinstance(found, Local) and (

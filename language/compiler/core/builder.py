@@ -25,6 +25,7 @@ from ...schema.annotations import AnnotationError, evaluated
 from ...schema.shape import Shape
 from ...values.tuples import is_record_class
 from ..syntax import imports
+from ..syntax.nodes import notes
 from ..syntax.scopes import assigned_names
 from ..syntax.source import SourceFile, Sources
 from ..syntax.templates import located
@@ -188,8 +189,8 @@ class Builder(abc.ABC):
     def meaning(self, node: ast.expr) -> Meaning | None:
         """Resolve a name or dotted name. Returns None for any other expression."""
         if isinstance(node, ast.Name):
-            if hasattr(node, "builtin"):  # See `dict_reads.written`.
-                return Constant(node.builtin)
+            if "builtin" in notes(node):  # See `dict_reads.written`.
+                return Constant(notes(node)["builtin"])
             if node.id in self.names or node.id in assigned_names(self.node):
                 return self.names.get(node.id)  # As in Python, a name stored to is never a global.
             return self.global_value(node.id)

@@ -17,7 +17,7 @@ from ...ir.nodes import Apply, Const, Expr, Local, Op, Var
 from ...ir.types import EnumType, RecordType, Type
 from ...ir.walk import parts_of
 from ...runtime.mutable import original
-from ..analysis.alias_facts import ITEM, LOCAL
+from ..analysis.alias_facts import ITEM, LocalRoot, Position
 from ..syntax.scopes import assigned_names, own_statements
 from ..syntax.templates import root_of
 from .builder import Builder
@@ -129,11 +129,11 @@ def class_of(body: Builder, kind: Type) -> Any:
     return body.shape.resolver.enums.get(kind.name) if isinstance(kind, EnumType) else None
 
 
-def position(body: Builder, node: ast.expr) -> tuple[str, ...]:
+def position(body: Builder, node: ast.expr) -> Position:
     """The root and the steps of a path, as `aliases` writes them. Empty for other syntax."""
     match node:
         case ast.Name() if isinstance(found := body.names.get(node.id), Local):
-            return (LOCAL + found.name,)
+            return (LocalRoot(found.name),)
         case ast.Attribute(ast.Name(name)) if isinstance(body.names.get(name), SpecObject):
             return (node.attr,)
         case ast.Subscript() | ast.Attribute() if outer := position(body, node.value):

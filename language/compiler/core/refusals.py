@@ -6,6 +6,7 @@ import ast
 from typing import Any, NoReturn
 
 from ...base.diagnostics import Code
+from ..syntax.nodes import notes
 from . import hooks, meanings
 from .builder import Builder
 
@@ -144,7 +145,7 @@ def refuse_statement(body: Builder, node: ast.stmt) -> NoReturn:
         case ast.With([ast.withitem(ast.Call(ast.Attribute(ast.Name("self")))), *_]):
             what = "this `with`"
             usual = "it belongs directly in a method of the spec, and in one loop only once"
-            reason = getattr(node, "objection", usual)
+            reason = notes(node).get("objection", usual)
             advice = "call one helper before the block, and one after it"
         case ast.With():
             reason = "a step is atomic, and opens nothing"

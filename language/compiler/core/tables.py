@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 from ...ir.nodes import Expr, Stmt
 from ...ir.types import BagType, DictType, IntType, MapType, SeqType, SetType, Type, is_string
 from ...runtime.collections import Bag
+from ..analysis.alias_facts import Facts
 from ..registry import Table
 from ..values import blocks
 from .builder import Builder, Result
@@ -30,7 +31,7 @@ class Changed(NamedTuple):
 
     new: Expr
     result: Expr | None = None
-    gains: frozenset[str] = frozenset()
+    gains: Facts = frozenset()
 
 
 class InPlace(NamedTuple):

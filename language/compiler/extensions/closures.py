@@ -14,6 +14,7 @@ from ..core.context import Constant
 from ..core.tables import STATEMENTS
 from ..functions import arguments
 from ..syntax import imports
+from ..syntax.nodes import notes
 from ..syntax.scopes import assigned_names
 from ..values import blocks
 
@@ -33,7 +34,7 @@ def define(body: Builder, node: ast.FunctionDef) -> list[Stmt]:
         message = f"{node.name!r} does not stand for this function wherever it is used"
         body.fail(Code.NAME, message, node, advice)
     codes = (one for one in outer.__code__.co_consts if isinstance(one, CodeType))
-    key = node.lineno, getattr(node, "code_name", node.name)
+    key = node.lineno, notes(node).get("code_name", node.name)
     code = next((c for c in codes if (c.co_firstlineno, c.co_name) == key), None)
     if code is None:
         body.fail(Code.SUBSET, "this function is never defined", node, "remove it")

@@ -14,6 +14,7 @@ from typing import Any
 
 from ...reference.instrumented import text_of
 from ..syntax import imports, rewrites, wrappers
+from ..syntax.nodes import add_notes, notes
 from ..syntax.scopes import assigned_in
 
 _NO_METHOD = "it needs a @contextmanager method of the spec, in the same file"
@@ -31,7 +32,7 @@ def opened(
     opener = _Opener(function, spec, source)
     made = copy.deepcopy(node)
     opener.generic_visit(made)
-    vars(made)["managers"] = opener.used
+    add_notes(made, managers=opener.used)
     return ast.fix_missing_locations(made)
 
 
@@ -62,7 +63,7 @@ class _Opener(ast.NodeTransformer):
         block = node.body
         for item in reversed(node.items):
             if isinstance(made := self._around(item, block), str):
-                vars(node)["objection"] = made
+                add_notes(node, objection=made)
                 return [node]
             block = made
         return block
@@ -85,7 +86,7 @@ class _Opener(ast.NodeTransformer):
             return f"{name} has an import"
         if self.loops and _may_read_unset(tree.body, unset):
             return f"it is in a loop, where the locals of {name} need a value on every path"
-        self.used += [manager, *getattr(tree, "managers", ())]
+        self.used += [manager, *notes(tree).get("managers", ())]
         suffix = f"_in_{call.lineno}_{call.col_offset}"
         stores, place = _arguments(manager, call, suffix), _place(tree)
         if not _renamed(tree, suffix, {*self.code.co_varnames, *self.code.co_cellvars}):
@@ -145,7 +146,7 @@ def _note_entries(tree: ast.FunctionDef) -> None:
         if isinstance(node, ast.Try) and node.handlers and _place(node):
             inside = (one for part in node.body for one in _until_yield(part))
             early = list(takewhile(lambda one: not isinstance(one, ast.Yield), inside))
-            vars(node)["entry"] = [*getattr(node, "entry", ()), *early]
+            add_notes(node, entry=[*notes(node).get("entry", ()), *early])
 
 
 def _until_yield(node: ast.stmt) -> Iterator[ast.AST]:

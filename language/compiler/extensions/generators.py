@@ -27,8 +27,9 @@ from ..core.builder import Builder, Target
 from ..core.tables import EXPRESSIONS
 from ..functions import inlining, passing
 from ..syntax import scopes
+from ..syntax.nodes import add_notes, notes
 from ..syntax.scopes import assigned_in, parents_in
-from ..syntax.templates import edited, located, written
+from ..syntax.templates import edited, located, noted, written
 from ..values import blocks
 from ..variables import revisions
 
@@ -68,7 +69,7 @@ class _Rewriter(ast.NodeTransformer):
     def _added(self, name: str, value: ast.expr, node: ast.stmt) -> ast.stmt:
         """A change of the list without a local, which would double the passes at each level."""
         call = ast.Call(ast.Attribute(self.end, name, ast.Load()), [value], [])
-        return located(ast.Expr(edited(call, is_yield=name == "extend")), node)
+        return located(ast.Expr(noted(call, is_yield=name == "extend")), node)
 
     def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.stmt:
         return node
@@ -95,7 +96,7 @@ class _Rewriter(ast.NodeTransformer):
                 turn = self.visit(located(ast.Expr(ast.Yield(each)), node))
                 turns = turn if isinstance(turn, list) else [turn]
                 made = ast.For(edited(each, ctx=ast.Store()), source, turns, [])
-                return located(edited(made, is_yield=True), node)
+                return located(noted(made, is_yield=True), node)
         return node
 
 
@@ -122,7 +123,7 @@ def _inlined(
 
 def _is_delegated(body: Builder, node: ast.Call) -> bool:
     """True for the call in a `yield from`, which `_Rewriter` has replaced."""
-    return hasattr(parents_in(body.node).get(vars(node).get("written", node)), "is_yield")
+    return "is_yield" in notes(parents_in(body.node).get(notes(node).get("written", node)))
 
 
 @hooks.list_generator.register
@@ -135,8 +136,8 @@ def listed(body: Builder, target: Target, node: ast.Call) -> Expr:
 @hooks.take_iterator.register
 def taken(body: Builder, target: Target, node: ast.Call, made: Expr, *, may_fail: bool) -> Expr:
     """The list for a helper's iterator. Refuses a caller that could tell them apart."""
-    vars(node)["is_iterator"] = True
-    written: ast.expr = vars(node).get("written", node)  # of a record's method
+    add_notes(node, is_iterator=True)
+    written: ast.expr = notes(node).get("written", node)  # of a record's method
     if isinstance(node.func, ast.Attribute) and node.func.attr == "__iter__":
         written = node.func.value
     if _takes_all(body, written, made):

@@ -19,7 +19,7 @@ from ...ir.nodes import Apply, Bind, Binder, Comprehension, Expr, Local, Op, Spa
 from ...ir.types import SeqType, SetType
 from ...ir.walk import locals_bound, rewritten
 from ..analysis import aliases, loop_sources
-from ..analysis.alias_facts import SAME, Aliases
+from ..analysis.alias_facts import Aliases, has_other_name
 from ..analysis.effects import effects_of
 from ..analysis.ordering import Orders
 from ..core import construct, hooks, meanings
@@ -153,7 +153,7 @@ def _is_private(body: Builder, name: str) -> bool:
     own = aliases.itself(local.name)
     return not (
         any(name in loop_sources.names_read(one) for one in inner)
-        or any(fact[0] == SAME for fact in known.get(local.name, own))
+        or has_other_name(known.get(local.name, own))
         or any(own & known.get(one.name, frozenset()) for one in _others(body, local))
     )
 

@@ -16,6 +16,7 @@ from ..analysis.effects import effects_of
 from ..core import construct
 from ..core.builder import Builder
 from ..core.context import SpecObject
+from ..syntax.nodes import notes
 
 _NO_RESULT = Const(BOOL, False)
 
@@ -24,7 +25,7 @@ def instrument(body: Builder) -> None:
     """Prepare the function under translation for the reference interpreter."""
     while (outer := getattr(body.function, "enclosing", None)) is not None:
         body = outer
-    for function in (body.function, *getattr(body.node, "managers", ())):
+    for function in (body.function, *notes(body.node).get("managers", ())):
         instrumented.instrument(function, "\n".join(body.file.lines))
 
 

@@ -17,7 +17,7 @@ from ...ir.types import ANY_INT, BOOL, OptionType, SeqType, Type
 from ...ir.walk import state_written
 from ...schema.shape import Shape
 from ..analysis import aliases, callees, narrowing
-from ..analysis.alias_facts import LOCAL, SAME, Aliases
+from ..analysis.alias_facts import Aliases, has_other_name, in_variable
 from ..analysis.callees import Inlined
 from ..analysis.class_flow import keep_class
 from ..analysis.effects import effects_of
@@ -278,7 +278,7 @@ def inline_effects(
     result = made.result
     if aliases.may_be_live(result.type):
         facts = aliases.facts_of(body.unit, Do(made.type, (*binds, *made.body), result))
-        if not any(fact[0] == SAME for fact in facts):
+        if not has_other_name(facts):
             result = aliases.marked(body, result, node, facts)
     return [*binds, *made.body], result
 
@@ -286,7 +286,7 @@ def inline_effects(
 def _returned(body: Builder, child: Builder, statements: list[Stmt]) -> None:
     """Drop the caller's facts about everything that a helper has changed."""
     body.unit[Aliases].stale.update(child.stale_at_return)
-    if any(at[0][0] == LOCAL for at, _ in body.unit[Aliases].changes):
+    if any(not in_variable(at) for at, _ in body.unit[Aliases].changes):
         known = body.narrowed.items()
         body.narrowed = {key: kind for key, kind in known if not aliases.is_inside_local(body, key)}
     for variable in state_written(statements):

@@ -9,12 +9,14 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Local, Stmt
 from ...ir.types import Type
 from ...ir.walk import find, state_read
-from ..analysis import aliases
-from ..analysis.effects import effects_of, position_of
+from ..analysis import aliases, effects
+from ..analysis.alias_facts import Root
+from ..analysis.effects import OfSpec, effects_of, position_of
 from ..core import hooks
 from ..core.builder import Builder
 from ..core.context import Constant, Keywords
 from ..syntax import idioms, scopes
+from ..syntax.nodes import notes
 from ..syntax.scopes import assigned_in, parents_in
 from ..syntax.templates import edited
 from ..values import entries, streams
@@ -57,13 +59,13 @@ def iterator(
     if streams.may_fail(body.stream(node)):
         return None
     items = body.listed(node)
-    changed = {one.root for one in effects_of(body, call)} - {""}
-    if not all(root[0] == "." for root in changed) or _updates_locals(child.node):
+    changed = {one.root for one in effects_of(body, call)} - {None}
+    if not all(isinstance(root, OfSpec) for root in changed) or _updates_locals(child.node):
         return None
-    read = set(state_read(items))
+    read: set[Root] = set(state_read(items))
     for local in find(items, Local):
         read |= aliases.variables_shared(body.unit, local)
-    return items if read.isdisjoint(root[1:] for root in changed) else None
+    return items if read.isdisjoint(effects.attributes_among(changed)) else None
 
 
 def is_undisturbed(body: Builder, node: ast.expr) -> bool:
@@ -93,7 +95,7 @@ def is_stable(body: Builder, node: ast.expr, items: Expr, later: Sequence[ast.AS
         body.is_call_of(node, one) for one in (list, tuple, sorted, range)
     ):
         return True
-    changed = {one.root for part in later for one in effects_of(body, part)} - {""}
+    changed = {one.root for part in later for one in effects_of(body, part)} - {None}
     parts = [one for part in later for one in ast.walk(part)]
     changed |= {position_of(one.target).root for one in parts if isinstance(one, ast.AugAssign)}
     names = {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}
@@ -101,8 +103,8 @@ def is_stable(body: Builder, node: ast.expr, items: Expr, later: Sequence[ast.AS
     if stored & names and body.is_lazy(node):
         return False
     for root in changed:
-        found = body.names.get(root)
-        if variable := root[0] == "." and body.shape.variables.get(root[1:]):
+        found = body.names.get(root) if isinstance(root, str) else None
+        if variable := isinstance(root, OfSpec) and body.shape.variables.get(root.name):
             shared = (aliases.variables_shared(body.unit, one) for one in find(items, Local))
             if variable.name in set(state_read(items)).union(*shared):
                 return False
@@ -132,7 +134,7 @@ def runs_once(parents: dict[ast.AST, ast.AST], node: ast.AST, *scopes: ast.AST) 
     match parents[node]:
         case ast.Call(ast.Name(fold), [_]) if fold in _FOLDS:
             pass
-        case ast.Call(ast.Name("next"), [first, *_]) if hasattr(first, "is_iterator"):
+        case ast.Call(ast.Name("next"), [first, *_]) if "is_iterator" in notes(first):
             pass
         case ast.Call(ast.Name("enumerate" | "filter" | "map" | "zip")) as user:
             return runs_once(parents, user, *scopes)

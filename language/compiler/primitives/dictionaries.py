@@ -19,7 +19,7 @@ from ..core.meanings import label_of
 from ..core.tables import DICT_CHANGES, FUNCTIONS, METHODS
 from ..core.typing_rules import VIEWS, is_blank_dict, is_counter
 from ..syntax import idioms, scopes
-from ..syntax.nodes import Want, want_of
+from ..syntax.nodes import Want, add_notes, want_of
 from ..syntax.scopes import parents_in
 from ..syntax.templates import written
 from ..values import dict_making, dict_reads, eager, streams
@@ -202,7 +202,8 @@ def _views(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None:
     )
     listed = written(form, node, D=cast(ast.Attribute, node.func).value)
     if want_of(node) is Want.ELEMENTS:
-        listed.want, listed.elt.want = Want.OUTER, Want.ADDRESS
+        add_notes(listed, want=Want.OUTER)
+        add_notes(listed.elt, want=Want.ADDRESS)
     return _view(body, base, body.expression(listed), node)
 
 

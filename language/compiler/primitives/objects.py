@@ -11,7 +11,7 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, EnumType, OptionType, RecordType, Type, UnionType, is_string, is_tuple
 from ..analysis import aliases, narrowing
-from ..analysis.alias_facts import DEQUE, FROZEN, LOCAL, UNKNOWN
+from ..analysis.alias_facts import DEQUE, FROZEN, UNKNOWN, in_variable
 from ..analysis.narrowing import classes_of
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
@@ -74,7 +74,7 @@ def _copied(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
         return aliases.marked(body, value, node, kept)
     path = aliases.path_of(body.unit, value)
     inner = aliases.roots_in(facts - aliases.itself(getattr(value, "name", "")))
-    if inner and (path is None or any(at[0][0] == LOCAL for at in aliases.positions(path))):
+    if inner and (path is None or any(not in_variable(at) for at in aliases.positions(path))):
         kept |= {UNKNOWN}
     return aliases.marked(body, value, node, kept)
 

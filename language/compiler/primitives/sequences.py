@@ -10,7 +10,7 @@ from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import OptionType, SeqType, Type
 from ...runtime.collections import Seq
 from ..analysis import aliases, ordering
-from ..analysis.alias_facts import DEQUE, FROZEN, UNKNOWN
+from ..analysis.alias_facts import CONVERTED, DEQUE, FROZEN, UNKNOWN, Facts
 from ..core import construct
 from ..core.builder import Builder
 from ..core.tables import FUNCTIONS
@@ -51,7 +51,7 @@ def _sequence(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
             body, node, expected if isinstance(expected, SeqType) else BLANK_LIST
         )
     made = body.listed(arguments.exactly(body, node, 1)[0])
-    facts = frozenset({UNKNOWN, ordering.CONVERTED})  # It freezes elements.
+    facts: Facts = frozenset({UNKNOWN, CONVERTED})  # It freezes elements.
     return aliases.marked(body, made, node, facts)
 
 

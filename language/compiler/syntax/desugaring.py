@@ -14,6 +14,7 @@ from functools import lru_cache
 
 from ...reference.instrumented import Origins, parsed, text_of
 from . import dispatch, rewrites
+from .nodes import add_notes
 
 _STORING_LOOP = re.compile(r"  for (\w+, )*\w+[.\[]")
 _PICKED = re.compile(r"(:|else) self\.\w+\s*[,})\n]|else (\S+\)\(|(self\.\S+|min|max)\n)")
@@ -112,6 +113,7 @@ class _Lambdas(ast.NodeTransformer):
             case ast.Assign([ast.Name(name)], ast.Lambda() as one) if self.lines[one.lineno] == 1:
                 made = ast.parse(f"def {name}(): pass").body[0]
                 result = ast.copy_location(ast.Return(one.body), one.body)
-                vars(made).update(args=one.args, body=[result], code_name="<lambda>")
+                vars(made).update(args=one.args, body=[result])
+                add_notes(made, code_name="<lambda>")
                 return ast.copy_location(made, one)
         return node

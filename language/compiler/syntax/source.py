@@ -19,6 +19,7 @@ from ...declare.strings import named_strings
 from ...ir.nodes import Span
 from . import dispatch, imports, rewrites, scopes, wrappers
 from .desugaring import desugared, flattened
+from .nodes import notes
 
 
 class SourceError(Exception):
@@ -90,7 +91,7 @@ class Sources:
             if reason := wrappers.objection(function):
                 raise WrapperError(*reason, file.span(node))
             name = code.co_name
-        if node is None or name not in (node.name, getattr(node, "code_name", "")):
+        if node is None or name not in (node.name, notes(node).get("code_name", "")):
             raise SourceError(f"the source of {function.__qualname__} is not in {file.path}")
         if "super" in code.co_names and "__class__" in code.co_freevars:
             node = dispatch.without_super(node, function)

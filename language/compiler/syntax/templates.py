@@ -6,14 +6,20 @@ import ast
 import builtins
 import copy
 from functools import lru_cache
-from typing import Any, TypeVar
+from typing import Any, TypeVar, Unpack
+
+from .nodes import Notes, add_notes, notes
 
 N = TypeVar("N", bound=ast.AST)
 
 
 def standing_for(made: N, node: ast.expr) -> N:
     """New syntax with the demand on the expression that it replaces."""
-    return edited(made, want=node.want) if made is not node and hasattr(node, "want") else made
+    return (
+        noted(made, want=notes(node)["want"])
+        if made is not node and "want" in notes(node)
+        else made
+    )
 
 
 def edited(node: N, **fields: Any) -> N:
@@ -21,6 +27,11 @@ def edited(node: N, **fields: Any) -> N:
     made = type(node).__new__(type(node))
     vars(made).update(vars(node), **fields)
     return made
+
+
+def noted(node: N, **more: Unpack[Notes]) -> N:
+    """A copy of a node with more notes."""
+    return edited(node, notes=notes(node) | more)
 
 
 def located(made: N, at: ast.AST) -> N:
@@ -51,7 +62,7 @@ def written(template: str, at: ast.AST, **holes: ast.expr) -> Any:
     for part in ast.walk(tree):
         ast.copy_location(part, at)
         if isinstance(part, ast.Call) and hasattr(builtins, name := getattr(part.func, "id", "")):
-            vars(part.func)["builtin"] = getattr(builtins, name)
+            add_notes(part.func, builtin=getattr(builtins, name))
     return Filler().visit(tree.value if isinstance(tree, ast.Expr) else tree)
 
 

@@ -26,6 +26,7 @@ from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank_dict, join
 from ..syntax import scopes
+from ..syntax.nodes import notes
 from ..syntax.templates import written
 from . import blocks, eager
 
@@ -80,7 +81,7 @@ def item(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
         advice = f"say its type where it is first set: `{name}: dict[Node, int] = {{}}`"
         body.fail(Code.TYPE, f"nothing is stored in {name} before it is read", node, advice)
     key = key_for(body, kind, node.slice)
-    if getattr(node, "present", False):
+    if notes(node).get("present"):
         return dicts.known(whole, key)
     if kind.family == "defaultdict" and isinstance(whole, Local) and whole.name in body.unit.types:
         body.unit.store(whole.name, widened(body, kind, key.type, kind.value, node))  # It inserts.

@@ -15,6 +15,7 @@ from ...ir.types import BOOL, OptionType, RecordType, Type, UnionType
 from ..core import construct, meanings
 from ..core.builder import Builder, Target
 from ..core.context import Constant
+from ..syntax.nodes import add_notes
 from ..syntax.templates import standing_for
 from . import eager, none_checks
 
@@ -86,7 +87,7 @@ def _of_one(body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | Non
         else [ast.copy_location(ast.Name(name, ast.Load()), node)]
     )
     made = ast.Call(node, [*first, *(call.args if call else ())], call.keywords if call else [])
-    vars(made)["written"] = call or node
+    add_notes(made, written=call or node)
     body.names[name] = (
         Constant(meanings.class_of(body, base.type)) if isinstance(found, classmethod) else base
     )

@@ -35,6 +35,7 @@ from ..core.context import Stream
 from ..core.typing_rules import is_positional
 from ..functions import arguments
 from ..syntax import scopes
+from ..syntax.nodes import notes
 from ..syntax.scopes import parents_in
 from ..syntax.templates import edited
 from . import blocks, comprehensions, slices, streams
@@ -244,7 +245,7 @@ def first(body: Builder, node: ast.Call) -> Expr:
     given = arguments.given(body, node, "iterator", "default=")
     block, source = blocks.Block(body, node), given["iterator"]
     elements = body.stream(source)
-    if not (body.is_lazy(source) or hasattr(source, "is_iterator")):
+    if not (body.is_lazy(source) or "is_iterator" in notes(source)):
         advice = f"write `next(iter({ast.unparse(source)}))`"
         body.fail(Code.TYPE, "next() needs a generator or an iterator", source, advice)
     default = _default(block, given.get("default"), elements.value)

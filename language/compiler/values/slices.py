@@ -10,7 +10,7 @@ from ...ir.nodes import Apply, Comprehension, Const, Expr, Fold, Op
 from ...ir.signatures import element_type
 from ...ir.types import IntType, SeqType
 from ..analysis import aliases, ordering
-from ..analysis.alias_facts import FROZEN, UNKNOWN
+from ..analysis.alias_facts import FROZEN, UNKNOWN, Facts
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.construct import integer, size
@@ -102,7 +102,7 @@ def _sliced(block: blocks.Block, items: Expr, cut: ast.Slice) -> Expr:
 
 def spliced(
     block: blocks.Block, items: Expr, cut: ast.expr, value: ast.expr | None
-) -> tuple[Expr, frozenset[str]]:
+) -> tuple[Expr, Facts]:
     """A sequence after `items[cut] = value` or `del items[cut]`, and the facts of what is new."""
     body = block.body
     ordering.require_fixed(body, items, block.node)
@@ -154,8 +154,8 @@ def repeated(body: Builder, items: Expr, times: Expr, node: ast.expr) -> Expr:
         case _:
             binder, item = block.each(block.let(items))
             made = block.collected([streams.counting(block, times)[0], binder], item)
-    note = aliases.marked if empty else aliases.copy_of
-    return note(body, block.done(_like(made, items)), node, facts)
+    mark = aliases.marked if empty else aliases.copy_of
+    return mark(body, block.done(_like(made, items)), node, facts)
 
 
 def order(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:

@@ -10,6 +10,7 @@ from ...ir.nodes import Const, Expr, Op
 from ...ir.types import EnumType, OptionType, Type, is_string, strings
 from ..core import construct
 from ..core.builder import Builder
+from ..syntax.nodes import notes
 from . import eager
 
 
@@ -19,7 +20,7 @@ def retyped(body: Builder, text: Const, target: Type, node: ast.expr) -> Expr:
     if isinstance(target, EnumType) and is_string(target):
         if text.value in target.members:
             return Const(target, text.value, text.span)
-        if isinstance(node, ast.Constant) and not (body.unit.dead or hasattr(node, "is_built")):
+        if isinstance(node, ast.Constant) and not (body.unit.dead or "is_built" in notes(node)):
             message = f"{text.value!r} is not one of {', '.join(map(repr, target.members))}"
             body.fail(Code.TYPE, message, node, "correct it, or add it to the `Literal[...]`")
     return text

@@ -20,8 +20,9 @@ from ...reference.instrumented import text_of
 from ..core.builder import Builder
 from ..core.context import Restart
 from ..syntax.dispatch import is_pure
+from ..syntax.nodes import notes
 from ..syntax.scopes import assigned_in, own_statements, parents_in
-from ..syntax.templates import edited, located
+from ..syntax.templates import edited, located, noted
 from ..values.eager import Claims
 
 
@@ -64,10 +65,10 @@ def by_position(body: Builder, node: ast.expr, length: int) -> None:
     for one in parents_in(body.node) if length > 1 else ():
         match one:
             case ast.Subscript(_, index, ast.Load()) if not isinstance(index, ast.Constant):
-                if body.span(one) == body.span(node) and is_pure(one) and not hasattr(one, "own"):
+                if body.span(one) == body.span(node) and is_pure(one) and "own" not in notes(one):
                     arms = [edited(one, slice=ast.Constant(at)) for at in range(length)]
                     numbers = ast.List([arm.slice for arm in arms], ast.Load())
-                    position = edited(one, value=numbers, own=True)
+                    position = noted(edited(one, value=numbers), own=True)
                     made: ast.expr = arms.pop()
                     for arm in arms:
                         made = ast.IfExp(ast.Compare(position, [ast.Eq()], [arm.slice]), arm, made)
@@ -80,13 +81,13 @@ def unbound(body: Builder, node: ast.Name) -> NoReturn:
     keep_loop_name(body, name)
     nested = assigned_in([one for one in nodes if own_statements(one)])
     other = any(
-        name in (getattr(one, field, None) for field in ("name", "late"))
+        name in (getattr(one, "name", None), notes(one).get("late"))
         for one in ast.walk(body.node)
         if one is not body.node
     )
     given = any(getattr(one, "arg", "") == name for one in ast.walk(body.node.args))
     if name in nested and not (other or given or name in body.failed):
-        target = edited(node, ctx=ast.Store(), late=name)
+        target = noted(edited(node, ctx=ast.Store()), late=name)
         restart(body, {}, located(ast.Assign([target], ast.Constant(None)), node))
     _refuse(body, node)
 
@@ -98,7 +99,7 @@ def _refuse(body: Builder, node: ast.Name) -> NoReturn:
 
 def note_store(body: Builder, local: str, value: Expr, target: ast.expr) -> None:
     """Keep a None of the author's out of a local in which None stands for no value."""
-    if isinstance(target, ast.Name) and hasattr(target, "late"):
+    if isinstance(target, ast.Name) and "late" in notes(target):
         body.unit[Claims].late[local] = target
     elif local in body.unit[Claims].late and isinstance(value.type, OptionType):
         _refuse(body, body.unit[Claims].late[local])

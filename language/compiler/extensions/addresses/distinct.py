@@ -10,6 +10,7 @@ from ...analysis import aliases, loop_elements
 from ...analysis.alias_facts import Aliases
 from ...core import hooks, meanings
 from ...core.builder import Builder
+from ...syntax.nodes import notes
 from ...syntax.scopes import assigned_in
 
 
@@ -30,12 +31,12 @@ def of_loop(body: Builder, node: ast.For, source: Expr) -> loop_elements.LoopEle
                 path = aliases.path_of(body.unit, body.peek(whole))
                 if path is None or aliases.routes_in(body.unit, path.type):
                     return None  # Two addresses may be equal.
-                indexed = hasattr(node, "indexed") and key in body.interim
+                indexed = "indexed" in notes(node) and key in body.interim
                 keyed = key == ast.unparse(node.target) and key not in stored
                 keyed = keyed and isinstance(path.type, DictType | MapType)
                 if indexed or (keyed and _is_distinct(body, node, source)):
                     return loop_elements.LoopElement(
-                        body, name, aliases.positions(path), set(body.unit[Aliases].facts)
+                        body, name, aliases.positions(path), set(body.unit[Aliases].places)
                     )
     return None
 

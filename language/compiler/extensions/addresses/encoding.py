@@ -37,8 +37,8 @@ from ...core import construct, hooks, meanings
 from ...core.builder import Builder
 from ...core.context import Restart
 from ...core.typing_rules import ADDRESS_TAG, is_address, without_none
-from ...syntax.nodes import Want, want_of
-from ...syntax.templates import edited, located, written
+from ...syntax.nodes import Want, notes, want_of
+from ...syntax.templates import edited, located, noted, written
 from ...values import blocks, eager
 from ...variables.empty_collections import ElementTypes
 from ...variables.optionals import OptionalTypes
@@ -161,13 +161,13 @@ def _elements(body: Builder, value: Expr, node: ast.expr, want: Want) -> Expr:
     if want is not Want.ENTRIES:
         indexes = blocks.Block(body, node).below(construct.size(whole))[0].source
         holes["R"] = meanings.named(body, indexes, node)
-    entry = edited(written("D[_at]", node, **holes), want=Want.ADDRESS, present=True)
+    entry = noted(written("D[_at]", node, **holes), want=Want.ADDRESS, present=True)
     return _computed(body, form, node, E=entry, **holes)
 
 
 def _computed(body: Builder, form: str, node: ast.expr, **holes: ast.expr) -> Expr:
     made = written(form, node, **holes)
-    return body.expression(edited(made, want=Want.OUTER))
+    return body.expression(noted(made, want=Want.OUTER))
 
 
 # --- From addresses to objects ---
@@ -199,11 +199,11 @@ def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
         return construct.tuple_display(
             [looked_up(body, one, node) for one in construct.fields_of(value)], block.span
         )
-    whole = edited(meanings.named(body, value, node), want=Want.OUTER)
+    whole = noted(meanings.named(body, value, node), want=Want.OUTER)
     if isinstance(kind, SeqType):
         made = _computed(body, "[_one for _one in D]", node, D=whole)
     elif isinstance(kind, DictType | MapType) and getattr(kind, "family", "") in ("", "dict"):
-        entry = edited(written("D[_at]", node, D=whole), want=Want.VALUE)
+        entry = noted(written("D[_at]", node, D=whole), want=Want.VALUE)
         made = _computed(body, "{_at: E for _at in D}", node, D=whole, E=entry)
     else:
         body.fail(Code.ALIAS, "this collection shares its elements with the state", node)
@@ -242,7 +242,7 @@ def identical(body: Builder, left: Expr, right: Expr, node: ast.expr) -> Expr | 
 def bound(body: Builder, local: str, value: Expr, target: ast.expr) -> Expr:
     """The value for a local. A name that stands for several objects in turn keeps an address."""
     name = getattr(target, "id", "")
-    varies = name in getattr(body.node, "varying", ()) and local.startswith(name)
+    varies = name in notes(body.node).get("varying", ()) and local.startswith(name)
     return taken(body, value, target) if varies else value
 
 
@@ -253,13 +253,11 @@ def linked(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
         return node
     target = node.targets[0]
     parts = getattr(target, "elts", [target])
-    held = {one: body.new_name(one) for one in parts if getattr(one, "linked", False)}
+    held = {one: body.new_name(one) for one in parts if notes(one).get("linked")}
     if not held:
         return node
     parts = [edited(held.get(one, one), ctx=ast.Store()) for one in parts]
     emit(edited(node, targets=parts if target in held else [edited(target, elts=parts)]))
     for name, value in held.items():
-        emit(
-            edited(node, targets=[edited(name, linked=False)], value=edited(value, want=Want.OUTER))
-        )
+        emit(edited(node, targets=[noted(name, linked=False)], value=noted(value, want=Want.OUTER)))
     return located(ast.Pass(), node)

@@ -16,15 +16,15 @@ from ....ir.nodes import Apply, Expr, Local, Op, Stmt
 from ....ir.types import DictType, SeqType, is_mutable
 from ....reference import instrumented
 from ...analysis import aliases, sharing
-from ...analysis.alias_facts import ITEM, LINK, LOCAL, SAME, Aliases
+from ...analysis.alias_facts import ITEM, SAME, UNLINKED, Aliases, local_of
 from ...analysis.effects import effects_of
 from ...changes import links
 from ...core import hooks, ir_paths, meanings
 from ...core.builder import Builder
 from ...functions import assertions
-from ...syntax.nodes import Want
+from ...syntax.nodes import Want, notes
 from ...syntax.scopes import assigned_in
-from ...syntax.templates import edited, located, written
+from ...syntax.templates import edited, located, noted, written
 
 _CLOSED, _OPENED = "K - 1 if P < K else K", "K + 1 if P <= K else K"
 """The index of element K after a removal, and after an insertion, at P."""
@@ -43,16 +43,18 @@ def _linked(body: Builder) -> Iterator[tuple[str, Local, Expr]]:
 def before(body: Builder, node: ast.stmt) -> list[Stmt]:
     """Read stale second names again, as long as their objects are in place."""
     out = []
-    if isinstance(node, ast.Assign) and hasattr(node, "rereads"):
+    if isinstance(node, ast.Assign) and "rereads" in notes(node):
         _note_reread(body, node)
-    for held, facts in getattr(node, "kept", {}).items():  # The change was at another key.
-        body.unit[Aliases].facts[held] = body.unit[Aliases].facts[held] - {LINK} | facts
-    if hasattr(node, "freed") and _is_only_name(body, node.freed[0].name, vars(node)["among"]):
-        sharing.note_taken(body.unit, *node.freed)
+    for held, facts in notes(node).get("kept", {}).items():  # The change was at another key.
+        body.unit[Aliases].facts[held] = body.unit[Aliases].facts[held] - {UNLINKED} | facts
+    if "freed" in notes(node) and _is_only_name(
+        body, notes(node)["freed"][0].name, notes(node)["among"]
+    ):
+        sharing.note_taken(body.unit, *notes(node)["freed"])
     if body.effects and isinstance(node, ast.Expr | ast.Delete | ast.Assign | ast.If):
         roots = {effect.root for effect in effects_of(body, node)}
         for name, local, _ in _linked(body):
-            if roots <= {name, ""}:  # A change inside an object does not move it.
+            if roots <= {name, None}:  # A change inside an object does not move it.
                 continue
             read = located(ast.Name(name, ast.Load()), node)
             if local.name in body.unit[Aliases].stale and (
@@ -70,7 +72,7 @@ def _is_only_name(body: Builder, local: str, among: set[str]) -> bool:
     `among` are the locals from before the removal, whose own temporary is never read.
     """
     unit = body.unit
-    others = (fact[1:] for fact in unit[Aliases].facts.get(local, ()) if fact[0] == LOCAL)
+    others = map(local_of, unit[Aliases].facts.get(local, ()))
     return local not in unit[Aliases].stale and not any(
         one in unit[Aliases].facts and SAME not in unit[Aliases].facts[one]
         for one in among & {*others}
@@ -79,7 +81,7 @@ def _is_only_name(body: Builder, local: str, among: set[str]) -> bool:
 
 def _note_reread(body: Builder, node: ast.Assign) -> None:
     """Have the reference interpreter read a stored object back too."""
-    place = edited(node.value, want=Want.OUTER)
+    place = noted(node.value, want=Want.OUTER)
     path = aliases.state_path(body, body.peek(place))
     custom = isinstance(place, ast.Subscript) and is_mutable(body.peek(place.value).type)
     if custom or not (path and sharing.own_forms(path.type, declared=True)):
@@ -91,13 +93,13 @@ def _note_reread(body: Builder, node: ast.Assign) -> None:
 @hooks.branch_on_move.register
 def branched(body: Builder, node: ast.stmt, rest: Sequence[ast.stmt]) -> ast.If | None:
     """A statement as a branch on what it does to a name that is changed later, if there is one."""
-    if isinstance(node, ast.If) and hasattr(node, "splits"):
+    if isinstance(node, ast.If) and "splits" in notes(node):
         return node
-    changed = getattr(body.node, "changed", None)
+    changed = notes(body.node).get("changed")
     if not changed:
         return None
     used = changed & {getattr(part, "id", "") for one in rest for part in ast.walk(one)}
-    used -= getattr(node, "followed", set())
+    used -= notes(node).get("followed", set())
     for name, local, path in _linked(body):
         if name in used and (made := _Move(body, node, name, local, path).branch()):
             return made
@@ -110,16 +112,16 @@ class _Move:
     def __init__(self, body: Builder, node: ast.stmt, name: str, local: Local, path: Expr) -> None:
         self.body, self.node, self.path = (
             body,
-            edited(node, followed={name, *getattr(node, "followed", ())}),
+            noted(node, followed={name, *notes(node).get("followed", ())}),
             path,
         )
         self.name = located(ast.Name(name, ast.Load()), node)
-        self.kept = edited(
+        self.kept = noted(
             located(ast.Pass(), node), kept={local.name: body.unit[Aliases].facts[local.name]}
         )
         self.freed = [
             self.node,
-            edited(located(ast.Pass(), node), freed=(local, path), among=set(body.unit.names)),
+            noted(located(ast.Pass(), node), freed=(local, path), among=set(body.unit.names)),
         ]
 
     def branch(self) -> ast.If | None:
@@ -191,7 +193,7 @@ class _Move:
             written("False" if index == _OPENED else "K == P", node, **holes), self.freed, stays
         )
         first = [written(form, node, **holes) for form in forms]
-        return self._if(ast.Constant(True), [*first, edited(either, splits=True)], [])
+        return self._if(ast.Constant(True), [*first, noted(either, splits=True)], [])
 
     def _if(self, test: ast.expr, then: list[ast.stmt], orelse: list[ast.stmt]) -> ast.If:
         return located(ast.If(test, then, orelse), self.node)
@@ -231,7 +233,7 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
             removals = _removals(node.body, f"{ast.unparse(whole)}.remove({node.target.id})")
         case _:
             return node
-    whole = edited(whole, want=Want.OUTER)
+    whole = noted(whole, want=Want.OUTER)
     path = aliases.state_path(body, body.peek(whole)) if removals else None
     classes = ("list",) if isinstance(node.iter, ast.Subscript) else ("list", "deque")
     if path is None or getattr(path.type, "spelled", "") not in classes:
@@ -239,11 +241,13 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
     left, index = body.new_name(whole, "left"), body.new_name(whole, "index")
     holes = {"C": whole, "L": left, "I": index, "X": node.target}
     first = [written(form, node.target, **holes) for form in ("I = len(C) - L", "X = C[I]")]
-    return edited(
-        node,
-        target=edited(left, ctx=ast.Store()),
-        iter=written("range(len(C), 0, -1)", node.iter, C=whole),
-        body=[*first, *node.body],
+    return noted(
+        edited(
+            node,
+            target=edited(left, ctx=ast.Store()),
+            iter=written("range(len(C), 0, -1)", node.iter, C=whole),
+            body=[*first, *node.body],
+        ),
         indexed=whole,
         since=len(body.unit[Aliases].changes),
         excused={body.span(one) for one in removals},

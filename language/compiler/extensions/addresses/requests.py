@@ -33,9 +33,9 @@ from ...core.builder import Builder
 from ...core.context import Lasting
 from ...syntax import scopes
 from ...syntax.imports import global_named
-from ...syntax.nodes import Want, want_of
+from ...syntax.nodes import Want, notes, want_of
 from ...syntax.scopes import assigned_in, own_statements
-from ...syntax.templates import edited, located, root_of, written
+from ...syntax.templates import edited, located, noted, root_of, written
 
 _RANKING = sorted, min, max
 _OF_FIRST = (
@@ -97,7 +97,9 @@ class _Demands:
             if isinstance(loop, ast.For) and loop.orelse:  # A `break` carries its names out.
                 self.varying.update(scopes.names_in(loop.target))
         changed = effects_of(body, body.node)
-        self.names = {root for root, depth in changed if depth > (root in self.own)}
+        self.names = {
+            root for root, depth in changed if isinstance(root, str) and depth > (root in self.own)
+        }
         names = (node for node in ast.walk(body.node) if isinstance(node, ast.Name))
         self.names |= {name.id for name in names if body.span(name) in (body.unit.lost or ())}
 
@@ -107,8 +109,10 @@ class _Demands:
             before = len(self.names) + len(self.mixed)
             made = self._copied(node.body)
         returns = None if self.result and self._is_live(node.returns) else node.returns
-        return edited(
-            node, body=made, returns=returns, changed=self.names, varying=self.varying & self.names
+        return noted(
+            edited(node, body=made, returns=returns),
+            changed=self.names,
+            varying=self.varying & self.names,
         )
 
     def _called(self, node: ast.expr) -> Any:
@@ -187,11 +191,11 @@ class _Demands:
         """A block in which a name that is stored and then changed is read back from its place."""
         out: list[ast.stmt] = []
         for node in nodes:
-            again = None if hasattr(node, "settled") else reread(node)
+            again = None if "settled" in notes(node) else reread(node)
             if again is None or not self._goes_on(again):
                 out.append(node)
                 continue
-            out.append(edited(node, settled=True))
+            out.append(noted(node, settled=True))
             (name,) = scopes.names_in(again.targets[0])
             self.names.add(name)
             self.own.discard(name)
@@ -200,7 +204,7 @@ class _Demands:
             )
             if name in self.varying and (hidden or not _rename_last_value(out, name)):
                 self.varying.remove(name)
-            out.append(edited(again, rereads=True))
+            out.append(noted(again, rereads=True))
         return out
 
     def _goes_on(self, again: ast.Assign) -> bool:
@@ -289,7 +293,7 @@ class _Demands:
                 if self._is_live(hint):
                     return self._statement(located(ast.Assign([target], value), node))
             case ast.If() if self.mixed & {*assigned_in([node])}:
-                return self._with(node, splits=True)
+                return noted(self._with(node), splits=True)
             case ast.Assign([target], value):
                 target, value = self._assignment(target, value)
                 return edited(node, targets=[target], value=value)
@@ -301,7 +305,9 @@ class _Demands:
                 isinstance(one, ast.Name) for one in items
             ) and not any(map(scopes.jumps, node.body)):
                 self.names.update(map(ast.unparse, items if self._is_wanted(node.target) else ()))
-                return self._with(node, by_name=True)  # It is written out, so locals can take part.
+                return noted(
+                    self._with(node), by_name=True
+                )  # It is written out, so locals can take part.
             case ast.For(target, source) if self._is_wanted(target):
                 if unfiltered := self._unfiltered(node):
                     return self._statement(unfiltered)
@@ -338,11 +344,11 @@ class _Demands:
                 if once and self._is_path(value, steady=True) and not self._is_kept(value):
                     want = Want.OUTER
                 else:
-                    want, made = Want.ADDRESS, edited(made, linked=True) if once else made
+                    want, made = Want.ADDRESS, noted(made, linked=True) if once else made
             case ast.Tuple(parts) | ast.List(parts) if self._is_wanted(target):
                 if not any(isinstance(one, ast.Attribute | ast.Subscript) for one in parts):
                     want, linked = Want.ELEMENTS, self.names - self.varying - self.own
-                    made.elts = [edited(n, linked=getattr(n, "id", 0) in linked) for n in made.elts]
+                    made.elts = [noted(n, linked=getattr(n, "id", 0) in linked) for n in made.elts]
             case ast.Subscript(ast.Name(), key) if self._is_kept(target):
                 want = Want.ELEMENTS if isinstance(key, ast.Slice) else Want.ADDRESS
         return made, self._as(value, want)
@@ -352,12 +358,12 @@ class _Demands:
         match node:
             case ast.Call(ast.Attribute(inner, "values" | "items") as view) if self._is_path(inner):
                 func = edited(view, value=self._as(inner, Want.OUTER))
-                return edited(node, func=func, want=Want.OUTER)
+                return noted(edited(node, func=func), want=Want.OUTER)
             case ast.Call(ast.Name("list"), [ast.Call(ast.Attribute()) as inner]) | ast.Call(
                 ast.Name("enumerate"), [ast.Name() | ast.Attribute() | ast.Subscript() as inner]
             ):
                 made = self._whole(inner)
-                return made and edited(node, args=[made], want=Want.OUTER)
+                return made and noted(edited(node, args=[made]), want=Want.OUTER)
         return self._as(node, Want.OUTER) if self._is_path(node) else None
 
     # --- Expressions ---
@@ -365,7 +371,7 @@ class _Demands:
     def _as(self, node: ast.expr, want: Want) -> Any:
         """A copy of an expression that yields what is wanted."""
         made = None if want is Want.VALUE else self._handing_on(node, want)
-        return edited(made or self._using(node), want=want)
+        return noted(made or self._using(node), want=want)
 
     def _each(self, nodes: list[ast.expr], want: Want) -> list[ast.expr]:
         return [self._as(one, Want.VALUE if type(one) is ast.Starred else want) for one in nodes]
@@ -382,14 +388,14 @@ class _Demands:
                 if not isinstance(right, ast.Constant):
                     self.names |= {one.id for one in (left, right) if isinstance(one, ast.Name)}
             case ast.Compare(_, [ast.In() | ast.NotIn()], [ast.Name() as whole]):
-                return self._with(node, comparators=[edited(whole, want=Want.KEYS)])
+                return self._with(node, comparators=[noted(whole, want=Want.KEYS)])
             case ast.Call(_, [ast.Name() as whole]) if self._called(node) in (
                 len,
                 list,
                 choose,
                 *_RANKING,
             ):
-                return self._with(node, args=[edited(whole, want=Want.KEYS)])
+                return self._with(node, args=[noted(whole, want=Want.KEYS)])
             case ast.ListComp() | ast.GeneratorExp() | ast.SetComp() | ast.DictComp():
                 return self._with(node, generators=self._generators(node.generators))
             case ast.Call(ast.Attribute(inner, name) as method, args) if name in CHANGING | _BLIND:

@@ -24,9 +24,9 @@ from ...core.tables import BRANCHES, STATEMENTS
 from ...functions import assertions, inlining
 from ...syntax import scopes, wrappers
 from ...syntax.imports import global_named
-from ...syntax.nodes import Abandon, Attempt
+from ...syntax.nodes import Abandon, Attempt, notes
 from ...syntax.scopes import assigned_names
-from ...syntax.templates import edited, located
+from ...syntax.templates import edited, located, noted
 from . import raising
 
 Classes = tuple[type, ...]
@@ -38,8 +38,8 @@ _UNCAUGHT = (
 
 
 def _classes(body: Builder, handler: ast.ExceptHandler) -> Classes:
-    if hasattr(handler, "classes"):
-        return cast(Classes, handler.classes)
+    if "classes" in notes(handler):
+        return notes(handler)["classes"]
     named: list[Any] = getattr(handler.type, "elts", [handler.type])
     found = tuple(global_named(body.function, one) for one in named)
     valid = all(isinstance(one, type) and issubclass(one, Exception) for one in found)
@@ -66,7 +66,10 @@ def _noting(
 ) -> list[ast.stmt]:
     """Statements inside a `try` whose handlers only note their number and leave."""
     handlers = [
-        edited(one, body=[_store(flag, ast.Constant(number)), *leave], classes=_classes(body, one))
+        noted(
+            edited(one, body=[_store(flag, ast.Constant(number)), *leave]),
+            classes=_classes(body, one),
+        )
         for number, one in enumerate(node.handlers, 1)
     ]
     return [located(ast.Try(inner, handlers, [], []), inner[0])] if inner else []
@@ -256,7 +259,7 @@ def _leaves(node: ast.AST) -> bool:
 
 def entry_of(node: ast.Try) -> list[ast.AST]:
     """The code in a manager's `try` that runs before its `yield`."""
-    return getattr(node, "entry", [])
+    return notes(node).get("entry", [])
 
 
 @hooks.unused_result.register

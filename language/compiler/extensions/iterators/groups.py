@@ -15,6 +15,7 @@ from ...core.context import Stream
 from ...core.tables import ITERATORS
 from ...functions import arguments, passing
 from ...syntax import scopes
+from ...syntax.nodes import add_notes
 from ...syntax.scopes import parents_in
 from ...values import blocks, streams
 
@@ -67,6 +68,6 @@ def _is_read_in_turn(body: Builder, call: ast.Call) -> bool:
                 later = later[later.index(loop) + 1 :]
                 if len(uses) != 1 or (later and uses[0] not in ast.walk(later[0].iter)):
                     return not uses
-                vars(uses[0])["is_iterator"] = True
+                add_notes(uses[0], is_iterator=True)
                 return passing.runs_once(parents, uses[0], later[0] if later else scope, loop)
     return False

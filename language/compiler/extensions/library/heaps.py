@@ -23,7 +23,7 @@ from ...core.typing_rules import is_blank, is_positional, most_elements
 from ...functions import arguments, assertions
 from ...syntax import scopes
 from ...syntax.imports import global_named
-from ...syntax.templates import edited, located, written
+from ...syntax.templates import edited, located, noted, written
 from ...values import blocks, selection, slices, streams
 
 _METHODS: dict[Any, str] = {
@@ -45,7 +45,7 @@ def as_method(body: Builder, node: ast.Call) -> ast.Call | None:
     arguments.given(body, node, "heap", *["item"] * (function is heapq.heappush))
     assertions.instrument(body)
     method = ast.Attribute(node.args[0], _METHODS[function], ast.Load())
-    return edited(located(ast.Call(method, node.args[1:], []), node), heap=True)
+    return noted(located(ast.Call(method, node.args[1:], []), node), heap=True)
 
 
 @hooks.changed_heap.register
