@@ -1,0 +1,155 @@
+"""Attributes: the variables and parameters of the spec, and the fields of records."""
+
+from __future__ import annotations
+
+import ast
+from enum import Enum
+
+from ...base.diagnostics import Code
+from ...declare.computed import CachedProperty
+from ...ir.nodes import Apply, Expr, Op, Var
+from ...ir.types import (
+    BOOL,
+    EnumType,
+    IntType,
+    NodeType,
+    OptionType,
+    RecordType,
+    Type,
+    UnionType,
+    is_string,
+)
+from ...ir.unions import is_mixed
+from ..core import construct, hooks, meanings
+from ..core.builder import Builder
+from ..core.context import Constant, SpecObject
+from ..core.tables import EXPRESSIONS
+from ..core.typing_rules import describe, is_table, join
+from ..functions.inlining import property_value
+from ..values import eager, enumerations, members, none_checks
+
+
+@EXPRESSIONS.entry(ast.Attribute)
+def attribute(body: Builder, node: ast.Attribute, _: Type | None) -> Expr:
+    """Translate `x.name`."""
+    if node.attr == "__name__":
+        if name := hooks.class_name(body, node):
+            return name
+    base = body.meaning(node.value)
+    if isinstance(base, Constant) and hasattr(base.value, node.attr):
+        return body.constant(body.member(base.value, node), node)
+    if isinstance(base, SpecObject):
+        return _spec_attribute(body, base, node)
+    if isinstance(base, Constant) and not isinstance(base.value, Enum):
+        owner = getattr(base.value, "__name__", base.value)
+        body.fail(Code.NAME, f"{owner} has no attribute {node.attr!r}", node)
+    return field_of(body, none_checks.operand(body, node.value), node)
+
+
+def _spec_attribute(body: Builder, base: SpecObject, node: ast.Attribute) -> Expr:
+    shape, name = body.shape, node.attr
+    if name in shape.variables and not base.state:
+        hooks.refuse_cached_state(body, node)
+        advice = "what is true of a state is an @invariant, or a @constraint"
+        body.fail(Code.EFFECT, f"an assumption cannot read the variable {name!r}", node, advice)
+    if name in shape.variables:
+        return Var(shape.variables[name].type, name, base.after, body.span(node))
+    if name in shape.parameters:
+        value = body.constant(shape.parameters[name], node)
+        return construct.opaque(value) if name in shape.unfolded else value
+    plain = shape.constant(name)
+    if isinstance(plain, bool | int | str | Enum) or is_table(plain):
+        return body.constant(plain, node)  # a class attribute that is no variable
+    if type(plain) is object:  # A sentinel is refused with advice.
+        return body.constant(plain, node)
+    if isinstance(plain, CachedProperty):
+        return hooks.cached_attribute(body, node)
+    if isinstance(plain, property):
+        return property_value(body, base, node)
+    if callable(plain):
+        advice = f"call it: `{ast.unparse(node)}(...)`; pick among methods with `if` or `match`"
+        body.fail(Code.SUBSET, f"the method {name!r} cannot be kept as a value", node, advice)
+    known = ", ".join([*shape.variables, *shape.parameters])
+    message = f"{shape.spec.__name__} has no variable or parameter {name!r}"
+    body.fail(Code.NAME, message, node, f"it has: {known}")
+
+
+def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
+    """A field of a record, or one that every variant of a union has."""
+    span = body.span(node)
+    if isinstance(base.type, OptionType):
+        advice = "guard it: `if x is not None`"
+        body.fail(Code.NONE, f"this may be None: it has no field {node.attr!r}", node.value, advice)
+    if is_mixed(base.type):
+        enums = [one for one in base.type.variants if _members_have(body, one, node.attr)]
+        able = [one for one in base.type.variants if one.field(node.attr) or one in enums]
+        if enums or (able and node.attr in ("name", "value")):
+            return hooks.by_mixed_variant(
+                body, base, able, lambda one: field_of(body, one, node), node
+            )
+    if node.attr == "maxlen" and getattr(base.type, "spelled", "") == "deque":
+        most = hooks.deque_limit(body, node.value) or None
+        return eager.after(body, [base], body.constant(most, node, OptionType(IntType(0, 0))))
+    if type(base.type) is RecordType and base.type.spelled != "TypedDict":
+        kind = base.type.field(node.attr)
+        if kind is not None:
+            return Apply(kind, Op.FIELD, (base,), name=node.attr, span=span)
+    own = isinstance(base.type, EnumType) and node.attr not in ("name", "value")
+    if own and _members_have(body, base.type, node.attr):
+        return enumerations.value_of(body, base, node)
+    if (found := members.use(body, base, node)) is not None:
+        return found
+    if isinstance(base.type, NodeType) and node.attr in ("index", "name"):
+        return hooks.apply_to_scalars(body, node, lambda one: getattr(one, node.attr), base)
+    if isinstance(base.type, UnionType):
+        return _union_field(body, base, base.type, node)
+    if (
+        isinstance(base.type, EnumType)
+        and node.attr in ("name", "value")
+        and not is_string(base.type)
+    ):
+        return enumerations.value_of(body, base, node)
+    body.fail(Code.TYPE, f"{describe(base.type)} has no field {node.attr!r}", node)
+
+
+def _members_have(body: Builder, kind: Type, name: str) -> bool:
+    """True for an enumeration whose members all store an attribute."""
+    every = getattr(meanings.class_of(body, kind), "__members__", {}).values()
+    return bool(every) and all(name in ("name", "value", *vars(one)) for one in every)
+
+
+def _union_field(body: Builder, base: Expr, union: UnionType, node: ast.Attribute) -> Expr:
+    able = [
+        one
+        for one in union.variants
+        if one.field(node.attr) and one.spelled not in ("plain", "TypedDict")
+    ]
+    able += [one for one in union.variants if members.defined(body, one, node.attr) is not None]
+    partial = not all(one.field(node.attr) for one in union.variants)
+    if partial and members.only_in(body, union, able, node.attr):
+        return none_checks.by_variant(
+            body, base, able, lambda one: field_of(body, one, node), node.value, node.attr
+        )
+    common: Type | None = None
+    for variant in union.variants:
+        kind = variant.field(node.attr)
+        if kind is None:
+            message = f"{variant.name} has no field {node.attr!r}"
+            advice = "test for the variants first: match, or isinstance"
+            body.fail(Code.NONE, message, node, advice)
+        common = kind if common is None else join(common, kind)
+        if common is None:
+            body.fail(Code.TYPE, f"the fields {node.attr!r} have no common type", node)
+    assert common is not None
+    span = body.span(node)
+    result: Expr | None = None
+    for variant in reversed(union.variants):
+        record = Apply(variant, Op.NARROW, (base,), span=span)
+        kind = variant.field(node.attr)
+        assert kind is not None
+        value: Expr = Apply(kind, Op.FIELD, (record,), name=node.attr, span=span)
+        value = body.coerce(value, common, node)
+        test = Apply(BOOL, Op.IS, (base,), name=variant.name, span=span)
+        result = value if result is None else construct.conditional(test, value, result, span)
+    assert result is not None
+    return result

@@ -1,0 +1,47 @@
+"""`assert` and `raise`."""
+
+from __future__ import annotations
+
+import ast
+
+from ...base.diagnostics import Code
+from ...ir.nodes import Stmt, TrapKind
+from ...reference import instrumented
+from ..analysis.narrowing import contradictory, learn
+from ..changes import sequencing
+from ..core import construct, hooks
+from ..core.builder import Builder
+from ..core.tables import STATEMENTS
+from ..functions import assertions
+from ..syntax.nodes import Limit, TooDeep
+from ..values.eager import Claims
+
+
+@STATEMENTS.entry(ast.Assert, ast.Raise)
+def claim(body: Builder, node: ast.Assert | ast.Raise) -> list[Stmt]:
+    """Translate `assert` or `raise`."""
+    if isinstance(node, Limit):
+        limit = str(body.shape.while_limits[body.file.path, node.lineno])
+        return [assertions.check(body, body.condition(node.test), node, TrapKind.LIMIT, limit)]
+    body.unit[Claims].assertions += 1
+    if isinstance(node, TooDeep):
+        return [hooks.too_deep(body, node)]
+    assertions.require_text(
+        body, [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause]
+    )
+    test = node.test if isinstance(node, ast.Assert) else ast.Constant(False)
+    if isinstance(test, ast.Tuple) and test.elts:
+        advice = f"write `assert {', '.join(map(ast.unparse, test.elts[:2]))}`"
+        body.fail(Code.TYPE, "a tuple is always true", test, advice)
+    out: list[Stmt] = []
+    for part in sequencing.conjuncts(body, test, out):
+        holds = body.condition(part)
+        if not construct.is_true(holds):  # Otherwise it is there for type checkers.
+            out.append(
+                assertions.check(body, holds, node, TrapKind.ASSERT, instrumented.text_of(node))
+            )
+            learnt = learn(body, part, True)
+            body.narrowed = {**body.narrowed, **({} if contradictory(learnt) else learnt)}
+    if out:
+        assertions.instrument(body)
+    return out

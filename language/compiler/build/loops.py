@@ -1,0 +1,265 @@
+"""Loops with `break`, `continue`, `return` or `else`, and `while`.
+
+A loop of the IR always runs to its end. A jump sets a flag that skips the remaining rounds, and a
+branch after the loop picks the code that follows. Values that a jump takes out of the loop wait in
+options, because the IR reads no local that may be unbound.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ...ir.nodes import Apply, Bind, Binder, Expr, For, If, Local, Op, Stmt
+from ...ir.types import BOOL, OptionType, Type
+from ...ir.walk import find, has_choice, locals_bound, rewritten
+from ..analysis import aliases, loop_elements, loop_sources, narrowing
+from ..analysis.aliases import note_element
+from ..analysis.effects import CHOICE, effects_of
+from ..analysis.flow import Flow
+from ..analysis.ordering import Orders
+from ..analysis.widening import passes
+from ..core import construct, hooks, meanings
+from ..core.builder import Builder
+from ..core.context import Loop, Lost, Skip
+from ..core.tables import BRANCHES, STATEMENTS
+from ..core.typing_rules import most_elements
+from ..functions import assertions, returns
+from ..passes import searches
+from ..syntax import scopes
+from ..syntax.nodes import Limit
+from ..syntax.scopes import assigned_in
+from ..syntax.templates import edited, located
+from ..values.comprehensions import element_type
+from ..variables import local_variables, targets
+
+_TRUE, _FALSE = construct.truth(True), construct.truth(False)
+
+
+class _Finish(ast.Break):
+    """The end of a `while` whose test is false. Unlike `break`, it leads to the `else`."""
+
+
+@STATEMENTS.entry(ast.For, ast.While)
+def _statement(body: Builder, node: ast.For | ast.While) -> list[Stmt]:
+    """A loop. It is plain if it has no jumps, or if `loop` is already taking care of them."""
+    if isinstance(node, ast.For) and (
+        _is_current(body, node) or not (node.orelse or any(map(scopes.jumps, node.body)))
+    ):
+        return _plain_for(body, node)
+    return loop(body, node, (), None)[0]
+
+
+def _is_current(body: Builder, node: ast.For) -> bool:
+    return body.loop is not None and body.span(body.loop.node) == body.span(node)
+
+
+def begin_pass(body: Builder, node: ast.For, flow: Flow) -> None:
+    """Make jumps hand their facts to the end of this pass."""
+    if body.loop is not None and _is_current(body, node):
+        body.loop.leave = lambda: flow.leave(False)
+
+
+@BRANCHES.entry(ast.Break, ast.Continue)
+def _jump(body: Builder, node: ast.Break | ast.Continue, *_: object) -> tuple[list[Stmt], bool]:
+    """Translate `break` or `continue`. The caller skips the rest of the round."""
+    current = body.loop
+    assert current is not None
+    assert current.leave is not None
+    out: list[Stmt] = []
+    if isinstance(node, _Finish):
+        out.append(Bind(current.finished, BOOL, _TRUE, body.span(node)))
+    elif isinstance(node, ast.Break):
+        for name, local in current.carried.items():
+            read = located(ast.Name(name, ast.Load()), node)
+            out.append(body.store_local(local, body.expression(read), read))
+        out.append(Bind(current.broken, BOOL, _TRUE, body.span(node)))
+    current.leave()
+    return out, True
+
+
+def loop(
+    body: Builder, node: ast.For | ast.While, rest: Sequence[ast.stmt], result: str | None
+) -> tuple[list[Stmt], bool]:
+    """Translate a loop and the statements after it. True if every way through them jumps."""
+    unit, outer = body.unit, body.loop
+    flags = [unit.fresh(name) for name in ("returned", "broken", "finished")]
+    current = Loop(node, outer.result if outer else result, flags[0], flags[1], flags[2])
+    current.carried = {name: unit.fresh(name) for name in _carried(body, node)}
+    earlier, errors = frozenset(unit.names), body.errors
+    plain = _counted(body, node) if isinstance(node, ast.While) else node
+    body.loop = current
+    try:
+        *before, made = body.statement(edited(plain, orelse=[]))
+    finally:
+        body.loop = outer
+    if body.errors > errors:
+        raise Skip
+    assert isinstance(made, For)
+    hooks.refuse_skipped_failures(body, node)
+    before += hooks.rehearsal(body, node)
+    used = [flag for flag in flags if flag in locals_bound(made.body)]
+    arms, ended = _arms(body, current, used, rest, result)
+    search = searches.as_search(made, used[0], earlier) if len(used) == 1 else None
+    if search is None or isinstance(node, ast.While):
+        return [*before, *_flagged(body, current, made, used, arms)], ended
+    found, then = search
+    if (made.span, made.binder.name) in unit[Orders].loose_loops:
+        unit[Orders].loose_binders.add(made.binder.name)
+    if used[0] not in arms:
+        return [*before, If(found, then, (), made.span), *arms[""]], ended
+    return [*before, If(found, (*then, *arms[used[0]]), tuple(arms[""]), made.span)], ended
+
+
+def _is_endless(node: ast.For | ast.While) -> bool:
+    return isinstance(node, ast.While) and getattr(node.test, "value", None) == 1
+
+
+def _carried(body: Builder, node: ast.For | ast.While) -> list[str]:
+    """The names that a loop binds and later code reads, if `else` or `while True` allow that."""
+    if not node.orelse and not _is_endless(node):
+        return []
+    first: dict[str, ast.expr_context] = {}
+    later = (n for n in ast.walk(body.node) if isinstance(n, ast.Name))
+    for name in sorted(later, key=lambda name: name.lineno):
+        if name.lineno > (node.end_lineno or 0):
+            first.setdefault(name.id, name.ctx)
+    return [
+        name
+        for name in assigned_in([edited(node, orelse=[])])
+        if isinstance(first.get(name), ast.Load)
+        and getattr(body.names.get(name), "name", "") not in body.unit.defined
+    ]
+
+
+def _counted(body: Builder, node: ast.While) -> ast.For:
+    """A `while` as a loop over its rounds, and one more in which the test has to be false."""
+    usual = meanings.CHOOSING_LIMIT if CHOICE in effects_of(body, node) else meanings.WHILE_LIMIT
+    shape, limit = body.shape, meanings.limit_of(body, node.test, usual)
+    assertions.instrument(body)
+    shape.while_limits[body.file.path, node.lineno] = limit
+    number = body.new_name(node.test, "round")
+    check = Limit(ast.Compare(number, [ast.Lt()], [ast.Constant(limit)]))
+    source = ast.Call(ast.Name("range", ast.Load()), [ast.Constant(limit + 1)], [])
+    turn = ast.If(node.test, [check, *node.body], [_Finish()])
+    return located(ast.For(ast.Name(number.id, ast.Store()), source, [turn], []), node)
+
+
+def _arms(
+    body: Builder, current: Loop, used: list[str], rest: Sequence[ast.stmt], result: str | None
+) -> tuple[dict[str, list[Stmt]], bool]:
+    """The code after a loop, by the flag that leads there. The key "" is for all other cases."""
+    node, unit = current.node, body.unit
+    arms = {current.returned: returns.returned(body, node)} if current.returned in used else {}
+    ways = {} if _is_endless(node) else {"": [*node.orelse, *rest]}
+    if current.broken in used and (node.orelse or _is_endless(node)):
+        ways = {current.broken: list(rest), **ways}
+    flow, all_ended = Flow(body), True
+    for flag, nodes in ways.items():
+        flow.enter({})
+        arms[flag] = []
+        for name, local in current.carried.items() if flag else ():
+            target = located(ast.Name(name, ast.Store()), node)
+            value = Local(unit.type_of(local, BOOL), local)
+            arms[flag].append(body.assign_local(target, value, None))
+        following, ended = body.block(nodes, result)
+        arms[flag] += following
+        all_ended &= ended
+        flow.leave(ended)
+    flow.join()
+    return arms or {"": assertions.no_result(result)}, all_ended
+
+
+def _flagged(
+    body: Builder, current: Loop, made: For, used: list[str], arms: dict[str, list[Stmt]]
+) -> list[Stmt]:
+    """The loop with its flags, and the branch that follows it."""
+    out: list[Stmt] = [Bind(flag, BOOL, _FALSE, made.span) for flag in used]
+    tests: dict[str, Expr] = {flag: Local(BOOL, flag) for flag in used}
+    going = [construct.negation(test) for test in tests.values()]
+    leaving = dict.fromkeys(current.carried.values(), current.broken)
+    leaving[current.result or ""] = current.returned
+    kinds = {one.name: one.type for one in find(made, Bind) if one.name in leaving}
+    for name, kind in kinds.items():
+        option = kind if isinstance(kind, OptionType) else OptionType(kind)
+        kept = Local(option, body.unit.fresh("kept"))
+        out.append(Bind(kept.name, option, construct.none(option), made.span))
+        made = _redirected(made, name, kept)
+        value = kept if option is kind else Apply(kind, Op.NARROW, (kept,), span=made.span)
+        arms[leaving[name]].insert(0, Bind(name, kind, value, made.span))
+        if option is not kind:  # It shows the analyses that the value is there.
+            tests[leaving[name]] = construct.negation(Apply(BOOL, Op.IS_NONE, (kept,)))
+    if isinstance(current.node, ast.While) and has_choice(made.body):
+        out += hooks.unrolled(body, made, used, current.node)
+    elif going:
+        inner = made.body
+        match inner:
+            case (If(test, then, ()),):  # the form that `ir/analysis/order_conditions.py` knows
+                going, inner = [*going, test], then
+        turn = If(construct.junction(Op.AND, going), inner, (), made.span)
+        out.append(replace(made, body=(turn,)))
+    else:
+        out.append(made)
+    _, after = arms.popitem()
+    for flag, arm in reversed(arms.items()):
+        after = [If(tests[flag], tuple(arm), tuple(after), made.span)] if arm or after else []
+    return [*out, *after]
+
+
+def _redirected(made: For, name: str, kept: Local) -> For:
+    """The loop with its stores to a local going to an option instead."""
+
+    def stored(bind: Bind) -> Bind:
+        if bind.name != name:
+            return bind
+        return Bind(kept.name, kept.type, _as(bind.value, kept.type), bind.span)
+
+    return rewritten(made, Bind, stored)
+
+
+def _as(value: Expr, kind: Type) -> Expr:
+    return value if value.type == kind else Apply(kind, Op.COERCE, (value,), span=value.span)
+
+
+def _plain_for(body: Builder, node: ast.For) -> list[Stmt]:
+    bound = scopes.names_in(node.target)
+    source = body.source_of(node.iter)
+    watch, turn = loop_sources.Watch(body, node, source), hooks.loop_element(body, node, source)
+    names = dict(body.names)
+    taken, ruled_out = dict(body.unit.names), set(body.unit.ruled_out)
+    statements: list[Stmt] = []
+    for _ in passes(body, node, most_elements(source.type), names):
+        body.unit.names, body.unit.ruled_out = dict(taken), set(ruled_out)
+        local = Local(element_type(source), body.unit.fresh("_".join(bound)))
+        body.names = dict(names)
+        statements = []
+        targets.bind(body, node.target, local, statements)
+        flow = Flow(body)
+        begin_pass(body, node, flow)
+        flow.enter({})
+        body.narrowed = narrowing.stable(body, node)
+        note_element(body.unit, local.name, local.type, source)
+        statements += local_variables.rebindable(body, bound, node.body)
+        with loop_elements.each_round(body.unit, turn):
+            statements += body.block(node.body, None)[0]
+        for name, before in names.items():  # An inner loop or case may have taken the name.
+            if (now := body.names[name]) != before and not name.startswith("_given"):
+                names[name] = now if isinstance(now, Lost) else Lost(node.lineno)
+        flow.leave(False)
+        flow.enter({})
+        flow.leave(False)
+        flow.join()
+    # A local that is first bound inside has no value after the loop.
+    body.names = {**names, **dict.fromkeys(bound, Lost(node.lineno))}
+    for name in bound:
+        narrowing.forget(body, name)
+    aliases.note_rebound(body.unit, local.name)
+    binder = Binder(local.name, local.type, source)
+    made = For(binder, tuple(statements), body.span(node))
+    watch.finish(made)
+    return [made]
+
+
+BRANCHES.add(ast.For, loop)
+BRANCHES.add(ast.While, loop)

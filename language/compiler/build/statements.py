@@ -1,0 +1,370 @@
+"""Statements: guards, choices, stores, branches, loops."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+from collections.abc import Sequence
+
+from ...base.diagnostics import Code
+from ...declare import declarations
+from ...evaluation.traps import place_name
+from ...ir.nodes import Binder, Choose, Const, Expr, If, Local, Require, Stmt
+from ...ir.types import SetType, Type
+from ..analysis import aliases, class_uses, narrowing, ordering
+from ..analysis.alias_facts import UNKNOWN, Aliases
+from ..analysis.aliases import may_be_live, note_element
+from ..analysis.callees import helper_of
+from ..analysis.effects import ANYWHERE, own_effects
+from ..analysis.flow import Flow
+from ..analysis.narrowing import contradictory, learn
+from ..changes import dict_changes, edits, sequencing, stores
+from ..changes.places import assign, lose_volatile, mutate, place
+from ..core import construct, hooks, meanings, refusals
+from ..core.builder import Builder, Result
+from ..core.context import Constant, Skip
+from ..core.meanings import declines, require_known
+from ..core.tables import BRANCHES, PROCEDURES, STATEMENTS
+from ..core.typing_rules import fits
+from ..functions import assertions, returns
+from ..functions.inlining import inline_procedure
+from ..syntax import idioms, scopes
+from ..syntax.idioms import is_only_tested
+from ..syntax.nodes import Attempt
+from ..syntax.scopes import assigned_in, assigned_names, tested_in
+from ..values import constants, eager, streams
+from ..values.comprehensions import element_type, set_comprehension
+from ..variables import empty_collections, retyping, targets
+
+
+def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[Stmt], bool]:
+    """Translate statements in a row; True where every way through ends in a jump.
+
+    Statements after a branch that may jump are translated inside its arms, so that control stays
+    structured.
+    """
+    out: list[Stmt] = []
+    dead, released = body.unit.dead, len(body.released)
+    try:
+        for position, written in enumerate(nodes):
+            try:
+                if isinstance(written, Attempt):
+                    out += hooks.call_in_try(body, written)
+                    continue
+                if empty_collections.never_runs(body, written):
+                    continue
+                node = sequencing.sequenced(body, written, out)
+                split = retyping.branched(body, node) or hooks.branch_on_move(
+                    body, node, nodes[position + 1 :]
+                )
+                if split or scopes.jumps(node):
+                    node = split or node
+                    statements, ended = _branch(body, node, nodes[position + 1 :], result)
+                    out.extend(statements)
+                    return out, ended
+                done = statement(body, node)
+            except Skip:
+                empty_collections.explore(body, written)
+                body.errors += 1
+                body.failed.update(assigned_in([written]), tested_in(written))
+                if isinstance(written, ast.Return):
+                    return out, True
+                continue
+            out.extend(done)
+            if any(isinstance(s, Require) and construct.is_false(s.condition) for s in done):
+                body.unit.dead += 1
+    finally:
+        body.unit.dead = dead
+        while len(body.released) > released:
+            body.names.update([body.released.pop()])
+    return out, False
+
+
+def _branch(
+    body: Builder, node: ast.stmt, rest: Sequence[ast.stmt], result: Result
+) -> tuple[list[Stmt], bool]:
+    if handler := BRANCHES.inherited(type(node)):
+        return handler(body, node, rest, result)
+    return [*statement(body, node), *assertions.no_result(result)], True
+
+
+@BRANCHES.entry(ast.Return)
+def _return(
+    body: Builder, node: ast.Return, _: Sequence[ast.stmt], result: Result
+) -> tuple[list[Stmt], bool]:
+    return returns.leave(body, node, result), True
+
+
+def statement(body: Builder, node: ast.stmt) -> list[Stmt]:
+    """Translate one statement that does not jump."""
+    if "maxlen" in body.shape.resolver.features and (parts := hooks.bounded_append(body, node)):
+        return block(body, parts, None)[0]
+    if isinstance(node, ast.AugAssign) and "mixed" in body.shape.resolver.features:
+        hooks.refuse_mixed_change(body, node)
+    made = edits.statement(body, node, _plain)
+    class_uses.method(body, node.value if isinstance(node, ast.Expr) else node)
+    return made
+
+
+def _plain(body: Builder, node: ast.stmt) -> list[Stmt]:
+    if (changes := dict_changes.statement(body, node)) is not None:
+        return changes
+    if handler := STATEMENTS.inherited(type(node)):
+        return handler(body, node)
+    refusals.refuse_statement(body, node)
+
+
+STATEMENTS.add(ast.Pass, lambda body, node: [])
+STATEMENTS.add(ast.If, lambda body, node: _branch(body, node, (), None)[0])
+
+
+@STATEMENTS.entry(ast.Expr)
+def _discarded(body: Builder, node: ast.Expr) -> list[Stmt]:
+    match node.value:
+        case ast.Constant():
+            return []
+        case ast.Call(ast.Name("print")) as call if body.is_call_of(call, print):
+            return hooks.printed(body, call)
+        case ast.Call() as call:
+            return (hooks.printed if assertions.is_logged(body, call) else change_statement)(
+                body, call
+            )
+    refusals.refuse_statement(body, node)
+
+
+@STATEMENTS.entry(ast.Assign, ast.AnnAssign)
+def _assignment(body: Builder, node: ast.Assign | ast.AnnAssign) -> list[Stmt]:
+    match node:
+        case ast.Assign([target], value):
+            return _assign(body, target, value, None)
+        case ast.AnnAssign(target, annotation, ast.expr() as value):
+            return _assign(body, target, value, body.hint(annotation))
+        case ast.AnnAssign(ast.Name()):
+            return []
+    refusals.refuse_statement(body, node)
+
+
+def _assign(body: Builder, target: ast.expr, value: ast.expr, annotated: Type | None) -> list[Stmt]:
+    if body.is_call_of(value, declarations.choose):
+        assert isinstance(value, ast.Call)
+        return _choose(body, target, value, annotated)
+    if made := sequencing.valued(body, value):
+        before, taken = made
+        return [*before, *_store(body, target, taken, value)]
+    if isinstance(target, ast.Tuple | ast.List):
+        return _store(body, target, _unpacked(body, target, value), value)
+    if isinstance(target, ast.Name):
+        if (computed := hooks.name_float(body, target, value)) is not None:
+            return computed
+        if isinstance(value, ast.BoolOp) and is_only_tested(body.node, target.id):
+            return [body.assign_local(target, body.condition(value), None)]
+        hint = annotated or _annotated_local(body, target.id)
+        return [body.assign_local(target, body.expression_hinted(value, hint), annotated)]
+    if not meanings.in_state(body, target):
+        return _store(body, target, _unpacked(body, target, value), value)
+    where = place(body, target)
+    stored = body.expression_stored(value, where.type, place_name(where))
+    return [stores.assign_place(body, target, where, stored, value)]
+
+
+def _unpacked(body: Builder, target: ast.expr, value: ast.expr) -> Expr:
+    """The right side of `a, b = ...`. None and `[]` in it take their types from the targets."""
+    match target, value:
+        case ((ast.Tuple(elts=left) | ast.List(elts=left)), ast.Tuple(elts=right)) if len(
+            left
+        ) == len(right):
+            if not any(isinstance(one, ast.Starred) for one in (*left, *right)):
+                return construct.tuple_display(
+                    [_unpacked(body, *p) for p in zip(left, right, strict=True)]
+                )
+        case ((ast.Tuple() | ast.List()), _) if body.is_lazy(value):
+            return hooks.unzipped(body, value) or body.listed(value)
+        case ast.Name(id=name), _:
+            return body.expression_hinted(value, _annotated_local(body, name))
+        case ((ast.Attribute() | ast.Subscript()), _):
+            return body.expression_hinted(value, body.translate(target, None).type)
+    return body.expression(value)
+
+
+def _annotated_local(body: Builder, name: str) -> Type | None:
+    found = body.names.get(name)
+    return body.unit.hints.get(found.name) if isinstance(found, Local) else None
+
+
+def _store(body: Builder, target: ast.expr, value: Expr, node: ast.expr) -> list[Stmt]:
+    if isinstance(target, ast.Tuple | ast.List):
+        if isinstance(value.type, SetType):
+            value = body.listed(meanings.named(body, value, node))
+        if len(target.elts) > 1 and not idioms.only_tests_agreement(body.node, target):
+            ordering.require_fixed(body, value, node)
+        return targets.unpack(body, target, value, _store)
+    if isinstance(target, ast.Name):
+        return [body.assign_local(target, value, None)]
+    return edits.assigned(body, target, value, node)
+
+
+def _choose(body: Builder, target: ast.expr, node: ast.Call, annotated: Type | None) -> list[Stmt]:
+    if not body.guards:
+        body.fail(Code.EFFECT, "choose() belongs in an action or in start", node)
+    if len(node.args) != 1 or node.keywords:
+        body.fail(Code.CALL, "choose() takes one collection", node)
+    options = node.args[0]
+    if isinstance(options, ast.GeneratorExp):
+        source: Expr = set_comprehension(body, options, None)
+    else:
+        source = streams.options(body, options)
+    element = element_type(source)
+    name = body.unit.fresh(target.id if isinstance(target, ast.Name) else "chosen")
+    choice = Choose(Binder(name, element, source), body.span(node))
+    note_element(body.unit, name, element, source)
+    if (
+        name in body.unit[Aliases].facts
+        and isinstance(options, ast.List)
+        and not aliases.elements_of(body.unit, source)
+    ):
+        body.unit[Aliases].facts[name] -= {UNKNOWN}  # Each option is new.
+    local = Local(element, name)
+    once = isinstance(target, ast.Name) and assigned_names(body.node).get(target.id) == 1
+    if (
+        once
+        and annotated is None
+        and isinstance(target, ast.Name)
+        and not _is_parameter(body, target.id)
+    ):
+        body.unit.set_once(name, element)
+        body.unit.defined.add(name)
+        body.names[target.id] = local
+        narrowing.forget(body, target.id)
+        return [choice]
+    if annotated is not None and isinstance(target, ast.Name):
+        return [choice, body.assign_local(target, local, annotated)]
+    return [choice, *_store(body, target, local, node)]
+
+
+def _is_parameter(body: Builder, name: str) -> bool:
+    given = body.node.args
+    return any(one.arg == name for one in (*given.posonlyargs, *given.args, *given.kwonlyargs))
+
+
+@STATEMENTS.entry(ast.AugAssign)
+def _augmented(body: Builder, node: ast.AugAssign) -> list[Stmt]:
+    if isinstance(node.target, ast.Name):
+        name = node.target.id
+        current = body.expression(ast.Name(name, ast.Load(), **_at(node.target)))
+        if may_be_live(current.type):
+            message = "a local collection is not changed in place: other names may share it"
+            body.fail(Code.ALIAS, message, node, f"write `{name} = {name} | ...`")
+        value = body.binary(node.op, current, body.expression(node.value), node.value)
+        grown = len(body.unit.grown)
+        bind = body.assign_local(node.target, value, None)
+        # A sum that widens its own operand does so again in the next round.
+        body.unit.endless |= len(body.unit.grown) > grown and isinstance(node.op, ast.Add | ast.Sub)
+        return [bind]
+    where = place(body, node.target)
+    current = body.expression(node.target)
+    if isinstance(node.op, ast.BitOr) and isinstance(where.type, SetType):
+        value = body.expression_hinted(node.value, where.type)
+        if fits(value.type, where.type):
+            return [mutate(body, where, "update", node.value)]
+    hint = where.type if isinstance(where.type, SetType) else None
+    operand = body.expression_hinted(node.value, hint)
+    class_uses.joined(body, current, operand, node.value)
+    return [assign(body, where, body.binary(node.op, current, operand, node.value), node.value)]
+
+
+def _at(node: ast.expr) -> dict[str, int]:
+    return {
+        "lineno": node.lineno,
+        "col_offset": node.col_offset,
+        "end_lineno": node.end_lineno or node.lineno,
+        "end_col_offset": node.end_col_offset or node.col_offset,
+    }
+
+
+@BRANCHES.entry(ast.If)
+def _if(
+    body: Builder, node: ast.If, rest: Sequence[ast.stmt], result: Result
+) -> tuple[list[Stmt], bool]:
+    test = body.condition(node.test)
+    arms = []
+    entry = Flow(body)
+    # Both before the first arm is entered: what that one knows does not hold in the other.
+    known = learn(body, node.test, True), learn(body, node.test, False)
+    for nodes, outcome, learnt in zip((node.body, node.orelse), (True, False), known, strict=True):
+        entry.enter(learnt)
+        reached = not contradictory(learnt)
+        dead = isinstance(test, Const) and test.value is not outcome
+        if dead:
+            statements, ended = _unreached(body, nodes, result), True
+        else:
+            statements, ended = block(body, [*nodes, *rest], result) if reached else ([], True)
+        entry.leave(ended)
+        arms.append((tuple(statements), ended))
+    entry.join()
+    (then, then_ended), (orelse, orelse_ended) = arms
+    if isinstance(test, Const):
+        return (list(then), then_ended) if test.value else (list(orelse), orelse_ended)
+    ended = then_ended and orelse_ended
+    for nodes, learnt in zip((node.body, node.orelse), known, strict=True):
+        if contradictory(learnt) and assigned_in(nodes):  # An empty arm would leave them unbound.
+            return [*eager.evaluated(body, [test]), *then, *orelse], ended
+    if not then and not orelse:
+        return eager.evaluated(body, [test]), ended
+    if not then:
+        test, then, orelse = construct.negation(test), orelse, ()
+    return [If(test, then, orelse, body.span(node))], ended
+
+
+def _unreached(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> list[Stmt]:
+    """Check dead code for errors, at one call site only, and discard it.
+
+    What follows it is reached another way, and translated there.
+    """
+    match nodes:
+        case [ast.Return(ast.expr() as value)] if declines(body, value):
+            return []
+    if nodes and nodes[0] not in body.unit.ruled_out:
+        body.unit.ruled_out.add(nodes[0])
+        with body.unit.unreached(True):
+            block(body, nodes, result)
+    return []
+
+
+def change_statement(body: Builder, node: ast.Call) -> list[Stmt]:
+    """A call as a statement: require, a helper with effects, or a change of a collection."""
+    _meet_receiver(body, node.func)
+    target = helper_of(body, node.func)
+    if target is not None:
+        if not body.effects and any(
+            e.root != ANYWHERE or not e.depth for e in own_effects(body, node)
+        ):
+            body.fail(Code.EFFECT, "this helper has effects, so it belongs in an action", node)
+        if target.function.__name__ == "lose_volatile" and target.spec is not None:
+            return lose_volatile(body, node)
+        return inline_procedure(body, target, node)
+    found = body.meaning(node.func)
+    if isinstance(found, Constant):
+        if handler := PROCEDURES.get(found.value):
+            return handler(body, node)
+        refusals.refuse_call(body, found.value, node)
+        message = f"{ast.unparse(node.func)}() is outside the language as a statement"
+        body.fail(
+            Code.SUBSET, message, node, "a guard is require(...); state is changed by methods"
+        )
+    if isinstance(node.func, ast.Attribute):
+        return [mutate(body, place(body, node.func.value), node.func.attr, node)]
+    require_known(body, node.func)
+    advice = 'call each method by its name: `if kind == "ack": self.on_ack(...)`'
+    body.fail(Code.SUBSET, "this calls a function that is only known at run time", node, advice)
+
+
+def _meet_receiver(body: Builder, function: ast.expr) -> None:
+    """Make the methods known that a call such as `STEPS[i].run()` may mean."""
+    if inspect.isfunction(getattr(body.meaning(function), "value", None)):
+        return  # An object that only holds the function need not be a record.
+    root = function
+    while isinstance(root, ast.Attribute | ast.Subscript):
+        root = root.value
+    owner = None if root is function else body.meaning(root)
+    if isinstance(owner, Constant) and constants.note_objects(body, owner.value, root):
+        body.peek(getattr(function, "value", root))  # for its errors
