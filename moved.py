@@ -58,8 +58,8 @@ cli.* = cli.running.* conform engines instances lifts opinions present replay re
 cli.* = cli.terminal.* doing=stages interrupts options outputs progress status suggest
 cli.* = cli.tools.* corpus demo flaw_table mutation_table robustness
 cli.apart > checkers.processes
-cli.commands > cli.terminal.options cli.commands.check cli.commands.app
-cli.commands.check > cli.running.results cli.running.result_json cli.catalog.settings cli.running.check
+cli.commands > cli.commands.app cli.commands.check cli.terminal.options
+cli.commands.check > cli.catalog.settings cli.running.check cli.running.result_json cli.running.results
 cli.commands.check:Report = cli.running.results:CheckReport
 cli.commands.validate:Report = cli.commands.validate:ValidationReport
 cli.judging > cli.judging.specs
@@ -82,10 +82,10 @@ implementations.adapters.* = implementations.two_phase_commit.adapters.* two_pha
 implementations.adapters.multi_paxos = implementations.multi_paxos.adapter
 implementations.adapters.paxos_system = implementations.paxos.adapters.system
 implementations.libraries.pysyncobj = implementations.pysyncobj.server
-implementations.multi_paxos.persistence > implementations.multi_paxos.records:load,persist implementations.contract:RecordLog
+implementations.multi_paxos.persistence > implementations.contract:RecordLog implementations.multi_paxos.records:load,persist
 implementations.paxos.effects > implementations.contract:Persist,Send
 implementations.paxos.errors = implementations.contract.errors
-implementations.paxos.persistence > implementations.paxos.records:load,persist implementations.contract:RecordLog
+implementations.paxos.persistence > implementations.contract:RecordLog implementations.paxos.records:load,persist
 implementations.raft.* = implementations.raft.handlers.* checks commitment election following membership reads replication snapshot_sending snapshots
 implementations.raft.* = implementations.raft.handlers.* transfer
 implementations.raft.errors > implementations.contract:DamagedRecordError,LocalError,ProtocolError,RemoteError
@@ -141,16 +141,16 @@ implementations.three_phase_commit.records > implementations.contract:RecordLog
 implementations.three_phase_commit.termination:rule = implementations.three_phase_commit.flaws:rule
 implementations.two_phase_commit.effects > implementations.contract:Persist,Send
 implementations.two_phase_commit.errors = implementations.contract.errors
-implementations.two_phase_commit.persistence > implementations.two_phase_commit.records:load,persist implementations.contract:RecordLog
+implementations.two_phase_commit.persistence > implementations.contract:RecordLog implementations.two_phase_commit.records:load,persist
 language.* = language.* growing=retries survey=string_survey
 language.* = language.base.* counting=plurals diagnostics failures files kinds loggers patches plain=escaping stack toml
 language.* = language.declare.* assumptions binding claims computed declarations flaws members part_bounds parts plain_classes records
 language.* = language.declare.* stand_ins=parameter_arithmetic temporal vocabulary=strings
-language.* = language.reference.* adapters instrumented interpreter limited rereading
-language.* = language.runtime.* adopt=conversion author_types collections frozen live_dicts methods mutable
-language.* = language.schema.* annotations chains=recursive_records dict_annotations hashing=hashability payloads placeholders
+language.* = language.runtime.* author_types collections frozen methods
+language.* = language.schema.* adopt=checking annotations chains=recursive_records dict_annotations hashing=hashability payloads placeholders
 language.* = language.schema.* proposals=bound_proposals shape union_annotations
-language.* = language.values.* boxes domains enums frozen_dicts labels rows=tuples
+language.* = language.values.* boxes domains enums frozen_dicts labels mutable=mutable_records rows=tuples
+language.adapters > language.base.syntax
 language.evaluation.evaluator > language.ir.analysis.guarded_parameters
 language.frontend.addresses > language.compiler.extensions.addresses.encoding
 language.frontend.aliases > language.compiler.analysis.aliases
@@ -158,7 +158,7 @@ language.frontend.arithmetic > language.compiler.values.arithmetic
 language.frontend.assertions > language.compiler.functions.assertions
 language.frontend.attributes > language.compiler.build.attributes
 language.frontend.blanks > language.compiler.variables.empty_collections
-language.frontend.build > language.compiler.translation language.compiler.core.builder language.compiler.driver
+language.frontend.build > language.compiler.core.builder language.compiler.driver language.compiler.translation
 language.frontend.build:Builder = language.compiler.declarations.units:Units
 language.frontend.build:FAULTS = language.declare.claims:FAULTS
 language.frontend.build:MAX_BINDINGS = language.compiler.declarations.parameters:MOST_TRIED
@@ -174,7 +174,7 @@ language.frontend.class_uses > language.compiler.analysis.class_uses
 language.frontend.classes > language.compiler.analysis.classes
 language.frontend.closures > language.compiler.extensions.closures
 language.frontend.collection_methods > language.compiler.primitives.lists
-language.frontend.comprehensions > language.compiler.values.comprehensions language.compiler.build.displays
+language.frontend.comprehensions > language.compiler.build.displays language.compiler.values.comprehensions
 language.frontend.construct > language.compiler.core.construct
 language.frontend.constructors > language.compiler.extensions.constructors
 language.frontend.context > language.compiler.core.context language.compiler.functions.inlining
@@ -201,7 +201,7 @@ language.frontend.entries > language.compiler.values.entries
 language.frontend.enumerations > language.compiler.values.enumerations
 language.frontend.every_order > language.compiler.extensions.order_trials.permutations
 language.frontend.expansion > language.compiler.extensions.comprehension_effects
-language.frontend.expressions > language.compiler.build.expressions language.compiler.analysis.narrowing language.compiler.build.conversions language.compiler.build.truths language.compiler.core.meanings
+language.frontend.expressions > language.compiler.analysis.narrowing language.compiler.build.conversions language.compiler.build.expressions language.compiler.build.truths language.compiler.core.meanings
 language.frontend.expressions:field_of = language.compiler.build.attributes:field_of
 language.frontend.expressions:meaning = language.compiler.core.builder:Builder.meaning
 language.frontend.fairness > language.compiler.declarations.fairness
@@ -218,7 +218,7 @@ language.frontend.idioms > language.compiler.syntax.idioms
 language.frontend.imports > language.compiler.syntax.imports
 language.frontend.infinity > language.compiler.extensions.floats.infinity
 language.frontend.initial > language.compiler.values.initial
-language.frontend.inlining > language.compiler.functions.inlining language.compiler.analysis.callees language.compiler.analysis.narrowing language.compiler.core.builder language.compiler.syntax.scopes language.compiler.variables.local_variables
+language.frontend.inlining > language.compiler.analysis.callees language.compiler.analysis.narrowing language.compiler.core.builder language.compiler.functions.inlining language.compiler.syntax.scopes language.compiler.variables.local_variables
 language.frontend.insertions > language.compiler.extensions.insertion_order
 language.frontend.introspection > language.compiler.extensions.introspection
 language.frontend.iteration > language.compiler.analysis.loop_sources
@@ -241,7 +241,7 @@ language.frontend.moves > language.compiler.extensions.addresses.relocation
 language.frontend.named_variables > language.compiler.extensions.computed_names
 language.frontend.narrowing > language.compiler.analysis.narrowing
 language.frontend.nested > language.compiler.extensions.mixed_values
-language.frontend.operators > language.compiler.build.operators language.compiler.build.comparisons language.compiler.build.displays
+language.frontend.operators > language.compiler.build.comparisons language.compiler.build.displays language.compiler.build.operators
 language.frontend.operators:ARITHMETIC = language.compiler.values.arithmetic:ARITHMETIC
 language.frontend.operators:bool_operator = language.compiler.build.truths:bool_operator
 language.frontend.optionals > language.compiler.variables.optionals
@@ -250,7 +250,7 @@ language.frontend.ordered_dicts > language.compiler.extensions.library.ordered_d
 language.frontend.ordering > language.compiler.analysis.ordering
 language.frontend.parameters > language.compiler.declarations.parameters
 language.frontend.passing > language.compiler.functions.passing
-language.frontend.places > language.compiler.changes.places language.compiler.build.statements language.compiler.core.tables
+language.frontend.places > language.compiler.build.statements language.compiler.changes.places language.compiler.core.tables
 language.frontend.places:CHANGES = language.compiler.changes.places:MUTATIONS
 language.frontend.properties > language.compiler.declarations.properties language.declare.claims
 language.frontend.raising > language.compiler.extensions.exceptions.raising
@@ -276,7 +276,7 @@ language.frontend.sliding > language.compiler.extensions.library.bounded_deques
 language.frontend.source > language.compiler.syntax.source
 language.frontend.special > language.compiler.extensions.special_methods
 language.frontend.starting > language.compiler.declarations.starting
-language.frontend.statements > language.compiler.build.statements language.compiler.analysis.narrowing language.compiler.core.builder language.compiler.variables.local_variables
+language.frontend.statements > language.compiler.analysis.narrowing language.compiler.build.statements language.compiler.core.builder language.compiler.variables.local_variables
 language.frontend.statements:is_call_of = language.compiler.core.builder:Builder.is_call_of
 language.frontend.statements:returning = language.compiler.functions.returns:returning
 language.frontend.streams > language.compiler.values.streams
@@ -300,7 +300,9 @@ language.frontend.volatile > language.compiler.changes.places
 language.frontend.windows > language.compiler.extensions.iterators.positional
 language.frontend.worklists > language.compiler.extensions.worklists
 language.frontend.wrappers > language.compiler.syntax.wrappers
+language.instrumented > language.base.syntax
 language.interchangeable = language.symmetry.errors
+language.interpreter > language.declare.declarations language.reference
 language.ir.* = language.evaluation.* changes=updates evaluator expressions python traps
 language.ir.* = language.ir.analysis.* claims=order_conditions definedness drawing=guarded_parameters rounds=commutativity supply=guard_values
 language.ir.* = language.ir.text.* parser printer
@@ -310,8 +312,14 @@ language.ir.analysis.definedness:bound_here = language.ir.walk:locals_bound
 language.ir.analysis.definedness:changed_in = language.ir.walk:state_written
 language.ir.body_rules:Report = language.ir.body_rules:ProblemSink
 language.ir.room = language.ir.capacity
-language.runtime.conversion:Place = language.runtime.conversion:Destination
-language.schema.shape > language.declare.members language.declare.binding
+language.limited > language.reference
+language.limited:Limited = language.reference:Reference
+language.live_dicts > language.schema.checking
+language.live_dicts:checked = language.schema.checking:check
+language.rereading > language.base.syntax
+language.schema.checking > language.runtime.frozen
+language.schema.checking:Place = language.schema.checking:Destination
+language.schema.shape > language.declare.binding language.declare.members
 language.tla.bodies:touched = language.ir.walk:state_written
 language.values > language.values.core
 models.consensus.spec = models.paxos.consensus

@@ -62,6 +62,9 @@ def _answer(
             result = check(**options)
         if any(one.kind == "bounds" and one.trace is None for one in result.violations):
             instance.evaluator().initial_states()  # no trace has shown that the trap is real
+        if instance.difference:
+            note = f"the spec under CPython, where {instance.difference} differs (--engine python)"
+            return replace(result, not_checked=(*result.not_checked, note))
         return result
 
     begun, attempts = time.perf_counter(), itertools.count()

@@ -16,12 +16,12 @@ from .compiler.syntax.source import Sources
 from .cpython.machine import Machine
 from .cpython.program import program_of
 from .cpython.semantics import CPython
+from .declare.declarations import property_mark
 from .declare.members import assumptions_among, spec_classes
 from .declare.temporal import refined_claims
 from .instance import Instance, check_flaws, declarations
 from .mistakes import Mistakes, explained, require_no_mistakes
 from .outline import outline_of, universe_of
-from .reference.interpreter import property_mark
 from .schema.shape import flaws_of
 from .settable import with_parameters
 from .spec import Spec, inferred_hint, sizes

@@ -12,7 +12,10 @@ from .base.failures import UsageError
 from .base.stack import on_large_stack
 from .compiler.syntax.source import Sources
 from .compiler.translation import build_ir
+from .cpython.machine import Machine
+from .cpython.program import program_of
 from .declare.assumptions import Assumption
+from .declare.declarations import property_mark
 from .declare.members import DeclarationError, DeclarationErrors
 from .declare.temporal import refined_claims
 from .evaluation.evaluator import Evaluator
@@ -32,12 +35,11 @@ from .ir.nodes import Apply, Op, SpecIR
 from .ir.walk import find
 from .mistakes import explained, require_no_mistakes
 from .outline import Outline, semantics_of
-from .reference.interpreter import Reference, property_mark
-from .reference.limited import Limited
+from .reference import Reference
 from .schema.shape import Shape, flaws_of, shape_of
 from .semantics import Semantics
 from .settable import with_parameters
-from .spec import Spec, sizes
+from .spec import Spec, inferred_hint, sizes
 from .string_survey import ENDED, LONGEST, new_strings, rearranged
 from .values.core import Universe
 
@@ -69,7 +71,7 @@ class Instance:
     ir: SpecIR
     universe: Universe
     assumptions: tuple[Assumption, ...] = ()
-    _reference: Limited | None = field(default=None, compare=False, repr=False)
+    _reference: Reference | None = field(default=None, compare=False, repr=False)
     _origin: _Origin | None = field(default=None, compare=False, repr=False)
 
     @classmethod
@@ -78,8 +80,13 @@ class Instance:
         return cls(None, ir.name, {}, (), ir, Universe.of(ir))
 
     def reference(self) -> Semantics:
-        """The reference semantics: CPython on the author's class (or, from text, the evaluator)."""
-        return self._reference.needed if self._reference else self.evaluator()
+        """The semantics of the IR, held against CPython on the author's class: see `difference`."""
+        return self._reference or self.evaluator()
+
+    @property
+    def difference(self) -> str:
+        """The first step or property that `reference()` has found to differ under CPython."""
+        return self._reference.difference if self._reference else ""
 
     def evaluator(self) -> Semantics:
         """The semantics of the IR; CPython's if the spec is not compiled."""
@@ -132,7 +139,7 @@ class Instance:
             return None
         sizes, left = dict(rooms.sizes), MOST_STRINGS - len(rooms.stored)
         if ENDED not in sizes:
-            found, ended = new_strings(self._reference.unlimited, self.ir, left)
+            found, ended = new_strings(self._reference, self.ir, left)
             sizes |= {ENDED: 1} if ended else {}
         else:
             found = rearranged(short.room.key.removeprefix(STORED), rooms.stored) - rooms.stored
@@ -226,13 +233,11 @@ def _translated(request: _Request, rooms: Rooms) -> Instance:
     if rooms.related and _ranges_over_strings(ir):
         rooms.related.clear()  # A parameter must not range over strings that are never stored.
     shown = {n: v for n, v in sizes(shape.parameters).items() if n not in known}
-    reference = Reference(
-        shape,
-        {a.name: tuple((p.name, p.type) for p in a.parameters) for a in ir.actions},
-        {name: function for name, (function, _) in found.items()} | refined_claims(spec),
-        {m.name: m.function for m in shape.methods if m.mark.role == "refinement"},
-        Evaluator(ir, shape.universe).bindings,
-    )
+
+    def machine() -> Machine:
+        added = {**request.properties, **refined_claims(spec)}
+        return Machine(program_of(spec, given, inferred_hint), added, ordering=False)
+
     return Instance(
         spec,
         spec.__name__,
@@ -241,7 +246,7 @@ def _translated(request: _Request, rooms: Rooms) -> Instance:
         ir,
         shape.universe,
         shape.assumptions,
-        Limited(reference, Evaluator(ir, shape.universe)),
+        Reference(Evaluator(ir, shape.universe), machine),
         _Origin(ir, shape, found, request.translated, followed),
     )
 

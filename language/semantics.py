@@ -12,8 +12,8 @@ from .values.labels import Label, Transition, Trap
 class Semantics(Protocol):
     """A spec with its parameters fixed, as a transition system over frozen values.
 
-    The reference interpreter (the author's class under CPython) and the IR evaluator both
-    implement it, in the same order, so that their answers can be compared with `==`.
+    The IR evaluator and the plain engine implement it, and so does the reference, which holds the
+    one against the other.
     """
 
     def initial_states(self) -> Sequence[State | Trap]:

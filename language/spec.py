@@ -8,14 +8,11 @@ from typing import Any, cast
 
 from .cpython.program import Program, parameter_names, program_of
 from .declare.computed import defer
-from .declare.declarations import current_run, start
+from .declare.declarations import start
 from .declare.members import CONSTRUCTOR
 from .declare.parts import mix_in
-from .ir.nodes import Durability
-from .ir.types import DictType, MapType, NodeType
-from .runtime.collections import Nodes, copied
-from .runtime.conversion import adopt, freeze
-from .schema.shape import Shape, shape_of, variable_attributes
+from .runtime.collections import Nodes
+from .schema.shape import variable_attributes
 from .values.core import Node, State
 
 
@@ -27,7 +24,7 @@ class Spec:
     Parameters are given by keyword (a node set by its size); state variables may be given too.
     """
 
-    __shape: Any  # its `Program` or, under the reference interpreter, its `Shape`
+    __shape: Program
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
@@ -44,9 +41,6 @@ class Spec:
         mix_in(cls)
 
     def __init__(self, **values: Any) -> None:
-        if current_run() is not None:
-            self.__init_for_reference(values)
-            return
         names = parameter_names(cast(Any, type(self)))
         state = {name: value for name, value in values.items() if name not in names}
         program = program_of(
@@ -62,46 +56,14 @@ class Spec:
         if not state and hasattr(self, CONSTRUCTOR):
             getattr(self, CONSTRUCTOR)()
 
-    def __init_for_reference(self, values: Mapping[str, Any]) -> None:
-        names = {one.name for one in variable_attributes(type(self))}
-        shape = shape_of(type(self), {n: v for n, v in values.items() if n not in names})
-        object.__setattr__(self, "__class__", shape.spec)  # another one, if a flaw is on
-        object.__setattr__(self, "_Spec__shape", shape)
-        for name, value in shape.parameters.items():
-            object.__setattr__(self, name, value)
-        for name, variable in shape.variables.items():
-            setattr(self, name, values.get(name, variable.initial))
-
-    @classmethod
-    def _from_state(cls, shape: Shape, state: State) -> Any:
-        """A live object in a given state."""
-        new = cls.__new__(cls)
-        object.__setattr__(new, "_Spec__shape", shape)
-        for name, value in shape.parameters.items():
-            object.__setattr__(new, name, value)
-        for name, value in zip(shape.variables, state, strict=True):
-            object.__setattr__(new, name, adopt(value, shape.place(name)))
-        return new
-
-    def _copied(self) -> Any:
-        """Another live object in the same state."""
-        new = object.__new__(type(self))
-        for name, value in vars(self).items():
-            held = copied(value) if name in self.__shape.variables else value
-            object.__setattr__(new, name, held)
-        return new
-
     def _state(self) -> State:
         """The state this object is in, frozen."""
-        if isinstance(self.__shape, Program):
-            return self.__shape.state_of(self)
-        return tuple(freeze(getattr(self, name)) for name in self.__shape.variables)
+        return self.__shape.state_of(self)
 
     def __setattr__(self, name: str, value: Any) -> None:
         shape = self.__shape
         if name in shape.variables:
-            ours = isinstance(shape, Program)
-            value = shape.stored(name, value) if ours else adopt(value, shape.place(name))
+            value = shape.stored(name, value)
         elif not isinstance(getattr(type(self), name, None), property):
             what = "a parameter" if name in shape.parameters else "not declared"
             raise AttributeError(f"{type(self).__name__}.{name} cannot be set: it is {what}")
@@ -113,34 +75,12 @@ class Spec:
         With a node: its entry in every volatile map whose keys are nodes of its set. Without: the
         volatile variables that are not such maps, which belong to a process that is not a node.
         """
-        if isinstance(self.__shape, Program):
-            self.__shape.lose_volatile(self, node)
-            return
-        for name, variable in self.__shape.variables.items():
-            if variable.durability is not Durability.VOLATILE:
-                continue
-            initial = adopt(variable.initial, self.__shape.place(name))
-            by_node = isinstance(getattr(variable.type, "key", None), NodeType)
-            if node is None and not by_node:
-                setattr(self, name, initial)
-            elif node is not None and by_node and _keyed_by(variable.type, node):
-                if node in initial:
-                    getattr(self, name)[node] = initial[node]
-                else:
-                    getattr(self, name).pop(node, None)
+        self.__shape.lose_volatile(self, node)
 
     def __repr__(self) -> str:
-        names = getattr(self.__shape, "names", self.__shape.variables)
+        names = self.__shape.names
         inner = ", ".join(f"{name}={getattr(self, name, None)!r}" for name in names)
         return f"{type(self).__name__}({inner})"
-
-
-def _keyed_by(kind: object, node: Node) -> bool:
-    return (
-        isinstance(kind, MapType | DictType)
-        and isinstance(kind.key, NodeType)
-        and kind.key.sort.name == node.sort.name
-    )
 
 
 def sizes(parameters: Mapping[str, Any]) -> dict[str, Any]:

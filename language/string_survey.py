@@ -9,9 +9,10 @@ import contextlib
 from collections import Counter
 from itertools import permutations
 
+from .declare.members import DeclarationError
 from .ir.capacity import OutOfRoom, surveyed
 from .ir.nodes import PropertyKind, SpecIR
-from .semantics import Semantics
+from .reference import Reference
 from .values.labels import Trap, Trapped
 
 MOST_STEPS, LONGEST = 2000, 32
@@ -20,31 +21,42 @@ ENDED = "the survey of strings"
 """The key of the fact that a survey has used up its steps, so that another would find no more."""
 
 
-def new_strings(reference: Semantics, spec: SpecIR, most: int) -> tuple[set[str], bool]:
+def new_strings(reference: Reference, spec: SpecIR, most: int) -> tuple[set[str], bool]:
     """About `most` strings that `str` lacks, from the levels down to the first violation.
 
     Also whether the steps were used up.
     """
     found: set[str] = set()
-    claims = [one.name for one in spec.properties if one.kind is PropertyKind.ALWAYS]
+    if (machine := reference.machine) is None:
+        return found, False
+    claims = [
+        machine.rules.claims[p.name] for p in spec.properties if p.kind is PropertyKind.ALWAYS
+    ]
     token, steps = surveyed.set(found), 0
     try:
-        # The guards that give the values of parameters are translated, and know no new string.
-        with contextlib.suppress(OutOfRoom, Trapped, LookupError, ValueError):
-            level = [one for one in reference.initial_states() if not isinstance(one, Trap)]
+        with (
+            contextlib.suppress(OutOfRoom, Trapped, DeclarationError, TypeError),
+            machine.entered(),
+        ):
+            level = [one for one in machine.initial_states() if not isinstance(one, Trap)]
             seen = set(level)
-            while level and all(reference.holds(name, one) for one in level for name in claims):
-                expanded, level = filter(reference.allowed, level), []
-                for step in (step for state in expanded for step in reference.successors(state)):
+            for one in level:
+                reference.checked(reference.values(one))
+            while level and all(
+                machine.is_true(c.function, [one]) for one in level for c in claims
+            ):
+                expanded, level = filter(machine.allowed, level), []
+                for end in (step.target for state in expanded for step in machine.steps(state)):
                     if (
                         (steps := steps + 1) > MOST_STEPS
                         or len(found) >= most
                         or any(len(one) > LONGEST for one in found)
                     ):
                         return found, steps > MOST_STEPS
-                    if not isinstance(step.target, Trap) and step.target not in seen:
-                        seen.add(step.target)
-                        level.append(step.target)
+                    if not isinstance(end, Trap) and end not in seen:
+                        reference.checked(reference.values(end))  # adds its strings to `found`
+                        seen.add(end)
+                        level.append(end)
     finally:
         surveyed.reset(token)
     return found, False

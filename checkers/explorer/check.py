@@ -17,7 +17,7 @@ from ...language.evaluation.evaluator import Evaluator
 from ...language.evaluation.traps import ASSERTIONS
 from ...language.instance import Instance
 from ...language.ir.bounds import bounds_of, lifted
-from ...language.ir.capacity import OutOfRoom, has_built_strings, is_open
+from ...language.ir.capacity import JOINS, OutOfRoom, has_built_strings, is_open
 from ...language.ir.nodes import Fairness, For, Property, PropertyKind
 from ...language.ir.walk import parts_of
 from ...traces.trace import Trace
@@ -308,8 +308,11 @@ class Check:
         if finding.kind is Found.TRAP:
             instance = self.compiled.instance
             if instance.provisional:  # OutOfRoom needs no trace, which is slow
-                for one in (instance.reference(), instance.evaluator()):  # CPython names a string.
-                    one.successors(self.compiled.unpack(finding.before))
+                try:
+                    instance.evaluator().successors(self.compiled.unpack(finding.before))
+                except OutOfRoom as short:
+                    if short.room.key != JOINS:  # Otherwise CPython names the string.
+                        raise
             trace, trap = self.witness.trap(self._path(finding.before, finding.level))
             self._add(assertions.failure(trace))
             return

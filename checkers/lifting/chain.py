@@ -4,20 +4,22 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Collection, Iterator, Sequence
+from functools import cached_property
 from pathlib import Path
 
 from ...language.base.failures import UsageError
 from ...language.declare.declarations import mark_of
+from ...language.evaluation.evaluator import Evaluator
 from ...language.instance import Instance
-from ...language.ir.nodes import Refinement
+from ...language.ir.nodes import Refinement, SpecIR
 from ...language.ir.types import NodeType, Type
 from ...language.ir.walk import state_read
-from ...language.reference.interpreter import mapped
+from ...language.reference import Reference
 from ...language.retries import with_room
-from ...language.schema.shape import Shape
+from ...language.schema.shape import Shape, shape_of
 from ...language.spec import sizes
 from ...language.values.core import State, Universe, Value
-from ...language.values.labels import Trapped
+from ...language.values.labels import Trap, Trapped
 from ...traces.itf.values import Json, ValueCodec
 from ...traces.trace import stored
 
@@ -54,7 +56,7 @@ def _origin(spec: type) -> tuple[Path, str]:
 
 
 class Chain:
-    """Maps states with the authors' own methods, under CPython."""
+    """Maps the states of a spec through its refinements."""
 
     def __init__(self, concrete: Instance, abstract: Instance, names: Sequence[str]) -> None:
         self.concrete, self.abstract, self.names = concrete, abstract, tuple(names)
@@ -62,13 +64,31 @@ class Chain:
         self._read = [at for at, one in enumerate(concrete.ir.variables) if one.name in read]
         self._known: dict[State, State | None] = {}
 
+    def _links(self) -> list[tuple[SpecIR, Refinement]]:
+        """Each mapping, with the spec that has it."""
+        links: list[tuple[SpecIR, Refinement]] = []
+        for name in self.names:
+            ir = links[-1][1].abstract if links else self.concrete.ir
+            links.append((ir, next(one for one in ir.refinements if one.name == name)))
+        return links
+
+    @cached_property
+    def _shape(self) -> Shape:
+        """The abstract spec with the parameters that the mappings give it. Raises `Trapped`."""
+        reference = self.concrete.reference()
+        assert isinstance(reference, Reference)
+        if (machine := reference.machine) is None:
+            raise UsageError(f"CPython cannot run the mappings of {self.concrete.name}")
+        with machine.entered():
+            snapshot = next(one for one in machine.initial_states() if not isinstance(one, Trap))
+        for name in self.names:
+            with machine.entered():
+                machine, snapshot = machine.abstract(name, snapshot)
+        return shape_of(machine.program.spec, machine.program.parameters)
+
     def sources(self, variables: Collection[str]) -> frozenset[str]:
         """The concrete variables that these abstract ones are computed from."""
-        links: list[Refinement] = []
-        for name in self.names:
-            ir = links[-1].abstract if links else self.concrete.ir
-            links.append(next(one for one in ir.refinements if one.name == name))
-        for link in reversed(links):
+        for _, link in reversed(self._links()):
             pairs = zip(link.abstract.variables, link.mapping, strict=True)
             variables = {n for one, how in pairs if one.name in variables for n in state_read(how)}
         return frozenset(variables)
@@ -82,11 +102,10 @@ class Chain:
 
     def computed(self, state: State) -> State | None:
         """The abstract state; None if a mapping traps. Raises UsageError for other parameters."""
-        shape = self.concrete.shape
-        assert shape is not None
         try:
-            for name in self.names:
-                shape, state = mapped(shape, name, state)
+            for ir, link in self._links():
+                state = Evaluator(ir, self.concrete.universe).abstract(link.name, state)
+            shape = self._shape
         except Trapped:
             return None
         given = stored(sizes(shape.parameters))

@@ -81,7 +81,7 @@ class Lifting:
         return tuple(value for name, value in named if name not in self.ignore)
 
     def _shows(self, images: Sequence[State | None]) -> bool:
-        """Ask the reference interpreter if the trace's claim is true of these last states."""
+        """Ask the reference if the trace's claim is true of these last states."""
         states, spec = tuple(one for one in images if one is not None), self.chain.abstract
         end = replace(self.trace, states=states, labels=())
         if len(states) < len(images) or self._is_idle(states):

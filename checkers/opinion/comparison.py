@@ -16,8 +16,9 @@ from ...language.cpython.snapshots import Snapshot
 from ...language.declare.members import DeclarationError
 from ...language.evaluation.evaluator import Evaluator
 from ...language.instance import Instance
-from ...language.ir.capacity import LimitError, OutOfRoom
+from ...language.ir.capacity import LimitError
 from ...language.ir.nodes import Refinement
+from ...language.reference import same_failure
 from ...language.retries import Growing
 from ...language.values.core import State
 from ...language.values.labels import Label, Trap, Trapped
@@ -45,20 +46,13 @@ class Comparison:
         self._of_states = [one for one in claims if not one.kind.of_steps]
         self._fair = any(one.fairness for one in claims)
         self._refinements = [one for one in instance.ir.refinements if one.name in asked]
-        self._compiled = Compiled(instance.ir, partial(self._grown, Growing(instance, instance)))
+        self._compiled = Compiled(instance.ir, Growing(instance, instance))
         self._abstract: dict[str, Images] = {}
         self._allowed: dict[Snapshot, bool] = {}
         self._states: set[Numbers] = set()
         self._at: Visit | None = None
         self._depth = self._runs = 0
         self._whole = self._failed = False
-
-    def _grown(self, growing: Growing, work: Callable[[Any], Any]) -> Any:
-        try:
-            return work(growing.evaluator())
-        except OutOfRoom:
-            with self._machine.left():  # The compiler runs again, and needs its patches.
-                return growing(work)
 
     def searched(self, seconds: float) -> SecondOpinion:
         """Compare level by level for some processor time. When it runs short, take random runs."""
@@ -212,7 +206,7 @@ class Comparison:
             ours = trapped.trap
         if isinstance(ours, Trap) or isinstance(theirs, Trap):
             first, second = ([one] if isinstance(one, Trap) else [] for one in (ours, theirs))
-            if self._sides.same_failure(first, second, own):
+            if same_failure(self._machine, first, second, own):
                 self._failed = True
                 return None
         elif ours == theirs:

@@ -7,10 +7,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, NamedTuple
 
-from ...language.base.kinds import Kind, TrapKind
+from ...language.base.kinds import Kind
 from ...language.cpython.machine import Cut, Machine, Step
 from ...language.cpython.snapshots import Frozen, Snapshot
-from ...language.evaluation.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit
+from ...language.reference import same_failure
 from ...language.values.core import State
 from ...language.values.labels import Label, Trap
 from ...traces.formatting import show_briefly, step_text
@@ -122,7 +122,7 @@ class Sides:
             ]
             if {one.state for one in found} == set(theirs):
                 return found  # type: ignore[no-any-return]
-        elif self.same_failure(traps, others, again):
+        elif same_failure(self.machine, traps, others, again):
             self.ended = True
             return []
         where = f"after {step_text(replace(label, choices=()))}" if before else "at the start"
@@ -132,19 +132,6 @@ class Sides:
             raise Differs(f"{where}, the step fails {how} {side} ({trap.message})")
         ours = [self.values(one.snapshot) for one in found]
         raise Differs(f"{where}, {self._told(ours, [self.compiled.state(one) for one in theirs])}")  # type: ignore[arg-type]
-
-    def same_failure(
-        self, own: list[Trap], theirs: list[Trap], again: Callable[[], object]
-    ) -> bool:
-        """True if the traps of both sides mean the same verdict. `again` repeats CPython's side."""
-        if own and theirs:
-            asserted = [{one.kind is TrapKind.ASSERT for one in side} for side in (own, theirs)]
-            return bool(asserted[0] & asserted[1]) or any(map(_is_bound, theirs))
-        if any(map(_is_bound, theirs)):
-            return True
-        # Compiled code fails if some order of a set does, and CPython has taken one order.
-        ordinary = any(_is_about_order(one) or not is_limit(one) for one in theirs)
-        return ordinary and self.machine.sees_order(again)
 
     def _told(self, own: list[State], theirs: list[State]) -> str:
         ours = next((one for one in own if one not in theirs), None)
@@ -191,12 +178,3 @@ class Images:
         found = {one.snapshot: one for one in visits if one.snapshot not in self._met}
         self._met.update(found)
         return list(found.values())
-
-
-def _is_bound(trap: Trap) -> bool:
-    """True for a declared bound: compiled code enforces it within a step, and CPython after it."""
-    return trap.kind is TrapKind.BOUND and not is_limit(trap)
-
-
-def _is_about_order(trap: Trap) -> bool:
-    return trap.subject in (HIDDEN, ORDER_MATTERS, TOO_MANY_ORDERS) or trap.subject.startswith(TIE)

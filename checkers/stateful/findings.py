@@ -75,7 +75,7 @@ class Findings:
             self._confirmed.evaluator.successors(self._stepper.unpack(walk.states[-1]))
 
     def confirmed(self, walk: Walk, finding: Observation) -> Violation:
-        """Confirm a failing run with the reference interpreter."""
+        """Confirm a failing run with the reference."""
         run = self._run(walk, confirmed=True)
         if finding.name == BOUNDS and finding.of_step:
             return failure(self._confirmed.trap(run)[0])

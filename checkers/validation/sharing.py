@@ -16,10 +16,10 @@ from typing import Any, overload
 
 from rpds import HashTrieMap
 
-from ...language.runtime.mutable import FrozenEntries
 from ...language.values.boxes import Box
 from ...language.values.core import FrozenBag, FrozenMap, Node, Value
 from ...language.values.frozen_dicts import FrozenDict
+from ...language.values.mutable_records import FrozenEntries
 from ...language.values.tuples import assembled, field_names, is_row
 
 MANY = 64

@@ -29,7 +29,7 @@ from types import (
 )
 from typing import Any
 
-from ...language.base.patches import HOOKS, original_vars
+from ...language.base.patches import original_vars
 from ...language.declare.parts import written_in
 from .purity import (
     annotation_reads_outside,
@@ -50,7 +50,7 @@ _GROUPS = (tuple, list, collections.deque, set, frozenset)
 _HOLDERS = frozenset((*_GROUPS, *_DICTS))
 _OF_MODULES = (
     *("__name__", "__doc__", "__package__", "__loader__", "__spec__", "__file__", "__cached__"),
-    *("__path__", "__builtins__", "__warningregistry__", HOOKS),
+    *("__path__", "__builtins__", "__warningregistry__"),
 )
 _OF_CLASSES = (
     *("__module__", "__qualname__", "__doc__", "__dict__", "__weakref__", "__abstractmethods__"),

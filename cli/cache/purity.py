@@ -22,7 +22,6 @@ from types import (
 )
 from typing import Any
 
-from ...language.base.patches import original_code
 from ..catalog.loading import SUITE
 
 _PURE = (
@@ -88,7 +87,7 @@ def reads_outside(function: FunctionType) -> bool:
     """
     if _is_ours(function.__code__.co_filename):
         return False
-    return any(_reads(code, function.__globals__) for code in _codes(original_code(function)))
+    return any(_reads(code, function.__globals__) for code in _codes(function.__code__))
 
 
 def annotation_reads_outside(text: str, module: ModuleType) -> bool:
@@ -137,7 +136,7 @@ def _reads(code: CodeType, scope: Mapping[str, Any]) -> bool:
 
 def code_of(function: FunctionType) -> Iterator[Any]:
     """Yield a function's bytecode, names and constants; two lambdas can share a source line."""
-    for code in _codes(original_code(function)):
+    for code in _codes(function.__code__):
         yield code.co_code
         yield code.co_names
         yield [one for one in code.co_consts if not isinstance(one, CodeType)]

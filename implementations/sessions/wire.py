@@ -25,7 +25,7 @@ from ...language.ir.types import (
     UnionType,
 )
 from ...language.ir.unions import is_mixed
-from ...language.runtime.conversion import freeze
+from ...language.runtime.frozen import freeze
 from ...language.schema.shape import Shape, parameter_attributes, shape_of
 from ...language.values.core import FrozenBag, FrozenMap, Text, Value
 from ...language.values.frozen_dicts import CLASSES

@@ -24,7 +24,7 @@ def abridged(text: str, longest: int) -> str:
 
 
 class Disabled(Exception):
-    """A `require` was False: the action is not enabled. Never leaves the interpreter."""
+    """A `require` was False: the action is not enabled. Never leaves the engine."""
 
 
 class LeftOut(Disabled):

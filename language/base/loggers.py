@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
+import sys
+from collections.abc import Iterator
 from typing import Any
 
 LEVELS = "debug", "info", "warning", "error", "critical", "exception"
@@ -18,11 +21,19 @@ def logs(function: Any, name: str) -> bool:
     return function is getattr(logging, name)
 
 
-class Line:
-    """The text of a call, which is only formatted when it is shown."""
+@contextlib.contextmanager
+def printing() -> Iterator[None]:
+    """Within it, every logger prints its messages, whatever their level, and no handler runs."""
 
-    def __init__(self, message: object, args: tuple[object, ...]) -> None:
-        self.message, self.args = message, args
+    def handle(_: object, record: logging.LogRecord) -> None:
+        try:
+            line = record.getMessage()
+        except Exception as error:  # noqa: BLE001 - listening never changes a step
+            line = f"print raises {error!r}"
+        sys.stdout.write(f"{line}\n")
 
-    def __str__(self) -> str:
-        return logging.LogRecord("", 0, "", 0, self.message, self.args, None).getMessage()
+    with contextlib.ExitStack() as stack:
+        for name, method in {"isEnabledFor": lambda *_: True, "handle": handle}.items():
+            stack.callback(setattr, logging.Logger, name, getattr(logging.Logger, name))
+            setattr(logging.Logger, name, method)
+        yield

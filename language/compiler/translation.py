@@ -10,12 +10,12 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..base.diagnostics import Code, Diagnostics
+from ..declare.declarations import property_mark
 from ..declare.members import DeclarationError, DeclarationErrors, Method
 from ..declare.parts import members_of
 from ..declare.temporal import fairness_of, progress_of
 from ..ir.nodes import Op, Property, Refinement, SpecIR
 from ..ir.types import Sort
-from ..reference.interpreter import property_mark
 from ..schema.shape import Shape, shape_of
 from ..spec import Spec
 from .core import construct

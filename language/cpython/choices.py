@@ -18,7 +18,7 @@ class Script(Run):
     """Follows a script of choices, then takes first options, and knows the next script."""
 
     def __init__(self, objects: Objects) -> None:
-        super().__init__(self._next, lambda _: None)
+        super().__init__(self._next)
         self._objects = objects
         self.script: list[int] = []
         self.sizes: list[int] = []

@@ -17,8 +17,7 @@ from itertools import combinations, product
 from typing import Any
 
 from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.conversion import Each, Empty, freeze, out_of_bound
-from ..runtime.frozen import FrozenSeq, FrozenSet
+from ..runtime.frozen import Each, Empty, FrozenSeq, FrozenSet, freeze, out_of_bound
 from ..values.core import FrozenBag, FrozenMap, Node
 from ..values.tuples import assembled, is_row
 from .library import (

@@ -11,7 +11,6 @@ from types import CodeType, FunctionType, MethodType
 from typing import Any
 
 from ..base.diagnostics import read_source
-from ..base.patches import original_code
 from ..declare.declarations import require
 from .probes import is_listing
 
@@ -31,7 +30,7 @@ def guarded_values(
     parameter. `known` are the values of the other parameters.
     """
     function = inspect.unwrap(function)
-    body = _body(original_code(function)) if depth < _DEEPEST else []
+    body = _body(function.__code__) if depth < _DEEPEST else []
     return _of_block(function, body, name, dict(known), depth)
 
 
@@ -71,7 +70,7 @@ def _of_call(
     def value(node: ast.expr) -> Any:
         code = _compiled(node)
         names = {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}
-        own = original_code(function)
+        own = function.__code__
         if names & {*own.co_varnames, *own.co_cellvars, *own.co_freevars} - known.keys():
             raise _UnknownError
         return eval(code, {**function.__globals__, **known})

@@ -7,8 +7,7 @@ from functools import lru_cache
 from typing import Any, NamedTuple, Protocol
 
 from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.conversion import Each, Empty, Live, freeze, out_of_bound
-from ..runtime.frozen import FrozenSeq, FrozenSet
+from ..runtime.frozen import Each, Empty, FrozenSeq, FrozenSet, Live, freeze, out_of_bound
 from ..values.core import FrozenMap, order_key
 
 LIBRARY = Live, FrozenSet, FrozenSeq, FrozenMap, Empty, Each
@@ -55,7 +54,7 @@ def _listed(home: Home, items: frozenset[Any]) -> list[Any]:
 def held(cls: type, home: Home | None, items: Any) -> Any:
     """A collection of the library around a set, list or dict, which it takes over."""
     made: Any = object.__new__(cls)
-    made._items, made._place = items, None
+    made._items = items
     if home is not None:
         made.home = home
     return made

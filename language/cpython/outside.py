@@ -12,7 +12,7 @@ from enum import Enum
 from types import CellType
 from typing import Any
 
-from ..runtime.conversion import Live
+from ..runtime.frozen import Live
 from .reach import Reach, has_identity
 from .snapshots import LOCKS, attributes_of
 

@@ -33,7 +33,7 @@ from ..declare.members import (
     value_of,
 )
 from ..declare.temporal import FairnessDeclaration
-from ..runtime.conversion import Each, Empty
+from ..runtime.frozen import Each, Empty
 from ..values.core import Node, State
 from ..values.labels import Trapped
 from .copies import Copies

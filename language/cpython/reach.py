@@ -18,7 +18,7 @@ from types import CodeType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
 from ..base.kinds import Span
-from ..base.patches import original_code, original_vars
+from ..base.patches import original_vars
 from ..declare.computed import Computed
 from ..declare.declarations import mark_of
 from .snapshots import LOCKS, attributes_of, is_written_in_python
@@ -92,7 +92,7 @@ class Reach:
 
     def codes(self) -> Iterator[CodeType]:
         """The code of all functions, inner ones included."""
-        return (code for one in self.functions for code in nested(original_code(one)))
+        return (code for one in self.functions for code in nested(one.__code__))
 
     @functools.cached_property
     def files(self) -> set[str]:
@@ -173,7 +173,7 @@ class Reach:
 
     def _function(self, function: FunctionType) -> Iterator[object]:
         yield getattr(function, "__wrapped__", None)
-        code = original_code(function)
+        code = function.__code__
         if not self._is_own(function.__globals__.get("__name__")):
             return
         if code.co_qualname.startswith("__create_fn__"):  # made by `dataclass`

@@ -11,7 +11,6 @@ from itertools import product
 from typing import Any
 
 from ..base.kinds import Kind, PropertyKind
-from ..base.patches import original_code
 from ..declare.claims import (
     MistakeError,
     Signature,
@@ -165,7 +164,7 @@ class Rules:
 
     def _require_value(self, function: Any, mark: Mark) -> None:
         """Refuse a generator, which is always true."""
-        if original_code(function).co_flags & (inspect.CO_GENERATOR | inspect.CO_COROUTINE):
+        if function.__code__.co_flags & (inspect.CO_GENERATOR | inspect.CO_COROUTINE):
             raise MistakeError("calling it would not run its body", "return a bool")
 
     def _condition(self, option: str, given: Condition | None, names: list[str]) -> Function | None:
@@ -198,7 +197,7 @@ class Rules:
 def only_asserts(function: Any) -> bool:
     """True for a claim that returns nothing: it is true unless one of its assertions fails."""
     before = None
-    for step in dis.get_instructions(original_code(inspect.unwrap(function))):
+    for step in dis.get_instructions(inspect.unwrap(function)):
         constant = step if step.opname == "RETURN_CONST" else before
         if step.opname.startswith("RETURN_") and not (
             constant and "CONST" in constant.opname and constant.argval is None

@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from ..base.failures import UsageError
 from ..base.kinds import TrapKind
-from ..base.patches import unpatched
+from ..base.loggers import printing
 from ..declare.declarations import running
 from ..declare.members import DeclarationError
 from ..values.labels import Trap, Trapped
@@ -68,7 +68,7 @@ class Runner:
 
     @contextlib.contextmanager
     def entered(self) -> Iterator[None]:
-        """Within it, the author's code is as it was written, and prints and logs nothing."""
+        """Within it, the author's code prints and logs nothing, except to `output`."""
         if self._outside is not None:
             with running(self._run):
                 yield
@@ -77,23 +77,16 @@ class Runner:
             self._enter()
             yield
 
-    @contextlib.contextmanager
-    def left(self) -> Iterator[None]:
-        """Within it, a machine that was entered is not."""
-        self._stack.close()
-        try:
-            yield
-        finally:
-            self._enter()
-
     def _enter(self) -> None:
         stack = self._stack
-        stack.enter_context(unpatched(self.reach.functions, self.reach.classes))
         stack.enter_context(watching(lambda: self._runs if self._runs % 2 else None))
         stack.enter_context(running(self._run))
         stack.enter_context(contextlib.redirect_stdout(self.output or _Silence()))
         stack.callback(logging.disable, logging.root.manager.disable)
         logging.disable()
+        if self.output is not None:
+            stack.enter_context(contextlib.redirect_stderr(self.output))
+            stack.enter_context(printing())
         stack.callback(sys.setrecursionlimit, sys.getrecursionlimit())
         sys.setrecursionlimit(max(sys.getrecursionlimit(), _FRAMES))
         stack.callback(setattr, self, "_outside", None)

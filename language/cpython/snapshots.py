@@ -24,8 +24,7 @@ from functools import lru_cache
 from typing import Any, cast
 
 from ..runtime.collections import Bag, Map, Nodes, Seq, Set
-from ..runtime.conversion import Empty
-from ..runtime.frozen import FrozenSeq, FrozenSet
+from ..runtime.frozen import Empty, FrozenSeq, FrozenSet
 from ..values.core import FrozenMap, Node, Text
 from ..values.tuples import Row
 from .library import held, is_frozen

@@ -20,7 +20,6 @@ from types import CodeType, FunctionType
 from typing import Any
 
 from ..base.diagnostics import read_source
-from ..base.patches import original_code
 from .probes import contains, getter, is_same, seen
 from .reach import Reach, nested
 
@@ -98,7 +97,7 @@ class Trials:
     def has_copy(self, function: Any) -> bool:
         """True if the source of a function is known."""
         _ = self._copies
-        return original_code(function) in self._copied
+        return function.__code__ in self._copied
 
     def ordered(self, value: Any) -> Any:
         """A new set as one with the order of the trial. Anything else stays as it is."""
@@ -134,12 +133,12 @@ class Trials:
         """The functions whose source is known, with their own code and its copy."""
         files: dict[str, list[FunctionType]] = {}
         for function in self._reach.functions:
-            files.setdefault(original_code(function).co_filename, []).append(function)
+            files.setdefault(function.__code__.co_filename, []).append(function)
         found = []
         for path, functions in files.items():
             codes = _compiled(path, set().union(*map(_set_names, functions)))
             for function in functions:
-                original = original_code(function)
+                original = function.__code__
                 if (copy := codes.get(_key(original))) is not None:
                     copy = self._linked(copy)
                     self._copied.add(original)
@@ -173,7 +172,7 @@ def _builds_set(code: CodeType) -> bool:
 
 def _set_names(function: FunctionType) -> set[str]:
     """The globals of a function that are sets."""
-    names = (name for code in nested(original_code(function)) for name in code.co_names)
+    names = (name for code in nested(function.__code__) for name in code.co_names)
     return {name for name in names if type(function.__globals__.get(name)) in (set, frozenset)}
 
 

@@ -13,8 +13,7 @@ from functools import lru_cache
 from typing import Any
 
 from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.conversion import Empty
-from ..runtime.frozen import FrozenSeq, FrozenSet
+from ..runtime.frozen import Empty, FrozenSeq, FrozenSet
 from ..values.core import FrozenBag, FrozenMap, Node, PlusInfinity, Text, Value
 from ..values.frozen_dicts import OrderedItems
 from ..values.tuples import Row, assembled, field_names, is_row

@@ -22,7 +22,7 @@ from ..base.diagnostics import read_source
 from ..base.failures import UsageError
 from ..ir.types import DictType, MapType, NodeType, OptionType, SetType, Type
 from ..runtime.collections import Nodes
-from ..runtime.conversion import Each
+from ..runtime.frozen import Each
 from ..values.core import Node
 from .declarations import FlawDeclaration, ParameterDeclaration
 from .records import compares_fields

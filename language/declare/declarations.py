@@ -15,9 +15,7 @@ from typing import Any, TypeVar, dataclass_transform
 
 from ..base.failures import Disabled, LeftOut, UsageError
 from ..base.kinds import Durability, Kind, PropertyKind
-from ..runtime.collections import Set
-from ..runtime.conversion import Destination, Each, Empty, Live, check, freeze
-from ..runtime.frozen import FrozenSeq
+from ..runtime.frozen import Each, Empty, FrozenSeq, Live, freeze
 from ..values.core import order_key
 from .parameter_arithmetic import StandIn
 
@@ -273,47 +271,30 @@ class Run:
     stopped: object = None
     """The exception of the last guard that was false. A spec's `except` cannot take it back."""
 
-    def __init__(
-        self,
-        choose: Callable[[list[Any]], Any],
-        records: Callable[[str], Destination | None],
-        while_limits: dict[tuple[str, int], int] | None = None,
-    ) -> None:
-        self.while_limits = while_limits  # None except under the reference interpreter
+    def __init__(self, choose: Callable[[list[Any]], Any]) -> None:
         self.choose = choose
-        self.records = records
 
     def pick(self, options: Iterable[Any]) -> Any:
         """The element that `choose` returns."""
         choices = list(options)
         if not isinstance(options, Live | list | tuple):
-            # A set would freeze parts of the state, which the action may want to change.
-            parts = (x for one in choices for x in (one if isinstance(one, tuple) else [one]))
-            if self.while_limits is None or any(
-                isinstance(x, Live) or _can_change(x) for x in parts
-            ):
-                with contextlib.suppress(TypeError):  # Python's other objects have no order.
-                    choices = sorted(choices, key=lambda x: order_key(freeze(x)))
-            else:
-                choices = list(Set(choices))
+            with contextlib.suppress(TypeError):  # Python's other objects have no order.
+                choices = sorted(choices, key=lambda x: order_key(freeze(x)))
         if not choices:
             raise Disabled
         return self.choose(choices)
 
     def complete(self, made: Any, names: Sequence[str]) -> None:
-        """Freeze the fields of a new `@record`, and keep them to their bounds."""
+        """Freeze the fields of a new `@record`."""
         for name in names:
             value = freeze(getattr(made, name))
             if isinstance(value, FrozenSeq):
                 value = FrozenSeq(value)
                 value.subject = name
             object.__setattr__(made, name, value)
-        place = self.records(type(made).__name__)
-        if place is not None and (checked := check(made, place)) is not made:
-            vars(made).update(vars(checked))
 
 
-BY_HAND = Run(lambda choices: choices[0], lambda name: None)
+BY_HAND = Run(lambda choices: choices[0])
 """The run of a spec that no engine runs."""
 
 
@@ -336,16 +317,6 @@ def running(run: Run) -> Iterator[None]:
         _thread.run = outer
 
 
-def record_place(name: str) -> Destination | None:
-    """The type of a record in the spec that is running, if there is one."""
-    return _thread.run.records(name)
-
-
-def current_run() -> Run | None:
-    """The run of the reference interpreter, if one is under way."""
-    return run if (run := _thread.run).while_limits is not None else None
-
-
 def require(condition: object, reason: str = "") -> None:
     """A guard: the action is not enabled unless the condition holds. `reason` is for readers."""
     if not condition:
@@ -362,10 +333,6 @@ def within(condition: object, beyond: str = "") -> None:
     if not condition and not _thread.run.lifted:
         _thread.run.stopped = LeftOut(beyond)
         raise LeftOut
-
-
-def _can_change(value: object) -> bool:
-    return not getattr(getattr(value, "__dataclass_params__", None), "frozen", True)
 
 
 def choose(options: Iterable[T]) -> T:
@@ -391,7 +358,7 @@ def choosing(*values: Any) -> Iterator[None]:
             raise UsageError(f"choosing {given}, where there is {options}")
         return options[options.index(left.pop(0))]
 
-    with running(Run(next_value, lambda name: None)):
+    with running(Run(next_value)):
         yield
 
 
@@ -438,3 +405,11 @@ def record(cls: type[T]) -> type[T]:
 def is_record(cls: type) -> bool:
     """True for a class declared with @record."""
     return "__quorate_record__" in cls.__dict__
+
+
+def property_mark(function: Callable[..., Any]) -> Mark:
+    """The mark of a property function; TypeError for any other function."""
+    mark = mark_of(function)
+    if mark is None or mark.role != "property":
+        raise TypeError(f"{getattr(function, '__name__', function)!r} is not a property")
+    return mark

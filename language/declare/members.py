@@ -77,7 +77,7 @@ _CONSTANTS: tuple[object, ...] = (typing.ClassVar, typing.Final)
 
 _OWN = (
     "__init__", "__setattr__", "__getattribute__", "__slots__", "lose_volatile",
-    "_copied", "_state", "_from_state",
+    "_state",
 )  # fmt: skip
 
 

@@ -4,21 +4,18 @@ from __future__ import annotations
 
 import dataclasses
 import dis
-import functools
 import inspect
 import sys
 from types import FunctionType
 from typing import Any, is_typeddict
 
 from ..base.diagnostics import REDEFINE
-from ..base.patches import patch_class
 from ..ir import unions
 from ..ir.types import BoolType, EnumType, IntType, NodeType, RecordType
-from ..runtime import mutable
-from ..runtime.conversion import adopt, check
 from ..schema.recursive_records import class_name
+from ..values import mutable_records
 from ..values.tuples import field_names
-from .declarations import is_record, record_place
+from .declarations import is_record
 from .members import own_code as own_code
 from .members import own_method as own_method
 from .plain_classes import admitted
@@ -76,7 +73,7 @@ def objection(cls: Any) -> tuple[str, str] | None:
         taken = [
             key
             for key in field_names(cls)
-            if hasattr(mutable.FrozenEntries, key) or not key.isidentifier()
+            if hasattr(mutable_records.FrozenEntries, key) or not key.isidentifier()
         ]
         return (f"{name} cannot have the key {taken[0]!r}", "rename it") if taken else None
     frozen = spelling(cls) != "mutable"
@@ -140,7 +137,7 @@ def positional(cls: Any) -> tuple[str, ...]:
 
 def family(cls: type) -> list[type]:
     """The record classes whose instances are instances of a class."""
-    if mutable.original(cls) is not cls:
+    if mutable_records.original(cls) is not cls:
         return []
     found = [cls] if admitted(cls) else []
     if cls.__module__.partition(".")[0] in sys.stdlib_module_names and not found:
@@ -190,49 +187,3 @@ def field_default(field: dataclasses.Field[Any]) -> Any:
     return (
         field.default if field.default_factory is dataclasses.MISSING else field.default_factory()
     )
-
-
-def keep_to_bounds(cls: Any) -> None:
-    """Have a class check its fields as a @record does, but only under the interpreter."""
-    if is_record(cls) or is_typeddict(cls) or "__quorate_checked__" in vars(cls):
-        return
-    patch_class(cls, "__quorate_checked__", True)
-    if issubclass(cls, tuple):
-        _check_tuples(cls)
-        return
-    if spelling(cls) == "mutable":
-        _check_stores(cls)
-        return
-    init = cls.__init__
-
-    @functools.wraps(init)
-    def checking(self: Any, /, *args: Any, **fields: Any) -> None:
-        init(self, *args, **fields)
-        if (made := _checked(self)) is not self:
-            for name in field_names(self):
-                object.__setattr__(self, name, getattr(made, name))
-
-    patch_class(cls, "__init__", checking)
-
-
-def _check_stores(cls: Any) -> None:
-    def store(self: Any, name: str, value: Any) -> None:
-        if (place := record_place(type(self).__name__)) is None:
-            # Outside the spec, a subclass may mix in a `__setattr__` of its own.
-            super(cls, self).__setattr__(name, value)
-        else:
-            object.__setattr__(self, name, adopt(value, mutable.field_place(place, name)))
-
-    patch_class(cls, "__setattr__", store)
-
-
-def _check_tuples(cls: Any) -> None:
-    new, make = cls.__new__, cls._make.__func__
-    checking = functools.wraps(new)(lambda *args, **fields: _checked(new(*args, **fields)))
-    patch_class(cls, "__new__", staticmethod(checking))
-    patch_class(cls, "_make", classmethod(lambda own, items: _checked(make(own, items))))
-
-
-def _checked(value: Any) -> Any:
-    place = record_place(type(value).__name__)
-    return value if place is None else check(value, place)

@@ -18,7 +18,7 @@ from weakref import WeakKeyDictionary
 from ..base.diagnostics import read_source
 from ..base.loggers import LEVELS, LOGGERS
 from ..base.origin import LANGUAGE_FOLDER
-from ..runtime.conversion import Each
+from ..runtime.frozen import Each
 from .declarations import InitialValue
 from .records import field_default
 

@@ -9,7 +9,7 @@ from functools import lru_cache
 from types import GenericAlias
 from typing import Annotated, Any
 
-from ..runtime.conversion import Each
+from ..runtime.frozen import Each
 from ..values.core import Node
 from .values import (
     DEEPEST,

@@ -21,7 +21,7 @@ from ..declare import records
 from ..declare.declarations import InitialValue
 from ..declare.plain_classes import admitted
 from ..runtime.collections import Bag, Map, Seq, Set
-from ..runtime.conversion import Each, Empty
+from ..runtime.frozen import Each, Empty
 from ..schema.annotations import AnnotationError, node_class_of
 from ..schema.dict_annotations import family_of
 from ..values.core import Node

@@ -32,7 +32,7 @@ from ..declare.members import (
     value_of,
 )
 from ..declare.records import has_identity
-from ..runtime.conversion import Each
+from ..runtime.frozen import Each
 from ..schema.annotations import AnnotationError, node_class_of
 from .hints import admitting, completed, has_gap, hint_of, written
 from .values import Known, Values, boxes, defaults_to_none, elements, is_bare, of_value, union

@@ -2,7 +2,7 @@
 
 They behave as Python's own do, with three differences that make a step's meaning independent of
 the machine: iteration is in the canonical order and over a snapshot, stores are by value, and a
-collection in a state variable keeps to its declared bounds.
+collection in a state variable keeps to its declared bounds (`cpython/library.py`).
 """
 
 from __future__ import annotations
@@ -13,22 +13,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, overload
 
 from ..ir.nodes import TrapKind
-from ..ir.types import BagType, MapType, SeqType, SetType, Sort
+from ..ir.types import Sort
 from ..values.core import FrozenBag, FrozenMap, Node, Value, order_key
-from ..values.tuples import Row, rebuilt
-from .conversion import (
-    Destination,
-    Empty,
-    Live,
-    adopt,
-    check,
-    check_size,
-    freeze,
-    out_of_bound,
-    trap,
-)
-from .frozen import FrozenSeq, FrozenSet
-from .methods import ListMethods, SetMethods, detached
+from .frozen import Empty, FrozenSeq, FrozenSet, Live, freeze, trap
+from .methods import ListMethods, SetMethods
 
 if TYPE_CHECKING:
     from typing_extensions import TypeVar
@@ -43,26 +31,6 @@ K = TypeVar("K")
 V = TypeVar("V")
 
 
-def copied(value: Any) -> Any:
-    """A live value that shares nothing that can change with the given one."""
-    if type(value) is Row:
-        return Row(*map(copied, value))
-    if not isinstance(value, Live):
-        changing = "__quorate_twin__" in vars(type(value))
-        return rebuilt(type(value), value, copied) if changing else value
-    old: Any = value
-    new: Any = object.__new__(type(value))
-    new._place = old._place
-    match old._items:
-        case dict() as items:
-            new._items = {key: copied(item) for key, item in items.items()}
-        case list() as items:
-            new._items = [copied(item) for item in items]
-        case items:
-            new._items = set(items)
-    return new
-
-
 def _sorted(items: Iterable[Any]) -> list[Any]:
     return sorted(items, key=order_key)
 
@@ -72,51 +40,32 @@ class Set(SetMethods, Generic[T]):
 
     __slots__ = ()
     _items: set[Any]
-    _place: Destination | None
+    _container = set
 
     def __init__(self, items: Iterable[T] = ()) -> None:
         self._items = {freeze(item) for item in items}
-        self._place = None
-
-    @classmethod
-    def at(cls, place: Destination, items: Iterable[Any]) -> Set[Any]:
-        """A copy of `items` for a place in the state."""
-        new: Set[Any] = Set()
-        new._items = set(check(items, place))
-        new._place = place
-        return new
 
     def frozen(self) -> Value:
         return FrozenSet(self._items)
 
     def add(self, item: T) -> None:
         """Add an element; nothing happens where it is there already."""
-        value = self._element(item)
-        if self._place is not None and isinstance(self._place.type, SetType):
-            size = len(self._items | {value})
-            check_size(size, self._place.type.capacity, self._place.subject, "elements")
-        self._items.add(value)
+        self._items.add(freeze(item))
 
     def discard(self, item: T) -> None:
         """Remove an element; nothing happens where it is absent."""
-        self._items.discard(freeze(item) if self._spelled else self._element(item))
+        self._items.discard(freeze(item))
 
     def remove(self, item: T) -> None:
         """Remove an element that is there; otherwise the step has no meaning (a trap)."""
-        value = self._element(item)
+        value = freeze(item)
         if value not in self._items:
-            subject = self._place.subject if self._place else "set"
+            subject = self._subject or "set"
             trap(TrapKind.MISSING, subject, f"{subject} has no {item!r} to remove", KeyError)
         self._items.remove(value)
 
     def _new(self, items: Iterable[Any]) -> Set[Any]:
         return Set(items)
-
-    def _element(self, item: T) -> Value:
-        value = freeze(item)
-        if self._place is not None and isinstance(self._place.type, SetType):
-            return check(value, self._place.of(self._place.type.element))
-        return value
 
     def update(self, *others: Iterable[T]) -> None:
         """Add every element of other collections."""
@@ -137,13 +86,13 @@ class Set(SetMethods, Generic[T]):
         return len(self._items)
 
     def __or__(self, other: Iterable[T]) -> Set[T]:
-        return self._derived(Set([*self._items, *other]))
+        return Set([*self._items, *other])
 
     def __and__(self, other: Iterable[T]) -> Set[T]:
-        return self._derived(Set(self._items & Set(other)._items))
+        return Set(self._items & Set(other)._items)
 
     def __sub__(self, other: Iterable[T]) -> Set[T]:
-        return self._derived(Set(self._items - Set(other)._items))
+        return Set(self._items - Set(other)._items)
 
     __ror__ = __or__
     __rand__ = __and__
@@ -212,22 +161,9 @@ class OrderedNodes(Nodes[N]):
 class Map(Live, Generic[K, V]):
     """A total map: every key of the key type has a value."""
 
-    __slots__ = ("_items", "_place")
+    __slots__ = ("_items",)
     _items: dict[Any, Any]
-    _place: Destination
-
-    @classmethod
-    def at(cls, place: Destination, items: Any) -> Map[Any, Any]:
-        """A copy of a mapping for a place in the state."""
-        assert isinstance(place.type, MapType)
-        new: Map[Any, Any] = Map()
-        new._place = place
-        inner = place.of(place.type.value, f"{place.subject}[]")
-        if isinstance(items, Map):
-            items = items.frozen()
-        values: Mapping[Any, Any] = check(items, place)
-        new._items = {key: adopt(values[key], inner) for key in values}
-        return new
+    _container = dict
 
     def frozen(self) -> Value:
         return FrozenMap({key: freeze(value) for key, value in self._items.items()})
@@ -236,16 +172,10 @@ class Map(Live, Generic[K, V]):
         return self._items[self._checked(key)]  # type: ignore[no-any-return]
 
     def __setitem__(self, key: K, value: V) -> None:
-        assert isinstance(self._place.type, MapType)
-        inner = self._place.of(self._place.type.value, f"{self._place.subject}[]")
-        self._items[self._checked(key)] = adopt(value, inner)
+        self._items[self._checked(key)] = value
 
     def _checked(self, key: K) -> Value:
-        frozen = freeze(key)
-        if frozen not in self._items:
-            assert isinstance(self._place.type, MapType)
-            check(frozen, self._place.of(self._place.type.key))
-        return frozen
+        return freeze(key)
 
     def __iter__(self) -> Iterator[K]:
         return iter(list(self._items))
@@ -320,47 +250,29 @@ class Seq(ListMethods, Generic[T]):
 
     __slots__ = ()
     _items: list[Any]
-    _place: Destination | None
+    _container = list
 
     def __init__(self, items: Iterable[T] = ()) -> None:
         self._items = [freeze(item) for item in items]
-        self._place = None
-
-    @classmethod
-    def at(cls, place: Destination, items: Iterable[Any]) -> Seq[Any]:
-        """A copy of `items` for a place in the state."""
-        assert isinstance(place.type, SeqType)
-        new: Seq[Any] = Seq()
-        inner = place.of(place.type.element, f"{place.subject}[.]")
-        new._items = [adopt(item, inner) for item in check(items, place)]
-        new._place = place
-        return new
 
     def frozen(self) -> Value:
         return FrozenSeq(freeze(item) for item in self._items)
 
     def append(self, item: T) -> None:
         """Add an element at the end."""
-        value: Any = item
-        place = self._place
-        if place is not None and isinstance(place.type, SeqType):
-            value = check(freeze(item), place.of(place.type.element))
-            self._make_room(0)
-            check_size(len(self._items) + 1, place.type.capacity, place.subject, "elements")
-            value = adopt(value, place.of(place.type.element, f"{place.subject}[.]"))
-        self._items.append(value)
+        self._items.append(item)
 
     def pop(self, index: int = -1) -> T:
         """Take the element at an index, by default the last."""
         if not self._items:
-            subject = self._place.subject if self._place else "sequence"
+            subject = self._subject or "sequence"
             trap(
                 TrapKind.MISSING,
                 subject,
                 f"{subject} is empty: there is nothing to pop",
                 IndexError,
             )
-        return detached(self._items.pop(self._position(index)))  # type: ignore[no-any-return]
+        return self._items.pop(self._position(index))  # type: ignore[no-any-return]
 
     def clear(self) -> None:
         """Remove every element."""
@@ -368,7 +280,7 @@ class Seq(ListMethods, Generic[T]):
 
     def _position(self, index: int) -> int:
         if not -len(self._items) <= index < len(self._items):
-            subject = self._place.subject if self._place else "sequence"
+            subject = self._subject or "sequence"
             message = f"{subject} has {len(self._items)} elements: there is no index {index}"
             trap(TrapKind.INDEX, subject, message, IndexError)
         return index
@@ -379,13 +291,11 @@ class Seq(ListMethods, Generic[T]):
     def __getitem__(self, index: slice) -> Seq[T]: ...
     def __getitem__(self, index: int | slice) -> T | Seq[T]:
         if isinstance(index, slice):
-            return self._derived(self._new(self._items[index]))
+            return self._new(self._items[index])
         return self._items[self._position(index)]  # type: ignore[no-any-return]
 
     def _new(self, items: Iterable[Any]) -> Seq[Any]:
-        """A sequence made from this one. That of a list shares its mutable elements."""
-        if self._place is not None and self._spelled not in ("list", "deque"):
-            return Seq(items)
+        """A sequence that shares the elements."""
         made: Seq[Any] = Seq()
         made._items = list(items)
         return made
@@ -393,31 +303,24 @@ class Seq(ListMethods, Generic[T]):
     def __setitem__(self, index: int | slice, item: Any) -> None:
         if isinstance(index, slice):
             self._splice(index, item)
-            return
-        value: Any = item
-        if self._place is not None and isinstance(self._place.type, SeqType):
-            element = self._place.type.element
-            value = adopt(item, self._place.of(element, f"{self._place.subject}[.]"))
-        self._items[self._position(index)] = value
+        else:
+            self._items[self._position(index)] = item
 
     def __contains__(self, item: object) -> bool:
         return freeze(item) in self.frozen()
 
     def __iter__(self) -> Iterator[T]:
-        if self._spelled or self._place is None:
-            return iter(self._items)
-        return iter([copied(item) for item in self._items])
+        return iter(self._items)
 
     def __len__(self) -> int:
         return len(self._items)
 
     def __add__(self, other: Iterable[T]) -> Seq[T]:
-        return self._derived(self._new([*self._items, *other]))
+        return self._new([*self._items, *other])
 
     def __radd__(self, other: Iterable[T]) -> Seq[T]:
         made: Seq[T] = Seq()
-        declared = self._place is not None and not self._spelled
-        made._items = [*(map(freeze, other) if declared else other), *self._items]
+        made._items = [*other, *self._items]
         return made.frozen() if isinstance(other, tuple) else made
 
     def __eq__(self, other: object) -> bool:
@@ -432,42 +335,27 @@ class Seq(ListMethods, Generic[T]):
         return repr(self._items)
 
 
+FrozenSeq.mutable = Seq
 Sequence.register(Seq)  # so that `case [first, *rest]` matches
 
 
 class Bag(Live, Generic[T]):
     """A multiset. `in`, iteration and `count` see an element once, whatever its copies."""
 
-    __slots__ = ("_items", "_place")
+    __slots__ = ("_items",)
     _items: dict[Any, int]
-    _place: Destination
-
-    @classmethod
-    def at(cls, place: Destination, items: Any) -> Bag[Any]:
-        """A copy of `items` for a place in the state."""
-        new: Bag[Any] = Bag()
-        source = items.frozen() if isinstance(items, Bag) else items
-        new._items = dict(check(source, place))
-        new._place = place
-        return new
+    _container = dict
 
     def frozen(self) -> Value:
         return FrozenBag({key: self._items[key] for key in _sorted(self._items)})
 
     def add(self, item: T) -> None:
         """Add one copy."""
-        assert isinstance(self._place.type, BagType)
         value = self._element(item)
-        copies = self._items.get(value, 0) + 1
-        if copies > self._place.type.copies:
-            out_of_bound(
-                self._place.subject,
-                f"{copies} copies of {item!r}",
-                f"at most {self._place.type.copies} copies",
-            )
-        size = len(self._items) + (value not in self._items)
-        check_size(size, self._place.type.capacity, self._place.subject, "distinct elements")
-        self._items[value] = copies
+        self._items[value] = self._items.get(value, 0) + 1
+
+    def _element(self, item: T) -> Value:
+        return freeze(item)
 
     def discard(self, item: T) -> None:
         """Remove one copy; nothing happens where there is none."""
@@ -479,7 +367,7 @@ class Bag(Live, Generic[T]):
     def remove(self, item: T) -> None:
         """Remove one copy of an element that is there; otherwise a trap."""
         if self._element(item) not in self._items:
-            subject = self._place.subject
+            subject = self._subject or "bag"
             trap(TrapKind.MISSING, subject, f"{subject} has no {item!r} to remove")
         self.discard(item)
 
@@ -490,10 +378,6 @@ class Bag(Live, Generic[T]):
     def count(self, item: T) -> int:
         """The number of copies of an element."""
         return self._items.get(self._element(item), 0)
-
-    def _element(self, item: T) -> Value:
-        assert isinstance(self._place.type, BagType)
-        return check(freeze(item), self._place.of(self._place.type.element))
 
     def __contains__(self, item: object) -> bool:
         return freeze(item) in self._items

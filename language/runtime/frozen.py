@@ -1,21 +1,28 @@
-"""Sets and sequences inside records and sets: immutable, and otherwise as the live ones behave."""
+"""The immutable forms of collections, as records and sets hold them, and `freeze`."""
 
 from __future__ import annotations
 
+import dataclasses
+import functools
+import math
+from collections import OrderedDict, deque
 from collections.abc import Iterable, Iterator
-from typing import Any, SupportsIndex, TypeVar
+from typing import Any, ClassVar, NoReturn, Self, SupportsIndex, TypeVar, cast
 
-from ..values.core import order_key
+from ..ir.nodes import TrapKind
+from ..values.core import (
+    FrozenMap,
+    PlusInfinity,
+    Text,
+    Value,
+    order_key,
+)
+from ..values.frozen_dicts import OrderedItems
+from ..values.labels import Trap, Trapped
+from ..values.mutable_records import TWINS
+from ..values.tuples import assembled, is_row, rebuilt
 
 T = TypeVar("T")
-
-
-class NoSuchIndexError(IndexError):
-    """An index that is not there. The interpreter makes a trap of it."""
-
-    def __init__(self, subject: str, size: int, index: object) -> None:
-        super().__init__(f"{subject} has {size} elements: there is no index {index}")
-        self.subject = subject
 
 
 class FrozenSet(frozenset[T]):
@@ -27,8 +34,6 @@ class FrozenSet(frozenset[T]):
         return iter(sorted(super().__iter__(), key=order_key))
 
     def __contains__(self, item: object) -> bool:
-        from .conversion import freeze
-
         return super().__contains__(freeze(item))
 
     def _again(self, result: Any) -> Any:
@@ -62,25 +67,23 @@ class FrozenSeq(tuple[T, ...]):
     """
 
     subject = "sequence"
+    mutable: ClassVar[Any]
+    """`Seq`, which is built on this class."""
 
     def __getitem__(self, index: SupportsIndex | slice) -> Any:
         if isinstance(index, slice):
             return FrozenSeq(super().__getitem__(index))
         if not -len(self) <= index.__index__() < len(self):
-            raise NoSuchIndexError(self.subject, len(self), index)
+            raise IndexError(f"{self.subject} has {len(self)} elements: there is no index {index}")
         return super().__getitem__(index)
 
     def __add__(self, other: Iterable[Any]) -> Any:
-        from .conversion import freeze
-
         return FrozenSeq((*self, *(freeze(item) for item in other)))
 
     def __radd__(self, other: Iterable[Any]) -> Any:
         if isinstance(other, tuple):
             return FrozenSeq(other) + self
-        from .collections import Seq
-
-        return Seq(self).__radd__(other)  # `local += field` ends here, and has to stay mutable
+        return FrozenSeq.mutable(self).__radd__(other)  # `local += field` has to stay mutable
 
     def __mul__(self, times: SupportsIndex) -> Any:
         return FrozenSeq(tuple(self) * times)
@@ -110,3 +113,125 @@ class FrozenSeq(tuple[T, ...]):
         return not self == other
 
     __hash__ = tuple.__hash__
+
+
+class Live:
+    """Base of the live collections."""
+
+    __slots__ = ()
+
+    _container: ClassVar[type]
+
+    @classmethod
+    def at(cls, place: Any, items: Any) -> Self:
+        """A collection of some items, once they are checked against the type of a place."""
+        made = object.__new__(cls)
+        value = place.checked(items.frozen() if isinstance(items, Live) else items)
+        object.__setattr__(made, "_items", cls._container(value))
+        return made
+
+    @property
+    def _subject(self) -> str:
+        """The name of the variable that holds it, if one does."""
+        return getattr(getattr(self, "home", None), "subject", "")
+
+    def frozen(self) -> Value:
+        """The immutable value this collection holds now."""
+        raise TypeError(f"{type(self).__name__} has no frozen form")
+
+
+class Empty:
+    """The empty set, bag or sequence: which one follows from where it is stored."""
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Empty) or (hasattr(other, "__len__") and len(other) == 0)
+
+    def __hash__(self) -> int:
+        return 0
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(())
+
+    def __len__(self) -> int:
+        return 0
+
+    def __or__(self, other: Any) -> Any:
+        return freeze(other)
+
+    def __and__(self, other: Any) -> Any:
+        return FrozenSet()
+
+    __ror__ = __rsub__ = __add__ = __radd__ = __or__
+    __rand__ = __sub__ = __and__
+
+    def __le__(self, other: Any) -> bool:
+        return True
+
+    def __lt__(self, other: Any) -> bool:
+        return len(other) > 0
+
+    def __ge__(self, other: Any) -> bool:
+        return len(other) == 0
+
+    def __gt__(self, other: Any) -> bool:
+        return False
+
+    def __repr__(self) -> str:
+        return "empty()"
+
+
+@dataclasses.dataclass(frozen=True)
+class Each:
+    """A map with the same value at every key, before the keys are known."""
+
+    value: Any
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, Each):
+            return bool(self.value == other.value)
+        values = getattr(other, "values", None)
+        return callable(values) and all(value == self.value for value in values())
+
+
+def trap(
+    kind: TrapKind, subject: str, message: str, error: type[Exception] | None = None
+) -> NoReturn:
+    """Raise `Trapped`. A `try` in the spec can catch it as `error`."""
+    raised = Trapped if error is None else _catchable(cast(Any, error))
+    raise raised(Trap(kind, subject, message)) from (error(message) if error else None)
+
+
+@functools.cache
+def _catchable(error: Any) -> type[Trapped]:
+    return type(Trapped.__name__, (Trapped, error), {"__str__": lambda one: one.trap.message})
+
+
+def out_of_bound(subject: str, value: object, allowed: str) -> NoReturn:
+    """Raise the trap of a value outside its declared bound."""
+    trap(TrapKind.BOUND, subject, f"{subject} would be {value!r}; it is declared as {allowed}")
+
+
+def freeze(value: Any) -> Value:
+    """The frozen form of a live value; a frozen value is its own."""
+    match value:
+        case Live():
+            return value.frozen()
+        case FrozenSet() | FrozenSeq():
+            return value
+        case set() | frozenset() | range():
+            return FrozenSet(freeze(item) for item in value)
+        case str() if type(value) is str:
+            return Text(value)
+        case float(math.inf):
+            return PlusInfinity()
+        case tuple() if is_row(value):
+            return assembled(type(value), map(freeze, value))
+        case _ if twin := TWINS.get(type(value)):
+            return rebuilt(twin, value, freeze)
+        case list() | tuple() | deque():
+            return FrozenSeq(freeze(item) for item in value)
+        case OrderedDict():
+            return OrderedItems.of({freeze(key): freeze(item) for key, item in value.items()})
+        case dict():
+            return FrozenMap({key: freeze(item) for key, item in value.items()})
+    return value

@@ -5,61 +5,32 @@ from __future__ import annotations
 import copy
 import operator
 from collections.abc import Iterable, Iterator
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
-from ..ir.types import SeqType
-from .conversion import Destination, Live, adopt, check, check_size, freeze
-
-T = TypeVar("T")
-
-
-def detached(value: Any) -> Any:
-    """A collection that has left the state, and with it its bounds."""
-    if isinstance(value, _Methods) and not value._is_immutable:
-        value._place = None
-        for item in value._items:
-            detached(item)
-    return value
+from .frozen import Live, freeze
 
 
 class _Methods(Live):
-    __slots__ = ("_items", "_place")
+    __slots__ = ("_items",)
     _items: Any
-    _place: Destination | None
+    _changes_in_place = True
+    """False if `+=` and its relatives make a new object, as they do for a state variable."""
 
     def _new(self, items: Iterable[Any]) -> Any:
         raise NotImplementedError
-
-    @property
-    def _spelled(self) -> str:
-        return "" if self._place is None else getattr(self._place.type, "spelled", "")
-
-    @property
-    def _is_immutable(self) -> bool:
-        return self._spelled in ("tuple", "frozenset")
-
-    @property
-    def _changes_in_place(self) -> bool:
-        """True if `+=` and its relatives keep the object. For `Set[T]` and `Seq[T]` they do not."""
-        return self._place is None or self._spelled in ("set", "list", "deque")
-
-    def _derived(self, made: T) -> T:
-        return cast(T, freeze(made)) if self._is_immutable else made
 
     def copy(self) -> Any:
         """A shallow copy, which has no bounds."""
         made = self._new(())
         made._items = self._items.copy()
-        return self._derived(made)
+        return made
 
     __copy__ = copy
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Any:
-        if self._place and getattr(self._place.type, "slides", False):
-            return adopt(self, self._place)  # It keeps its `maxlen`.
         made = self._new(())
         made._items = copy.deepcopy(self._items, memo)
-        return self._derived(made)
+        return made
 
 
 class SetMethods(_Methods):
@@ -71,7 +42,7 @@ class SetMethods(_Methods):
         return [set(map(freeze, other)) for other in others]
 
     def _become(self, items: Iterable[Any]) -> None:
-        self._items = set(items if self._place is None else check(items, self._place))
+        self._items = set(items)
 
     def _augmented(self, result: Any) -> Any:
         if not self._changes_in_place:
@@ -88,19 +59,19 @@ class SetMethods(_Methods):
 
     def union(self, *others: Iterable[Any]) -> Any:
         """The elements of any of the collections."""
-        return self._derived(self._new(self._items.union(*self._of(others))))
+        return self._new(self._items.union(*self._of(others)))
 
     def intersection(self, *others: Iterable[Any]) -> Any:
         """The elements that all the collections have."""
-        return self._derived(self._new(self._items.intersection(*self._of(others))))
+        return self._new(self._items.intersection(*self._of(others)))
 
     def difference(self, *others: Iterable[Any]) -> Any:
         """The elements that none of the others has."""
-        return self._derived(self._new(self._items.difference(*self._of(others))))
+        return self._new(self._items.difference(*self._of(others)))
 
     def symmetric_difference(self, other: Iterable[Any]) -> Any:
         """The elements that exactly one of the two has."""
-        return self._derived(self._new(self._items.symmetric_difference(*self._of([other]))))
+        return self._new(self._items.symmetric_difference(*self._of([other])))
 
     def __xor__(self, other: Iterable[Any]) -> Any:
         return self.symmetric_difference(other)
@@ -152,15 +123,11 @@ class ListMethods(_Methods):
 
     __slots__ = ()
 
+    maxlen = None
+    """As of a deque that drops no elements."""
+
     def _splice(self, cut: slice, items: Iterable[Any]) -> None:
-        place, changed = self._place, list(self._items)
-        if place is not None and isinstance(place.type, SeqType):
-            inner = place.of(place.type.element)
-            changed[cut] = [adopt(freeze(item), inner) for item in items]
-            check_size(len(changed), place.type.capacity, place.subject, "elements")
-        else:
-            changed[cut] = list(items)
-        self._items[:] = changed
+        self._items[cut] = list(items)
 
     def extend(self, items: Iterable[Any]) -> None:
         """Add elements at the end."""
@@ -177,19 +144,7 @@ class ListMethods(_Methods):
 
     def appendleft(self, item: Any) -> None:
         """Add an element at the front."""
-        self._make_room(-1)
         self.insert(0, item)
-
-    @property
-    def maxlen(self) -> int | None:
-        """The length at which a deque drops elements, if it does."""
-        kind = self._place.type if self._place else None
-        return kind.capacity if isinstance(kind, SeqType) and kind.slides else None
-
-    def _make_room(self, end: int) -> None:
-        """Drop an element of a deque that has reached its `maxlen`."""
-        if len(self._items) == self.maxlen:
-            self.pop(end)
 
     def pop(self, index: int = -1) -> Any:
         """Take the element at an index."""
@@ -231,13 +186,13 @@ class ListMethods(_Methods):
         return cast(Iterator[Any], reversed(self._items))
 
     def __mul__(self, times: int) -> Any:
-        return self._derived(self._new(self._items * times))
+        return self._new(self._items * times)
 
     __rmul__ = __mul__
 
     def __iadd__(self, other: Iterable[Any]) -> Any:
         if not self._changes_in_place:
-            return self._derived(self._new([*self._items, *other]))
+            return self._new([*self._items, *other])
         self.extend(other)
         return self
 

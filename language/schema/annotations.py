@@ -60,8 +60,8 @@ from ..ir.types import (
     tuple_of,
 )
 from ..ir.unions import family, is_mixed
-from ..runtime import mutable
 from ..runtime.collections import Bag, Map, Nodes, Seq, Set
+from ..values import mutable_records
 from ..values.core import Node
 from ..values.enums import flag_objection, members_of
 from ..values.frozen_dicts import CLASSES
@@ -354,7 +354,7 @@ class Resolver:
     def record(self, annotation: type) -> RecordType:
         """The type of the instances of exactly this class."""
         name = annotation.__name__
-        if mutable.original(self.records.get(name, annotation)) is not annotation:
+        if mutable_records.original(self.records.get(name, annotation)) is not annotation:
             raise AnnotationError(f"two records are named {name}")
         if name in self.record_types:
             return self.record_types[name]
@@ -387,11 +387,10 @@ class Resolver:
             recursive_records.unrolled(self, annotation, made, link) if link else made
         )
         self.records[name] = annotation
-        records.keep_to_bounds(annotation)
         if records.is_special(annotation):
             self.features.add(records.SPECIAL)
         if is_mutable(self.record_types[name]):
-            self.records[name] = mutable.twin(annotation)
+            self.records[name] = mutable_records.twin(annotation)
             self.features.add("dict")  # The same pass encodes stores to fields.
         return self.record_types[name]
 

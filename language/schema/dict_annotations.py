@@ -23,7 +23,7 @@ from ..ir.types import (
     cardinality,
     tuple_of,
 )
-from ..runtime.conversion import Each, Empty
+from ..runtime.frozen import Each, Empty
 from . import annotations as resolving
 
 ORIGINS = (dict, OrderedDict, defaultdict, Counter, abc.Mapping, abc.MutableMapping)

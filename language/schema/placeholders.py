@@ -16,7 +16,7 @@ from ..ir.types import (
     Type,
     UnionType,
 )
-from ..runtime.conversion import Each, Empty
+from ..runtime.frozen import Each, Empty
 from ..values.core import Node
 from ..values.enums import members_of
 from ..values.tuples import assembled

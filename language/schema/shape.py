@@ -34,7 +34,6 @@ from ..ir.capacity import ORDERED, UNLIMITED, Rooms
 from ..ir.nodes import Durability
 from ..ir.types import Type
 from ..runtime.collections import Nodes
-from ..runtime.conversion import Destination
 from ..values.core import Node, Universe
 from .annotations import AnnotationError, Resolver
 from .dict_annotations import as_initial
@@ -68,7 +67,7 @@ class Shape:
     universe: Universe
     derived: Mapping[str, Any]  # the constants that the class body computes from parameters
     unfolded: frozenset[str] = frozenset()  # sizes that translation computes nothing from
-    # The limit of each `while` by file and line, noted by the front end for the interpreter.
+    # The limit of each `while` by file and line, noted by the front end.
     while_limits: dict[tuple[str, int], int] = dataclasses.field(
         default_factory=dict, compare=False
     )
@@ -91,15 +90,6 @@ class Shape:
         """The variables for which no class has an annotation."""
         written = {name for cls in self.spec.__mro__ for name in inspect.get_annotations(cls)}
         return self.variables.keys() - written
-
-    def place(self, name: str) -> Destination:
-        """Return the location of a variable."""
-        return Destination(self.variables[name].type, name, self.universe)
-
-    def record_place(self, name: str) -> Destination | None:
-        """The type of a record by the name of its class, where the spec uses it."""
-        kind = self.resolver.record_types.get(name)
-        return None if kind is None else Destination(kind, name, self.universe)
 
 
 def attributes_of(spec: type[Spec]) -> list[Attribute]:

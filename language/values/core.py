@@ -1,6 +1,6 @@
 """Values of states: the user's own enumeration members and records, and frozen collections.
 
-Every engine speaks these values: the reference interpreter freezes into them, the IR evaluator
+Every engine speaks these values: the plain engine shows objects as them, the IR evaluator
 computes with them, the explorer packs them, traces print and store them. They are immutable and
 hashable, and `order_key` orders them canonically, the same way in every engine.
 
@@ -12,7 +12,7 @@ hashable, and `order_key` orders them canonically, the same way in every engine.
 | string | `Text` |
 | option | None, or the inner value |
 | record, union | an instance of the user's frozen dataclass |
-| tuple of fixed length | `rows.Row` |
+| tuple of fixed length | `tuples.Row` |
 | set | frozenset |
 | sequence | tuple |
 | map | `FrozenMap` |

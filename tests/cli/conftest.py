@@ -64,3 +64,8 @@ def quorate(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Quorate:
         return Ran(result.exit_code, result.stdout, result.stderr)
 
     return run
+
+
+@pytest.fixture(autouse=True)
+def cpython_agrees():
+    """Commands deal with a difference between CPython and the IR by themselves."""

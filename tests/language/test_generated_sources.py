@@ -29,9 +29,7 @@ def test_cpython_and_ir_agree_on_generated_specs(source: str) -> None:
     reference: Any = instance.reference()
     evaluator: Any = instance.evaluator()
     for state in reachable(instance, LIMIT):
-        reference.left_out = 0
-        evaluator.left_out.clear()
         ours, theirs = reference.successors(state), evaluator.successors(state)
         assert comparable(list(ours)) == comparable(list(theirs))
-        assert reference.left_out == evaluator.left_out.total()
+        assert reference.cut(state) == evaluator.cut(state)
         assert outcome(reference, "holds", state, None) == outcome(evaluator, "holds", state, None)

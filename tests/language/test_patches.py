@@ -1,4 +1,4 @@
-"""Translation patches the author's functions and classes, but other users of them see no change."""
+"""Translation leaves the author's functions and classes as their other users know them."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import pytest
 from quorate.cli.cache.digests import identity
 from quorate.cli.catalog import registry
 from quorate.language import instantiate
-from quorate.language.declare.declarations import Run, record_place, running
+from quorate.language.declare.declarations import Run, choose, running
 
 SOURCE = """
 from dataclasses import dataclass
@@ -72,7 +72,15 @@ def test_hooks_of_a_dataclass_see_what_they_saw_before(module) -> None:
     assert stored == {"on": True}
 
 
-def test_bounds_apply_only_in_the_thread_of_the_check() -> None:
-    with running(Run(min, str)), ThreadPoolExecutor() as pool:
-        assert record_place("Cell") is not None
-        assert pool.submit(record_place, "Cell").result() is None
+def test_no_function_and_no_record_class_is_changed(module) -> None:
+    classes = module.Cell, module.Mark, module.Spot, module.Slip
+    before = module.Shared.go.__code__, [dict(vars(one)) for one in classes]
+    reference = instantiate(module.Shared).reference()
+    reference.successors(*reference.initial_states())
+    assert (module.Shared.go.__code__, [dict(vars(one)) for one in classes]) == before
+
+
+def test_a_run_belongs_to_its_thread() -> None:
+    with running(Run(max)), ThreadPoolExecutor() as pool:
+        assert choose([1, 2]) == 2
+        assert pool.submit(choose, [1, 2]).result() == 1

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ...language.base.escaping import plain
 from ...language.cpython.semantics import CPython
 from ...language.instance import Instance
-from ...language.reference.interpreter import Reference
+from ...language.reference import Reference
 from ..trace import Trace
 
 

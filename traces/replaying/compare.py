@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from ...language.cpython.views import ObjectView
-from ...language.runtime.mutable import original
 from ...language.values.core import FrozenBag, Value
 from ...language.values.frozen_dicts import OrderedItems
+from ...language.values.mutable_records import original
 from ...language.values.tuples import is_row
 from ..adapter import IGNORE, AnyOf, Named
 from ..formatting import FEW, record_fields, record_name, show, sorted_values

@@ -10,10 +10,10 @@ import ast
 import heapq
 from collections import deque
 
+from ...base.syntax import SET_FUNCTIONS
 from ...declare.declarations import empty
 from ...ir.nodes import Expr
 from ...ir.types import DictType, MapType, RecordType, SeqType, SetType
-from ...reference.adapters import SET_FUNCTIONS
 from ...runtime.collections import Map, Seq, Set
 from ..core.builder import Builder
 from . import class_flow, class_uses

@@ -16,8 +16,8 @@ from functools import lru_cache
 from types import FunctionType
 from typing import Any, NamedTuple
 
+from ...base.syntax import HEAP_FUNCTIONS
 from ...declare import declarations
-from ...reference.adapters import HEAP_FUNCTIONS
 from ..core.builder import Builder
 from ..syntax import imports, scopes, wrappers
 from ..syntax.imports import Unassigned

@@ -5,8 +5,8 @@ from __future__ import annotations
 import ast
 
 from ...base.diagnostics import Code
+from ...base.syntax import text_of
 from ...ir.nodes import Stmt, TrapKind
-from ...reference import instrumented
 from ..analysis.narrowing import contradictory, learn
 from ..changes import sequencing
 from ..core import construct, hooks
@@ -37,11 +37,7 @@ def claim(body: Builder, node: ast.Assert | ast.Raise) -> list[Stmt]:
     for part in sequencing.conjuncts(body, test, out):
         holds = body.condition(part)
         if not construct.is_true(holds):  # Otherwise it is there for type checkers.
-            out.append(
-                assertions.check(body, holds, node, TrapKind.ASSERT, instrumented.text_of(node))
-            )
+            out.append(assertions.check(body, holds, node, TrapKind.ASSERT, text_of(node)))
             learnt = learn(body, part, True)
             body.narrowed = {**body.narrowed, **({} if contradictory(learnt) else learnt)}
-    if out:
-        assertions.instrument(body)
     return out

@@ -137,7 +137,6 @@ def _counted(body: Builder, node: ast.While) -> ast.For:
     """A `while` as a loop over its rounds, and one more in which the test has to be false."""
     usual = meanings.CHOOSING_LIMIT if CHOICE in effects_of(body, node) else meanings.WHILE_LIMIT
     shape, limit = body.shape, meanings.limit_of(body, node.test, usual)
-    assertions.instrument(body)
     shape.while_limits[body.file.path, node.lineno] = limit
     number = body.new_name(node.test, "round")
     check = Limit(ast.Compare(number, [ast.Lt()], [ast.Constant(limit)]))

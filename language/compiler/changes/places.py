@@ -37,7 +37,7 @@ from ...ir.types import (
     Type,
     has_live_items,
 )
-from ...runtime.conversion import Each
+from ...runtime.frozen import Each
 from ...schema.shape import VariableShape
 from ..analysis import aliases, class_uses, narrowing, ordering, sharing
 from ..analysis.alias_facts import ITEM, RESIZES, Aliases, Position

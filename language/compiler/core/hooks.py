@@ -6,13 +6,12 @@ import ast
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NoReturn, TypeVar
 
+from ...base.syntax import HEAP_FUNCTIONS, appends_to_source
 from ...declare.records import SPECIAL
 from ...ir.nodes import Binder, Expr, For, Local, Op, Span, Stmt, Var
 from ...ir.types import DictType, RecordType, Type, UnionType
 from ...ir.unions import family, is_mixed, variant_for
 from ...ir.walk import parts_of
-from ...reference.adapters import HEAP_FUNCTIONS
-from ...reference.instrumented import appends_to_source
 from ..analysis import loop_elements
 from ..registry import hook
 from ..syntax import imports

@@ -16,7 +16,7 @@ from ...declare.records import SPECIAL, own_method
 from ...ir.nodes import Apply, Const, Expr, Local, Op, Var
 from ...ir.types import EnumType, RecordType, Type
 from ...ir.walk import parts_of
-from ...runtime.mutable import original
+from ...values.mutable_records import original
 from ..analysis.alias_facts import ITEM, LocalRoot, Position
 from ..syntax.scopes import assigned_names, own_statements
 from ..syntax.templates import root_of

@@ -7,10 +7,10 @@ import copy
 import re
 from functools import lru_cache
 
+from ...base.syntax import text_of
 from ...evaluation.traps import NO_METHOD
 from ...ir.nodes import Expr, Op
 from ...ir.types import Type
-from ...reference.instrumented import text_of
 from ..core import construct
 from ..core.builder import Builder
 from ..core.tables import EXPRESSIONS

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from itertools import takewhile
 from typing import Any
 
-from ...reference.instrumented import text_of
+from ...base.syntax import text_of
 from ..syntax import imports, rewrites, wrappers
 from ..syntax.nodes import add_notes, notes
 from ..syntax.scopes import assigned_in

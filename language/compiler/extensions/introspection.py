@@ -12,7 +12,7 @@ from ...ir.capacity import BUILDS
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, OptionType, Type, UnionType
 from ...ir.unions import INFINITY
-from ...runtime.mutable import original
+from ...values.mutable_records import original
 from ...values.tuples import field_names, is_record_class
 from ..analysis import aliases
 from ..core import construct, hooks, meanings

@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from ...base.diagnostics import Code
 from ...ir.nodes import Bind, Const, Expr, Local, Stmt, Var
 from ...ir.types import BoolType, IntType, is_string
-from ...reference import instrumented
 from ..core import hooks
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
@@ -117,7 +116,5 @@ def _has_valid_format(body: Builder, node: ast.FormattedValue) -> bool:
 def printed(body: Builder, node: ast.Call) -> list[Stmt]:
     """Translate `print(...)` or `log.info(...)`, of which a check only computes the values."""
     assertions.require_text(body, [*node.args, *(keyword.value for keyword in node.keywords)])
-    assertions.instrument(body)
-    instrumented.printing.add(body.shape.spec)
     (require_line if assertions.is_logged(body, node) else require_options)(body, node)
     return evaluated(body, node)

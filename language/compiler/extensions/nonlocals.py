@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import copy
 
-from ...reference.instrumented import text_of
+from ...base.syntax import text_of
 from ..syntax import rewrites
 from ..syntax.scopes import assigned_in, own_statements
 

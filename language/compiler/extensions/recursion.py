@@ -53,7 +53,6 @@ def enter(body: Builder, child: Builder, node: ast.Call) -> None:
             f"such as `recursion_limit = {max(1, limit * 2 // 3, min(limit - 1, 3))}`"
         )
         body.fail(Code.RECURSION, message, node, advice)
-    assertions.instrument(child)
     shape.while_limits[child.file.path, child.node.lineno] = limit
     if body.calls.count(child.function) >= limit:
         child.node = edited(child.node, body=[located(TooDeep(), child.node)])

@@ -1,4 +1,4 @@
-"""`assert`, `raise` and `print`. Their texts are left to CPython (see `instrumented.py`)."""
+"""`assert`, `raise` and `print`. Their texts are left to CPython."""
 
 from __future__ import annotations
 
@@ -11,22 +11,12 @@ from ...base.loggers import LEVELS, logs
 from ...ir.nodes import Apply, Bind, Const, Expr, Op, Stmt, TrapKind
 from ...ir.types import BOOL, OptionType, Type
 from ...ir.walk import rewritten
-from ...reference import instrumented
 from ..analysis.effects import effects_of
 from ..core import construct
 from ..core.builder import Builder
 from ..core.context import SpecObject
-from ..syntax.nodes import notes
 
 _NO_RESULT = Const(BOOL, False)
-
-
-def instrument(body: Builder) -> None:
-    """Prepare the function under translation for the reference interpreter."""
-    while (outer := getattr(body.function, "enclosing", None)) is not None:
-        body = outer
-    for function in (body.function, *notes(body.node).get("managers", ())):
-        instrumented.instrument(function, "\n".join(body.file.lines))
 
 
 def check(body: Builder, test: Expr, node: ast.stmt, kind: TrapKind, label: str) -> Stmt:

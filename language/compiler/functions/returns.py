@@ -122,7 +122,6 @@ def _implicit_return(function: ast.FunctionDef) -> ast.stmt:
 def asserting(body: Builder) -> Do:
     """The value of an invariant that returns nothing: True, unless one of its assertions fails."""
     count = body.unit[Claims].assertions
-    body.function.only_asserts = True  # type: ignore[attr-defined]
     made, _ = body.block(body.node.body, None)
     if body.unit[Claims].assertions == count and not body.errors:
         message = f"{body.node.name}() neither returns nor asserts anything"

@@ -6,9 +6,9 @@ import ast
 from typing import cast
 
 from ...base.diagnostics import Code
+from ...base.syntax import SET_FUNCTIONS
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BagType, IntType, SetType, Type
-from ...reference.adapters import SET_FUNCTIONS
 from ...runtime.collections import Bag, Set
 from ..analysis import aliases, callees, class_uses, ordering
 from ..analysis.alias_facts import DEQUE, FROZEN
@@ -18,7 +18,7 @@ from ..core.construct import integer
 from ..core.context import Stream
 from ..core.tables import CHANGES, FUNCTIONS, METHODS, Changed, InPlace
 from ..core.typing_rules import BLANK_SET
-from ..functions import arguments, assertions
+from ..functions import arguments
 from ..functions.arguments import ANY_COUNT
 from ..functions.signatures import without_keywords
 from ..syntax.templates import edited, written
@@ -92,14 +92,13 @@ def _unbound(body: Builder, node: ast.Call, expected: Type | None) -> Expr | Non
         base = block.local(body.expression(first))
     spelled = getattr(base.type, "spelled", "")
     frozen = spelled == "frozenset" or (not spelled and FROZEN in aliases.facts_of(body.unit, base))
-    direct = ast.unparse(node.func) == f"{owner}.{name}"  # as `instrumented.py` finds it
+    direct = ast.unparse(node.func) == f"{owner}.{name}"
     if not (direct and isinstance(base.type, SetType)) or frozen != (owner == "frozenset"):
         rest = ", ".join(map(ast.unparse, node.args))
         start = "set()" if name == "union" else f"set().union({rest})"
         message = f"{owner}.{name}() needs a {owner} to be called on"
         body.fail(Code.CALL, message, node, f"write `{start}.{name}({rest})`")
     arguments.require_count(body, node, name, ANY_COUNT)
-    assertions.instrument(body)
     made = block.done(_combined(block, base, name, edited(node, args=others)))
     made = aliases.copy_of(body, made, node, frozenset([FROZEN] * frozen))
     return ordering.marked(body.unit, made, loose=True)

@@ -12,7 +12,7 @@ import re
 from collections import Counter
 from functools import lru_cache
 
-from ...reference.instrumented import Origins, parsed, text_of
+from ...base.syntax import Origins, parsed, text_of
 from . import dispatch, rewrites
 from .nodes import add_notes
 

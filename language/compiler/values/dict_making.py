@@ -29,7 +29,7 @@ from ...ir.types import (
 )
 from ...ir.unions import variant_for
 from ...ir.walk import locals_read
-from ...runtime.conversion import Each, Empty
+from ...runtime.frozen import Each, Empty
 from ...schema import union_annotations
 from ...schema.dict_annotations import family_of, growing
 from ..analysis import aliases, narrowing, ordering

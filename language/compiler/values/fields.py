@@ -23,7 +23,7 @@ from ...ir.types import (
     is_mutable,
     is_string,
 )
-from ...runtime.mutable import FrozenEntries, unnamed_entries
+from ...values.mutable_records import FrozenEntries, unnamed_entries
 from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank, join

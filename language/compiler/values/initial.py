@@ -28,7 +28,7 @@ from ...ir.types import (
     is_tuple,
 )
 from ...ir.unions import INFINITY, is_mixed
-from ...runtime.conversion import Each, Empty
+from ...runtime.frozen import Each, Empty
 from ...schema.recursive_records import is_instance, require_room
 from ...values.core import Node
 from ...values.tuples import is_record_class

@@ -13,10 +13,10 @@ import copy
 from typing import NoReturn
 
 from ...base.diagnostics import Code
+from ...base.syntax import text_of
 from ...evaluation.traps import UNBOUND
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import OptionType
-from ...reference.instrumented import text_of
 from ..core.builder import Builder
 from ..core.context import Restart
 from ..syntax.dispatch import is_pure

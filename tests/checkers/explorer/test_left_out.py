@@ -81,15 +81,18 @@ def test_all_that_step_count_the_same(most: int, workers: int) -> None:
     reference: Any = instance.reference()
     states = reference_search(evaluator).states
     evaluator.left_out.clear()
-    reference.left_out = 0
+    cuts: list[Any] = []
     for state in states:
         evaluator.successors(state)
-        reference.successors(state)
+    with (machine := reference.machine).entered():
+        seen = machine.initial_states()
+        for one in seen:
+            seen += {step.target for step in machine.steps(one, cuts=cuts)} - {*seen}
     found = explore(instance, workers=workers)
     assert found.distinct_states == len(states)
     assert found.left_out == evaluator.left_out
     assert found.left_out.keys() == {CRASHES.format(most), SUM}
-    assert sum(found.left_out.values()) == reference.left_out
+    assert sum(found.left_out.values()) == len(cuts)
     (note,) = (note for note in found.not_checked if "more crashes" in note)
     assert note.endswith("steps were left out")
 

@@ -104,7 +104,8 @@ print(instantiate(Counter, {"top": 0}).reference().initial_states()[0].message)
 Counter().up()
 """
     out = subprocess.check_output([sys.executable, "-O", "-c", code], text=True)
-    assert out.endswith("top is 0\nadding 0\n")
+    assert out.startswith("`assert self.top > 0")
+    assert out.endswith("in line 10\nadding 0\n")
 
 
 ADAPTER = """

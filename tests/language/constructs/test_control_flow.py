@@ -255,7 +255,9 @@ def test_a_handler_cannot_depend_on_print() -> None:
         ("k = 0\ndef f():\n nonlocal k\n assert k\nf()", "`assert k`"),
     ],
 )
-def test_a_failure_that_nothing_catches_is_a_trap(body: str, message: str) -> None:
+def test_a_failure_that_nothing_catches_is_a_trap(body: str, message: str, request) -> None:
+    if "raise" in message:  # CPython reports the empty `Seq` itself.
+        request.getfixturevalue("cpython_may_differ")
     made = instance(body)
     for semantics in made.evaluator(), made.reference():
         (step,) = semantics.successors(semantics.initial_states()[0])

@@ -8,7 +8,6 @@ from textwrap import indent
 import pytest
 
 from quorate.language import Instance, SpecErrors
-from quorate.language.reference.instrumented import listening
 from quorate.tests.generated.plain_lists import ACTION, HEAD, assert_twin_agrees, first_steps
 from quorate.tests.generated.sources import instance_of
 
@@ -140,9 +139,11 @@ def test_a_union_over_a_chosen_combination_needs_no_order() -> None:
 
 def test_a_logger_speaks_like_print(caplog: pytest.LogCaptureFixture) -> None:
     instance = made("log.error('got %d', i)")
-    with caplog.at_level(logging.DEBUG), listening() as heard:
-        first_steps(instance.reference())
-    assert "got 4" in heard.getvalue()
+    reference = instance.reference()
+    (start,) = reference.initial_states()
+    with caplog.at_level(logging.DEBUG):
+        heard = [reference.printed(start, step.label) for step in reference.successors(start)]
+    assert "got 4\n" in heard
     assert not caplog.records
 
 

@@ -140,7 +140,9 @@ def plainly(source: str, body: str) -> int | None:
 
 
 @pytest.mark.parametrize("source", [FULL, EMPTY], ids=["values", "none"])
-def test_a_step_traps_where_python_raises_or_none_is_stored(source: str) -> None:
+def test_a_step_traps_where_python_raises_or_none_is_stored(source: str, request) -> None:
+    if source is EMPTY:  # CPython stores None anywhere.
+        request.getfixturevalue("cpython_may_differ")
     bodies = USES + STORES
     made = instance_of(source + "".join(step(f"go{at}", one) for at, one in enumerate(bodies)), 1)
     assert not verify(made.ir)

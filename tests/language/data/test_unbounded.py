@@ -98,7 +98,7 @@ DRAWN = """n: int = 3
 last: int | None = 7
 log: list[int] = [5, -1, 5]
 has: Map[Node, int] = each(2)
-net: set[Message] = [Message(1, (2,))]
+net: set[Message] = {Message(1, (2,))}
 inbox: Map[Node, set[int]] = each({4})
 few: set[tuple[Annotated[int, between(0, 3)], bool]] = {(1, True)}
 table: dict[int, int] = {3: 1, -8: 2}

@@ -14,14 +14,12 @@ from typing import Any
 from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Expr, Local, Op, Stmt
 from ....ir.types import DictType, SeqType, is_mutable
-from ....reference import instrumented
 from ...analysis import aliases, sharing
 from ...analysis.alias_facts import ITEM, SAME, UNLINKED, Aliases, local_of
 from ...analysis.effects import effects_of
 from ...changes import links
 from ...core import hooks, ir_paths, meanings
 from ...core.builder import Builder
-from ...functions import assertions
 from ...syntax.nodes import Want, notes
 from ...syntax.scopes import assigned_in
 from ...syntax.templates import edited, located, noted, written
@@ -80,14 +78,12 @@ def _is_only_name(body: Builder, local: str, among: set[str]) -> bool:
 
 
 def _note_reread(body: Builder, node: ast.Assign) -> None:
-    """Have the reference interpreter read a stored object back too."""
+    """Refuse to read a stored object back from a place that holds a copy."""
     place = noted(node.value, want=Want.OUTER)
     path = aliases.state_path(body, body.peek(place))
     custom = isinstance(place, ast.Subscript) and is_mutable(body.peek(place.value).type)
     if custom or not (path and sharing.own_forms(path.type, declared=True)):
         body.fail(Code.ALIAS, "this stores a copy", node)
-    instrumented.rereads.setdefault(body.function, set()).add((node.lineno, node.col_offset))
-    assertions.instrument(body)
 
 
 @hooks.branch_on_move.register

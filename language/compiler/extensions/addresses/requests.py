@@ -16,9 +16,8 @@ from collections.abc import Iterator
 from dataclasses import is_dataclass
 from typing import Any
 
+from ....base.syntax import reread, text_of
 from ....declare.declarations import choose
-from ....reference.instrumented import text_of
-from ....reference.rereading import reread
 from ...analysis import aliases, effects
 from ...analysis.effects import (
     ANYWHERE,

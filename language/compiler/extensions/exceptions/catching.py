@@ -84,7 +84,6 @@ def _noted(node: ast.Try, flag: ast.Name, first: ast.stmt, rest: list[ast.stmt])
 
 def opened(body: Builder, node: ast.Try) -> list[ast.stmt]:
     """Statements that mean the same as a `try`, with its first statement taken out of it."""
-    assertions.instrument(body)
     made = _finally(body, node) if node.finalbody else _opened(body, node)
     return located(ast.If(ast.Constant(True), made, []), node).body
 

@@ -25,7 +25,7 @@ from ....ir.types import (
     is_tuple,
 )
 from ....ir.unions import is_mixed
-from ....runtime.mutable import original
+from ....values.mutable_records import original
 from ....values.tuples import is_record_class
 from ...analysis.effects import effects_of
 from ...core import hooks

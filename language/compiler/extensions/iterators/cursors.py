@@ -7,9 +7,9 @@ import itertools
 from collections.abc import Callable
 from typing import Any, cast
 
+from ....base.syntax import appends_to_source
 from ....ir.signatures import element_type
 from ....ir.types import SeqType
-from ....reference.instrumented import appends_to_source
 from ...analysis import aliases
 from ...analysis.alias_facts import DEQUE, UNKNOWN
 from ...core import hooks, meanings

@@ -20,7 +20,7 @@ from ...core.construct import integer, size
 from ...core.context import Stream
 from ...core.tables import FUNCTIONS, ITERATORS
 from ...core.typing_rules import is_blank, is_positional, most_elements
-from ...functions import arguments, assertions
+from ...functions import arguments
 from ...syntax import scopes
 from ...syntax.imports import global_named
 from ...syntax.templates import edited, located, noted, written
@@ -41,9 +41,8 @@ def as_method(body: Builder, node: ast.Call) -> ast.Call | None:
     if not any(function is one for one in _METHODS):
         return None
     if not ast.unparse(node.func).endswith(function.__name__):
-        return None  # `instrumented.py` finds the call by its name.
+        return None
     arguments.given(body, node, "heap", *["item"] * (function is heapq.heappush))
-    assertions.instrument(body)
     method = ast.Attribute(node.args[0], _METHODS[function], ast.Load())
     return noted(located(ast.Call(method, node.args[1:], []), node), heap=True)
 

@@ -14,7 +14,7 @@ from quorate.checkers.symbolic.prove.engine import prove
 from quorate.checkers.symbolic.prove.questions import QUICK, Form, Questions
 from quorate.checkers.symbolic.queries import Answer
 from quorate.cli.catalog.registry import find
-from quorate.cli.running.results import build
+from quorate.cli.running.instances import build
 from quorate.language import (
     Instance,
     Node,

@@ -1,6 +1,6 @@
 """Values of records that can change: dataclasses that are not frozen, and TypedDicts.
 
-A running spec holds instances of the author's dataclass, or `Entries`. A state holds instances of a
+A running spec holds instances of the author's dataclass, or dicts. A state holds instances of a
 frozen twin of the class, which can be hashed, and which are equal to those.
 """
 
@@ -8,21 +8,20 @@ from __future__ import annotations
 
 import dataclasses
 import functools
-from collections.abc import Mapping
 from typing import Any, is_typeddict
 
-from ..base.patches import patch_class
-from ..ir.types import RecordType
-from ..values.core import FrozenMap, Value
-from ..values.tuples import assembled, field_names
-from .conversion import Destination, Live, adopt, check, freeze
+from .core import FrozenMap, Text, Value
+from .tuples import field_names
+
+TWINS: dict[type, type] = {}
+"""The twins of the classes that the compiler has met."""
 
 
 def twin(cls: Any) -> Any:
     """The class of the frozen values of a class."""
-    if "__quorate_twin__" not in vars(cls):
-        patch_class(cls, "__quorate_twin__", _twin(cls))
-    return cls.__quorate_twin__
+    if cls not in TWINS:
+        TWINS[cls] = _twin(cls)
+    return TWINS[cls]
 
 
 def original(cls: Any) -> Any:
@@ -86,7 +85,7 @@ class FrozenEntries(FrozenMap[str, Any]):
 
     def __init__(self, /, *given: Value, **fields: Value) -> None:
         values = given or [fields[name] for name in self._fields]
-        super().__init__(zip(map(freeze, self._fields), values, strict=True))
+        super().__init__(zip(map(Text, self._fields), values, strict=True))
 
     def __getattr__(self, name: str) -> Value:
         if name not in self._fields:
@@ -103,68 +102,3 @@ def unnamed_entries(name: str, keys: tuple[str, ...]) -> type:
 
 def _unnamed(name: str, keys: tuple[str, ...], *values: Value) -> Value:
     return unnamed_entries(name, keys)(*values)
-
-
-class Entries(Live, Mapping[str, Any]):
-    """A TypedDict in a running spec. It stores by value and keeps to its bounds."""
-
-    __slots__ = ("_items", "_place")
-
-    def __init__(self, place: Destination, items: Mapping[str, Any]) -> None:
-        self._place = place
-        self._items = {name: adopt(item, field_place(place, name)) for name, item in items.items()}
-
-    def frozen(self) -> Value:
-        return check(self, self._place)
-
-    def __getitem__(self, name: str) -> Any:
-        return self._items[name]
-
-    def __setitem__(self, name: str, value: Any) -> None:
-        self._items[name] = adopt(value, field_place(self._place, name))
-
-    def update(self, given: Any = (), /, **more: Any) -> None:
-        """Store some entries."""
-        for name, value in dict(given, **more).items():
-            self[name] = value
-
-    def copy(self) -> dict[str, Any]:
-        """The entries in a dict of Python's own."""
-        return dict(self._items)
-
-    def __or__(self, other: Mapping[str, Any]) -> dict[str, Any]:
-        return {**self._items, **other}
-
-    def __iter__(self) -> Any:
-        return iter(self._items)
-
-    def __len__(self) -> int:
-        return len(self._items)
-
-    def __repr__(self) -> str:
-        return repr(self._items)
-
-
-def field_place(place: Destination, name: str) -> Destination:
-    """The place of a field of a record."""
-    assert isinstance(place.type, RecordType)
-    return place.of(dict(place.type.fields)[name], f"{place.type.name}.{name}")
-
-
-def checked_entries(value: Any, place: Destination) -> Value:
-    """`adopt.check` for a TypedDict."""
-    assert isinstance(place.type, RecordType)
-    cls = place.universe.records[place.type.name]
-    if not isinstance(value, Mapping) or set(value) != set(field_names(cls)):
-        raise TypeError(f"{place.subject}: {value!r} is not a {place.type.name}")
-    return cls(*(check(value[name], field_place(place, name)) for name in field_names(cls)))
-
-
-def thawed(value: Value, place: Destination) -> Any:
-    """A live copy of a checked value."""
-    if isinstance(value, FrozenEntries):
-        return Entries(place, value)
-    variants: Any = getattr(place.type, "variants", (place.type,))
-    place = place.of(next(one for one in variants if one.name == type(value).__name__))
-    fields = (adopt(getattr(value, name), field_place(place, name)) for name in field_names(value))
-    return assembled(original(type(value)), fields)

@@ -1,22 +1,13 @@
-"""Between plain values and the live collections of a running spec.
-
-`adopt` is the gateway of every store into a state variable: it copies (stores are by value),
-checks the declared bounds, and returns a live value. `freeze` goes the other way.
-"""
+"""Checks a value against an IR type, and gives it the classes that states have."""
 
 from __future__ import annotations
 
-import dataclasses
-import functools
 import math
-from collections import OrderedDict, deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from enum import Enum
-from typing import Any, NamedTuple, NoReturn, cast
+from typing import Any, NamedTuple
 
 from ..ir.capacity import admits, exceeds
-from ..ir.dicts import is_ordered
-from ..ir.nodes import TrapKind
 from ..ir.types import (
     INT,
     BagType,
@@ -32,10 +23,9 @@ from ..ir.types import (
     SetType,
     Type,
     UnionType,
-    has_live_items,
 )
 from ..ir.unions import INFINITY, UNCHECKED, content, family, is_mixed
-from ..schema.recursive_records import is_instance, require_room
+from ..runtime.frozen import Each, Empty, FrozenSeq, FrozenSet, freeze, out_of_bound
 from ..values.boxes import family_of
 from ..values.core import (
     FrozenBag,
@@ -50,12 +40,9 @@ from ..values.core import (
 )
 from ..values.domains import values_of
 from ..values.enums import name_of
-from ..values.frozen_dicts import OrderedItems
-from ..values.labels import Trap, Trapped
-from ..values.tuples import Row, assembled, is_record_class, is_row, rebuilt
-from .frozen import FrozenSeq, FrozenSet
-
-_IMMUTABLE = (IntType, BoolType, EnumType, NodeType, RecordType, UnionType)
+from ..values.frozen_dicts import CLASSES
+from ..values.tuples import Row, assembled, field_names, is_record_class
+from .recursive_records import is_instance, require_room
 
 
 class Destination(NamedTuple):
@@ -69,125 +56,16 @@ class Destination(NamedTuple):
         """A place inside this one."""
         return Destination(inner, subject or self.subject, self.universe)
 
-
-class Live:
-    """Base of the live collections."""
-
-    __slots__ = ()
-
-    def frozen(self) -> Value:
-        """The immutable value this collection holds now."""
-        raise TypeError(f"{type(self).__name__} has no frozen form")
-
-
-class Empty:
-    """The empty set, bag or sequence: which one follows from where it is stored."""
-
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, Empty) or (hasattr(other, "__len__") and len(other) == 0)
-
-    def __hash__(self) -> int:
-        return 0
-
-    def __iter__(self) -> Iterator[Any]:
-        return iter(())
-
-    def __len__(self) -> int:
-        return 0
-
-    def __or__(self, other: Any) -> Any:
-        return freeze(other)
-
-    def __and__(self, other: Any) -> Any:
-        return FrozenSet()
-
-    __ror__ = __rsub__ = __add__ = __radd__ = __or__
-    __rand__ = __sub__ = __and__
-
-    def __le__(self, other: Any) -> bool:
-        return True
-
-    def __lt__(self, other: Any) -> bool:
-        return len(other) > 0
-
-    def __ge__(self, other: Any) -> bool:
-        return len(other) == 0
-
-    def __gt__(self, other: Any) -> bool:
-        return False
-
-    def __repr__(self) -> str:
-        return "empty()"
-
-
-@dataclasses.dataclass(frozen=True)
-class Each:
-    """A map with the same value at every key, before the keys are known."""
-
-    value: Any
-
-    def __eq__(self, other: object) -> bool:
-        if isinstance(other, Each):
-            return bool(self.value == other.value)
-        values = getattr(other, "values", None)
-        return callable(values) and all(value == self.value for value in values())
-
-
-def trap(
-    kind: TrapKind, subject: str, message: str, error: type[Exception] | None = None
-) -> NoReturn:
-    """Raise `Trapped`. A `try` in the spec can catch it as `error`."""
-    raised = Trapped if error is None else _catchable(cast(Any, error))
-    raise raised(Trap(kind, subject, message)) from (error(message) if error else None)
-
-
-@functools.cache
-def _catchable(error: Any) -> type[Trapped]:
-    return type(Trapped.__name__, (Trapped, error), {"__str__": lambda one: one.trap.message})
-
-
-def out_of_bound(subject: str, value: object, allowed: str) -> NoReturn:
-    """Raise the trap of a value outside its declared bound."""
-    trap(TrapKind.BOUND, subject, f"{subject} would be {value!r}; it is declared as {allowed}")
-
-
-def adopt(value: Any, place: Destination) -> Any:
-    """A live copy of `value` for `place`.
-
-    Raises `Trapped` (BOUND) where the value is outside the declared bounds, TypeError where it is
-    not of the type at all.
-    """
-    if type(place.type) is DictType:
-        from .live_dicts import Dict, Ordered
-
-        return (Ordered if is_ordered(place.type) else Dict)(place, value)
-    if isinstance(place.type, _IMMUTABLE):
-        value = check(value, place)
-        if type(value) is Row and isinstance(place.type, RecordType) and has_live_items(place.type):
-            pairs = zip(value, place.type.fields, strict=True)
-            return Row(*(adopt(item, place.of(inner)) for item, (_, inner) in pairs))
-        if not hasattr(type(value), "__quorate_original__"):
-            return value
-        from .mutable import thawed
-
-        return thawed(value, place)
-    from .collections import Bag, Map, Seq, Set
-
-    match place.type:
-        case OptionType(inner):
-            return None if value is None else adopt(value, place.of(inner))
-        case SetType():
-            return Set.at(place, value)
-        case SeqType():
-            return Seq.at(place, value)
-        case BagType():
-            return Bag.at(place, value)
-        case MapType():
-            return Map.at(place, value)
+    def checked(self, value: Any) -> Value:
+        """See `check`."""
+        return check(value, self)
 
 
 def check(value: Any, place: Destination) -> Value:
-    """The frozen form of `value`, within the bounds of `place`; raises as `adopt` does."""
+    """The frozen form of `value`, within the bounds of `place`.
+
+    Raises `Trapped` (BOUND) outside the declared bounds, TypeError for a value of another type.
+    """
     match place.type:
         case BoolType():
             if isinstance(value, bool):
@@ -218,13 +96,9 @@ def check(value: Any, place: Destination) -> Value:
         case OptionType(inner):
             return None if value is None else check(value, place.of(inner))
         case DictType():
-            from .live_dicts import checked
-
-            return checked(value, place)
+            return _check_dict(value, place)
         case RecordType(spelled="TypedDict"):
-            from .mutable import checked_entries
-
-            return checked_entries(value, place)
+            return _check_entries(value, place)
         case RecordType("tuple", fields):
             if isinstance(value := freeze(value), tuple):
                 if len(value) != len(fields):
@@ -327,27 +201,26 @@ def _check_map(value: Any, place: Destination, kind: MapType) -> FrozenMap[Any, 
     return FrozenMap({key: check(value[key], place.of(kind.value)) for key in keys})
 
 
-def freeze(value: Any) -> Value:
-    """The frozen form of a live value; a frozen value is its own."""
-    match value:
-        case Live():
-            return value.frozen()
-        case FrozenSet() | FrozenSeq():
-            return value
-        case set() | frozenset() | range():
-            return FrozenSet(freeze(item) for item in value)
-        case str() if type(value) is str:
-            return Text(value)
-        case float(math.inf):
-            return PlusInfinity()
-        case tuple() if is_row(value):
-            return assembled(type(value), map(freeze, value))
-        case _ if twin := vars(type(value)).get("__quorate_twin__"):
-            return rebuilt(twin, value, freeze)
-        case list() | tuple() | deque():
-            return FrozenSeq(freeze(item) for item in value)
-        case OrderedDict():
-            return OrderedItems.of({freeze(key): freeze(item) for key, item in value.items()})
-        case dict():
-            return FrozenMap({key: freeze(item) for key, item in value.items()})
-    return value
+def _check_entries(value: Any, place: Destination) -> Value:
+    assert isinstance(place.type, RecordType)
+    name, kinds = place.type.name, dict(place.type.fields)
+    cls = place.universe.records[name]
+    if not isinstance(value, Mapping) or set(value) != set(field_names(cls)):
+        raise TypeError(f"{place.subject}: {value!r} is not a {name}")
+    return cls(*(check(value[n], place.of(kinds[n], f"{name}.{n}")) for n in field_names(cls)))
+
+
+def _check_dict(value: Any, place: Destination) -> Value:
+    kind = place.type
+    assert isinstance(kind, DictType)
+    if isinstance(value, Each):
+        value = dict.fromkeys(values_of(kind.key, place.universe), value.value)
+    elif isinstance(value, Empty):
+        value = {}
+    if not hasattr(value, "items"):
+        raise TypeError(f"{place.subject}: {value!r} is not a dict")
+    keys = place.of(kind.key, f"a key of {place.subject}")
+    values = place.of(kind.value, f"{place.subject}[]")
+    items = {check(key, keys): check(item, values) for key, item in value.items()}
+    check_size(len(items), kind.capacity, place.subject, "keys")
+    return CLASSES[kind.name].of(items)

@@ -1,0 +1,136 @@
+"""Readings of Python's syntax that need no types."""
+
+from __future__ import annotations
+
+import ast
+import copy
+import heapq
+from typing import Any
+
+
+def text_of(node: ast.Assert | ast.Raise) -> str:
+    """The source of a claim on one line, as the IR labels it."""
+    return vars(node).get("text") or " ".join(ast.unparse(node).replace('"', "'").split())
+
+
+def appends_to_source(loop: ast.For) -> set[int]:
+    """The lines in which a loop makes the local list longer that it runs over."""
+    name = getattr(loop.iter, "id", None)
+    methods = (one for one in (ast.walk(loop) if name else ()) if isinstance(one, ast.Attribute))
+    growing = (one for one in methods if one.attr in ("append", "extend"))
+    return {one.lineno for one in growing if getattr(one.value, "id", "") == name}
+
+
+def parsed(source: str) -> ast.Module:
+    """The syntax of a file, with `assert False` for `assert_never(x)` and `try` for `suppress`."""
+    tree = ast.parse(source)
+    imports = (
+        one for one in tree.body if isinstance(one, ast.ImportFrom) and one.module == "typing"
+    )
+    if any(
+        name.name == "assert_never" and not name.asname for one in imports for name in one.names
+    ):
+        _Never().visit(tree)
+    if "suppress(" in source:
+        ast.fix_missing_locations(_Suppress(tree).visit(tree))
+    return tree
+
+
+class Origins:
+    """The imports and other bindings of each name in a file."""
+
+    def __init__(self, tree: ast.Module) -> None:
+        self.origins: dict[str, set[str]] = {}  # of each name, anywhere; "" unless imported
+        for node in ast.walk(tree):
+            match node:
+                case ast.Import() | ast.ImportFrom():
+                    module = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
+                    for one in node.names:
+                        known = self.origins.setdefault(one.asname or one.name, set())
+                        known.add(module + one.name)
+                case (
+                    ast.Name(name, ast.Store())
+                    | ast.arg(name)
+                    | ast.FunctionDef(name)
+                    | ast.ClassDef(name)
+                ):
+                    self.origins.setdefault(name, set()).add("")
+
+    def means(self, node: ast.expr, full_name: str) -> bool:
+        """True if a dotted name can only stand for this builtin or member of a module."""
+        head, dot, rest = ast.unparse(node).partition(".")
+        return {one + dot + rest for one in self.origins.get(head, [head])} == {full_name}
+
+
+class _Suppress(ast.NodeTransformer):
+    def __init__(self, tree: ast.Module) -> None:
+        self.origins = Origins(tree)
+
+    def visit_With(self, node: ast.With) -> ast.stmt:
+        self.generic_visit(node)
+        match node.items:
+            case [ast.withitem(ast.Call(function, [_, *_] as classes, []) as call, None)]:
+                if self.origins.means(function, "contextlib.suppress"):
+                    caught = ast.copy_location(ast.Tuple(classes, ast.Load()), call)
+                    handler = ast.ExceptHandler(caught, None, [ast.Pass()])
+                    return ast.copy_location(ast.Try(node.body, [handler], [], []), node)
+        return node
+
+
+class _Never(ast.NodeTransformer):
+    def visit_Expr(self, node: ast.Expr) -> ast.stmt:
+        match node.value:
+            case ast.Call(ast.Name("assert_never"), [value], []):
+                never = ast.copy_location(ast.Constant(False), node)
+                return ast.copy_location(ast.Assert(never, value), node)
+        return node
+
+
+def reread(node: ast.AST) -> ast.Assign | None:
+    """The assignment to add after a statement, if that stores a name in a place."""
+    place: ast.Attribute | ast.Subscript
+    match node:
+        case (
+            ast.Assign([ast.Attribute() | ast.Subscript() as place], ast.Name(name))
+            | ast.Assign([ast.Name(name), ast.Attribute() | ast.Subscript() as place])
+            | ast.Assign([ast.Attribute() | ast.Subscript() as place, ast.Name(name)])
+        ):
+            place = copy.copy(place)
+            place.ctx = ast.Load()
+        case ast.Expr(
+            ast.Call(
+                ast.Attribute(whole, "append" | "appendleft" as method),
+                [ast.Name(name) | ast.NamedExpr(ast.Name(name))],
+            )
+        ):
+            place = ast.Subscript(whole, ast.Constant(-(method == "append")), ast.Load())
+        case _:
+            return None
+    if not _is_steady(place, getattr(place, "attr", "")):
+        return None
+    made = ast.Assign([ast.Name(name, ast.Store())], place)
+    return ast.fix_missing_locations(ast.copy_location(made, node))
+
+
+def _is_steady(place: ast.expr, field: str) -> bool:
+    """True for a path whose keys stay the same when an item, or that field, is stored."""
+    match place:
+        case ast.Attribute(inner):
+            return _is_steady(inner, field)
+        case ast.Subscript(inner, key):
+            simple = ast.Name | ast.Constant | ast.Attribute | ast.Tuple | ast.Load
+            return _is_steady(inner, field) and all(
+                isinstance(one, simple) and getattr(one, "attr", None) != field
+                for one in ast.walk(key)
+            )
+    return isinstance(place, ast.Name)
+
+
+SET_FUNCTIONS: tuple[Any, ...] = (
+    set.union,
+    set.intersection,
+    frozenset.union,
+    frozenset.intersection,
+)
+
+HEAP_FUNCTIONS: tuple[Any, ...] = heapq.heapify, heapq.heappop, heapq.heappush

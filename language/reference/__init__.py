@@ -1,1 +1,0 @@
-"""The reference interpreter, which confirms the counterexamples of compiled specs."""

@@ -1,0 +1,93 @@
+"""The reference holds the IR against the class under CPython, and says where they differ."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from quorate.checkers.explorer import explore
+from quorate.language import Instance
+from quorate.language.evaluation.evaluator import Evaluator
+from quorate.language.reference import Reference
+from quorate.tests.generated.sources import instance_of
+
+pytestmark = pytest.mark.usefixtures("cpython_may_differ")
+
+SOURCE = """
+from typing import Annotated
+from quorate.language import *
+class Generated(Spec):
+    nodes: Nodes = parameter()
+    n: Annotated[int, between(0, 3)] = 0
+    log: Seq[int] = empty()
+    @action
+    def go(self):
+        within(self.n < 2)
+        self.n += 1
+    @invariant
+    def small(self):
+        return self.n < 2
+"""
+
+
+def mistranslated(right: str, wrong: str) -> Reference:
+    """The reference of a compiler that has read `wrong` where the class says `right`."""
+    assert right in SOURCE
+    own, other = instance_of(SOURCE).reference(), instance_of(SOURCE.replace(right, wrong))
+    return Reference(Evaluator(other.ir, other.universe), lambda: own.machine)
+
+
+def ask_everything(reference: Reference, state: tuple) -> None:
+    reference.initial_states()
+    reference.successors(state)
+    reference.cut(state)
+    reference.holds("small", state)
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "difference"),
+    [
+        ("+= 1", "+= 1", ""),
+        ("= 0\n", "= 1\n", "the start"),
+        ("+= 1", "+= 2", "go()"),
+        ("within(self.n < 2)", "within(self.n < 1)", "go()"),
+        ("self.n += 1", "assert self.n == 0; self.n += 1", "go()"),
+        ("return self.n < 2", "return self.n < 1", "small"),
+    ],
+)
+@pytest.mark.parametrize("log", [(), (7,)], ids=["reachable", "unreachable"])
+def test_a_mistake_of_the_compiler_is_noted(right, wrong, difference, log) -> None:
+    reference = mistranslated(right, wrong)
+    ask_everything(reference, (1, log))
+    assert reference.difference == difference
+
+
+def test_a_guard_is_no_bound() -> None:
+    reference = mistranslated("within", "require")
+    ask_everything(reference, (2, ()))
+    assert reference.difference == "a `within`"
+
+
+def test_a_result_says_that_its_counterexample_differs_under_cpython() -> None:
+    def notes(instance: Instance) -> list[str]:
+        return [one for one in explore(instance).not_checked if "under CPython" in one]
+
+    assert notes(instance_of(SOURCE)) == []
+    wrong = instance_of(SOURCE.replace("+= 1", "+= 2"))
+    (note,) = notes(replace(wrong, _reference=mistranslated("+= 1", "+= 2")))
+    assert "go() differs" in note
+
+
+@pytest.mark.parametrize(
+    ("statement", "words"),
+    [
+        ("self.n += 7", "n would be 7"),
+        ("self.n = self.log[4]", "log has 0 elements: there is no index 4"),
+        ("self.n = {1: 2}[self.n]", "no such key: 0"),
+    ],
+)
+def test_a_trap_has_the_values_that_cpython_saw(statement, words) -> None:
+    reference = instance_of(SOURCE.replace("self.n += 1", statement)).reference()
+    (step,) = reference.successors((0, ()))
+    assert words in step.target.message
