@@ -16,7 +16,6 @@ from __future__ import annotations
 import ast
 import contextlib
 import dataclasses
-import re
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple, TypeVar
 
@@ -137,7 +136,7 @@ class Driver:
             again = Unit(self.ruled_out)
             again.lost = {error.span for error in sink.all()}
             other, left = self._built(again, build)
-            if _is_further(set(left.all()), set(sink.all())):
+            if _is_further(again, set(left.all()), set(sink.all())):
                 unit, result, sink = again, other, left
         self.sink.extend(sink)
         if sink.all():
@@ -164,15 +163,15 @@ class Driver:
         return work.result, sink
 
 
-def _is_further(errors: set[Diagnostic], before: set[Diagnostic]) -> bool:
+def _is_further(unit: Unit, errors: set[Diagnostic], before: set[Diagnostic]) -> bool:
     """True if the errors of a translation with addresses are the better ones to report.
 
-    New errors about types, sharing or made-up names may be due to the addresses themselves.
+    New errors about types, sharing or the compiler's own syntax may be due to the addresses.
     """
     return all(
         one.code in (Code.SUBSET, Code.EFFECT, Code.ORDER)
         and not before <= errors
-        and not re.search(r"[a-z_]\d|tuple\[", one.message + one.advice)
+        and one.span not in unit.obscure
         for one in errors - before
     )
 

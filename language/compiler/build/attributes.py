@@ -32,9 +32,8 @@ from ..values import eager, enumerations, members, none_checks
 @EXPRESSIONS.entry(ast.Attribute)
 def attribute(body: Builder, node: ast.Attribute, _: Type | None) -> Expr:
     """Translate `x.name`."""
-    if node.attr == "__name__":
-        if name := hooks.class_name(body, node):
-            return name
+    if node.attr == "__name__" and (name := hooks.class_name(body, node)):
+        return name
     base = body.meaning(node.value)
     if isinstance(base, Constant) and hasattr(base.value, node.attr):
         return body.constant(body.member(base.value, node), node)

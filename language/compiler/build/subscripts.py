@@ -27,9 +27,8 @@ def item_or_slice(body: Builder, node: ast.Subscript, _: Type | None) -> Expr:
     """Translate `x[i]` or `x[i:j]`."""
     if (entry := constants.subscript(body, node) or hooks.entry_for_class(body, node)) is not None:
         return entry
-    if isinstance(node.value, ast.Subscript) and isinstance(node.value.value, ast.Call):
-        if (entry := hooks.top_count(body, node)) is not None:
-            return entry
+    if isinstance(node.value, ast.Subscript) and (entry := hooks.top_count(body, node)):
+        return entry
     base = hooks.mixed_collection(
         body, none_checks.operand(body, node.value), node.value, "__getitem__"
     )

@@ -19,6 +19,7 @@ from typing import Any, ClassVar, NoReturn
 from ...base.diagnostics import Code, Diagnostics
 from ...declare.computed import Computed
 from ...declare.records import has_identity, own_method
+from ...ir.capacity import parts
 from ...ir.nodes import Binder, Expr, Local, Op, Span, Stmt
 from ...ir.types import RecordType, Type
 from ...schema.annotations import AnnotationError, evaluated
@@ -42,7 +43,7 @@ from .context import (
     Stream,
     Unit,
 )
-from .typing_rules import is_table
+from .typing_rules import is_address, is_table
 
 _TYPES = "a value keeps one type: convert it, or correct the annotation that it comes from"
 
@@ -98,7 +99,26 @@ class Builder(abc.ABC):
         follows = code in (Code.NAME, Code.NONE, Code.TYPE, Code.CALL) and self.sink.all()
         if not (follows and not self.failed.isdisjoint(named)):
             self.sink.error(code, self.in_source(message), self.span(node), self.in_source(advice))
+        if self.unit.lost is not None and self.in_function and self._is_made_up(node):
+            self.unit.obscure.add(self.span(node))
         raise Skip
+
+    def _is_made_up(self, node: ast.AST) -> bool:
+        """True for syntax with an address in it, or a name that is none of the author's."""
+        code = self.function.__code__
+        known = {
+            *self.interim,
+            *code.co_names,
+            *code.co_varnames,
+            *code.co_cellvars,
+            *code.co_freevars,
+        }
+        within = [one for one in ast.walk(node) if isinstance(one, ast.expr)]
+        values = (self.unit.translated[one] for one in within if one in self.unit.translated)
+        return any(is_address(kind) for one in values for kind in parts(one.type)) or any(
+            isinstance(one, ast.Name) and one.id in self.names and one.id not in known
+            for one in within
+        )
 
     def in_source(self, text: str) -> str:
         """Replace the locals that the front end has introduced by the author's expressions."""

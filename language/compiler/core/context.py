@@ -100,6 +100,9 @@ class Unit:
         self.blank: dict[str, tuple[Span, ...]] = {}  # locals that were only given None
         self.defined: set[str] = set()
         self.outside = 0  # the number of names that were taken before the innermost `Do`
+        self.obscure: set[Span | None] = (
+            set()
+        )  # the places of errors about addresses or their syntax
         self.translated: dict[ast.expr, Expr] = {}  # the latest value of each node
         self.dead = 0  # within how many branches that these parameters rule out
         # The first statements of those that were translated, for their errors, here or before.

@@ -43,6 +43,13 @@ def _reads_default_dict(_: Builder, root: object) -> bool:
     )
 
 
+def _reads_most_common(_: Builder, node: ast.Subscript) -> bool:
+    match node.value:
+        case ast.Subscript(ast.Call(ast.Attribute(attr="most_common"))):
+            return True
+    return False
+
+
 def _calls_heapq(body: Builder, node: ast.Call) -> bool:
     function = imports.global_named(body.function, node.func)
     return any(function is one for one in HEAP_FUNCTIONS)
@@ -207,7 +214,7 @@ def sum_of_counters(body: Builder, start: Expr, source: ast.expr, node: ast.expr
     """`sum(source, start)`. Each step drops negative counts, so the order matters."""
 
 
-@hook("library.counters", when=lambda _, node: ".most_common(" in ast.unparse(node))
+@hook("library.counters", when=_reads_most_common)
 def top_count(body: Builder, node: ast.Subscript) -> Expr | None:
     """`c.most_common(1)[0][1]`, to which a tie makes no difference. None for anything else."""
     return None
