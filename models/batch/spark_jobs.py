@@ -150,8 +150,8 @@ class SparkJobs(Spec):
         """An attempt cannot fetch an input, and the driver drops what the source had by then."""
         self.task_failed(attempt)
         self.fault_noticed()
-        for stage in attempt.task_set.reads:
-            self.drop(stage.number, source, attempt.task_set.number)
+        for stage in sorted(one.number for one in attempt.task_set.reads):
+            self.drop(stage, source, attempt.task_set.number)
 
     @action
     def location_missing(self, attempt: Attempt) -> None:
