@@ -35,7 +35,8 @@ def claimant(key: object) -> str | None:
     if isinstance(bound := getattr(owner, "__self__", None), type):
         owner = bound
     module = str(getattr(owner, "__module__", "")).lstrip("_")
-    return _CLAIMANTS.get(f"{module}.{getattr(owner, '__name__', '')}") or _CLAIMANTS.get(module)
+    name = str(getattr(owner, "__qualname__", "")).partition(".")[0]
+    return _CLAIMANTS.get(f"{module}.{name}") or _CLAIMANTS.get(module)
 
 
 class Table(Generic[K, V]):

@@ -59,6 +59,9 @@ COMPILER = re.compile(
     r"quorate\.(checkers\.(explorer|symbolic)|language\.(frontend|compiler|ir|inference|tla|schema"
     r"|evaluation|symmetry|instance|reference|outline))\b"
 )
+HANDLER = re.compile(
+    r"quorate\.language\.compiler\.(build\.(?!visitor)|primitives\.|extensions\.(library\.)?)\w+"
+)
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 
 # In pieces, so that this file does not contain what it looks for.
@@ -186,6 +189,19 @@ def plain_engine(root: Path) -> list[str]:
         for line, target, *_ in imports_of(root, path)
         if COMPILER.match(target)
     ]
+
+
+def handlers(root: Path) -> list[str]:
+    """Imports of the compiler's handlers and extensions, which only tables and hooks may reach."""
+    found = set()
+    for path in python_files(root):
+        own = HANDLER.match(f"quorate.{module_name(root, path)}")
+        if path.relative_to(root).parts[0] == "tests" or path.stem in ("__init__", "visitor"):
+            continue
+        for line, target, *_ in imports_of(root, path):
+            if (other := HANDLER.match(target)) and other[0] != (own and own[0]):
+                found.add(f"{path.relative_to(root)}:{line}: use a table or a hook for {other[0]}")
+    return sorted(found)
 
 
 def sizes(root: Path) -> list[str]:

@@ -15,6 +15,7 @@ Rule = Callable[[Path], list[str]]
 RULES: list[Rule] = [
     repository.layering,
     repository.plain_engine,
+    repository.handlers,
     repository.circles,
     repository.docstrings,
     repository.sizes,
@@ -78,6 +79,8 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.layering, "implementations/a/x.py", "from .adapter import m\n", "adapters"),
         (repository.plain_engine, "language/cpython/x.py", "from ..ir import y\n", "language.ir"),
         (repository.circles, "cli/__init__.py", "def f():\n  from . import main\n", "cli.main"),
+        (repository.handlers, "language/compiler/build/x.py", "from . import y\n", "build.y"),
+        (repository.handlers, "language/x.py", "from .compiler.extensions import y\n", "hook"),
         (repository.docstrings, "cli/x.py", '"""What it is."""', "x.py:1"),
         (
             repository.layering,
