@@ -75,10 +75,12 @@ class Confirmation:
             raise InternalDisagreement(
                 f"{self.engine} starts {self.instance.name} in a state that the reference does not"
             )
-        run = Run((first,))
+        states, labels = [first], []
         for matches in wanted[1:]:
-            run = run.then(*self.step_to(run.last, matches))
-        return run
+            label, state = self.step_to(states[-1], matches)
+            states.append(state)
+            labels.append(label)
+        return Run(tuple(states), tuple(labels))
 
     def step_to(self, state: State, matches: Matches) -> tuple[Label, State]:
         """Find the first step to a matching state.
