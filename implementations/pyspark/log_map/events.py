@@ -23,8 +23,12 @@ _REASONS = {
 
 @dataclass(frozen=True)
 class TaskEvent:
-    """The start of an attempt, or its end for a `reason`. Older logs have an index alone."""
+    """The start of an attempt, or its end for a `reason`. Older logs have an index alone.
 
+    `id` counts the attempts of the whole application in the order of their starts.
+    """
+
+    id: int | None
     stage: int
     stage_attempt: int
     index: int
@@ -126,6 +130,7 @@ def _task(line: Line, end: Line | None) -> TaskEvent:
     partition = None if info.get("Partition ID", -1) == -1 else natural(info["Partition ID"])
     address = (end or {}).get("Block Manager Address")
     return TaskEvent(
+        id=natural(info["Task ID"]) if "Task ID" in info else None,
         stage=natural(line["Stage ID"]),
         stage_attempt=natural(line.get("Stage Attempt ID", 0)),
         index=natural(info["Index"]) if partition is None else partition,

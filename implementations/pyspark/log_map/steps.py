@@ -35,6 +35,10 @@ def survey(lines: Numbered, given: Mapping[str, Setting]) -> tuple[Numbered, Map
         except ValueError as error:
             raise ValueError(f"line {number}: {error}") from None
     first = min((one.job or 0 for _, one in found if isinstance(one, JobStart)), default=0)
+    if gap := _first_gap(found):
+        line, task = gap
+        later = next((step for number, step in steps if number > line), {})
+        later["unmodelled"] = f"events of task {task} that Spark may have dropped under load"
     if steps and first:
         steps[0][1]["unmodelled"] = f"a log that begins with job {first}"
     return steps, {**given, **application.parameters()}
@@ -225,6 +229,20 @@ class _Application:
             self._count += 1
             self._workers[executor] = f"worker{self._count}"
         return self._workers[executor]
+
+
+def _first_gap(log: Sequence[tuple[int, Event]]) -> tuple[int, int] | None:
+    """The line after which events may be missing, and the first Task ID without a start or an end.
+
+    Spark's listener queue drops events when it is full, and leaves no other sign in the log.
+    """
+    tasks = [(number, one) for number, one in log if isinstance(one, TaskEvent)]
+    if any(one.id is None for _, one in tasks):
+        return None
+    starts = {one.id: number for number, one in tasks if not one.reason}
+    ended = {one.id for _, one in tasks if one.reason not in ("", "Resubmitted")}
+    first = next(one for one in range(len(starts) + 1) if one not in starts or one not in ended)
+    return starts.get(first) or starts.get(first - 1, 0), first
 
 
 def _late_lines(log: Sequence[tuple[int, Event]]) -> dict[str, int]:

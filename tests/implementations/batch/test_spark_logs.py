@@ -2,6 +2,7 @@
 
 import json
 from functools import cache
+from itertools import count, product
 
 import pytest
 
@@ -240,3 +241,35 @@ def test_jobs_without_lineage_are_told_apart_by_their_stages():
 def test_what_is_not_modelled_is_refused_by_name(lines, said):
     with pytest.raises(TraceError, match=said):
         judged(lines)
+
+
+def numbered(lines):
+    """The log with the Task IDs that Spark gives its attempts in the order of their starts."""
+    lines, running, ids = json.loads(json.dumps(lines)), {}, count()
+    for one in (one for one in lines if "Task Info" in one):
+        info = one["Task Info"]
+        key = one["Stage ID"], one["Stage Attempt ID"], info["Index"], info["Executor ID"]
+        if "Task End Reason" not in one:
+            running[key] = next(ids)
+        info["Task ID"] = running[key]
+    return lines
+
+
+@pytest.mark.parametrize("healthy", [one[0] for one in SCENARIOS.values()], ids=SCENARIOS)
+def test_a_healthy_log_is_not_rejected_when_a_burst_of_task_events_is_dropped(healthy):
+    lines = numbered(healthy)
+    tasks = [at for at, one in enumerate(lines) if "Task Info" in one]
+    for first, size in product(range(len(tasks)), (1, 2, 3)):
+        dropped = tasks[first : first + size]
+        found = judged([one for at, one in enumerate(lines) if at not in dropped])
+        assert found is None or found.startswith("not modelled: events of task"), dropped
+
+
+def test_a_wrong_run_is_rejected_if_no_event_is_missing_before_its_mistake():
+    early = MAPPED[:-1] + submit(REDUCE) + ran(1, 0) + MAPPED[-1:] + done(0)
+    assert judged(numbered(early)) == "task_started"
+    assert judged(numbered(ONE + end(0, 0) + ran(0, 0))) == "task_started"
+    assert judged(numbered(early + AGAIN + SECOND[:2])) == "task_started"
+    assert judged(numbered(ONE + done(0))) == (
+        "not modelled: events of task 0 that Spark may have dropped under load (line 4)"
+    )
