@@ -23,10 +23,10 @@ def main() -> None:
     limited = True
     try:
         from ..checkers.memory import free_addresses
-        from ..language.base.stack import on_large_stack
 
         limited = free_addresses() is not None
         with _native_code(limited=limited):
+            from ..language.base.stack import on_large_stack
             from .commands.app import run
 
             on_large_stack(run)

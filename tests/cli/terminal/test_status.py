@@ -243,3 +243,9 @@ def test_an_infinite_spec_fills_the_address_space_and_names_its_variable(tmp_pat
 def test_native_code_that_gives_up_is_no_violation(tmp_path: Path, megabytes, call, status) -> None:
     text = f"import ctypes\nctypes.CDLL(None).{call}\n"
     assert check_within(megabytes, tmp_path, text, "S")[0] == status
+
+
+def test_a_broken_installation_is_not_blamed_on_the_memory() -> None:
+    text = "import sys, quorate.cli.main as m; sys.modules['quorate.language'] = None; m.main()"
+    ran = subprocess.run([sys.executable, "-c", text], capture_output=True, text=True, check=False)
+    assert (ran.returncode, ran.stderr[:35]) == (4, "internal error: ModuleNotFoundError")
