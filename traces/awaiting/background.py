@@ -132,7 +132,7 @@ def watching() -> Iterator[None]:
     loop, gathered = asyncio.BaseEventLoop, vars(asyncio.tasks)["_GatheringFuture"]
     hooks: list[tuple[Any, str, Callable[..., Any]]] = [
         (loop, "create_task", _on_future),
-        (loop, "run_in_executor", _on_future),
+        (asyncio.futures, "_chain_future", _on_chain),
         (gathered, "__init__", _on_gather),
         (loop, "call_at", _on_timer),
         (loop, "call_exception_handler", _on_loop_error),
@@ -187,6 +187,12 @@ def _on_gather(owner: Background, call: Callable[[], None], future: Any, *_: Any
     """`gather` reads the exceptions of its tasks, and passes the first to a future of its own."""
     call()
     owner._futures.append(future)
+
+
+def _on_chain(owner: Background, call: Callable[[], None], _: Any, future: Any) -> None:
+    """An exception that passes between a loop and a thread is read, and goes to another future."""
+    call()
+    (owner._jobs if isinstance(future, Future) else owner._futures).append(future)
 
 
 def _on_timer(owner: Background, call: Callable[[], Any], *_: Any) -> Any:

@@ -108,6 +108,10 @@ RAISING = {
     "callback": lambda: soon(0, fail),
     "thread": lambda: run_thread(fail),
     "pool": lambda: ThreadPoolExecutor(1).submit(fail),
+    "wrapped job": lambda: asyncio.wrap_future(ThreadPoolExecutor(1).submit(fail)),
+    "task from a thread": lambda: asyncio.run_coroutine_threadsafe(
+        failing(), asyncio.get_running_loop()
+    ),
     "timer thread": lambda: threading.Timer(0.01, fail).start(),
 }
 
@@ -170,6 +174,9 @@ def test_an_exception_of_a_pool_that_is_read_is_no_failure():
             await asyncio.to_thread(fail)
         with suppress(KeyError), ThreadPoolExecutor(1) as pool:
             pool.submit(fail).result()
+        job = asyncio.run_coroutine_threadsafe(failing(), asyncio.get_running_loop())
+        with suppress(KeyError):
+            await asyncio.wrap_future(job)
 
     assert conform(RAFFLE, Desk(then)).agreement is Agreement.CONFORMS
 
