@@ -150,7 +150,7 @@ language.* = language.runtime.* author_types collections frozen methods
 language.* = language.schema.* adopt=checking annotations chains=recursive_records dict_annotations hashing=hashability payloads placeholders
 language.* = language.schema.* proposals=bound_proposals shape union_annotations
 language.* = language.values.* boxes domains enums frozen_dicts labels mutable=mutable_records rows=tuples
-language.adapters > language.base.syntax
+language.adapters > language.syntax.forms
 language.evaluation.evaluator > language.ir.analysis.guarded_parameters
 language.frontend.addresses > language.compiler.extensions.addresses.encoding
 language.frontend.aliases > language.compiler.analysis.aliases
@@ -182,7 +182,7 @@ language.frontend.context:Body = language.compiler.core.builder:Builder
 language.frontend.counters > language.compiler.extensions.library.counters
 language.frontend.cursors > language.compiler.extensions.iterators.cursors
 language.frontend.demands > language.compiler.extensions.addresses.requests
-language.frontend.desugaring > language.compiler.syntax.desugaring
+language.frontend.desugaring > language.syntax.desugaring
 language.frontend.dict_changes > language.compiler.primitives.dictionaries
 language.frontend.dict_defaults > language.compiler.extensions.library.default_dicts
 language.frontend.dict_encoding > language.compiler.passes.dict_encoding
@@ -190,7 +190,7 @@ language.frontend.dict_loops > language.compiler.changes.dict_loops
 language.frontend.dict_making > language.compiler.values.dict_making
 language.frontend.dict_reads > language.compiler.values.dict_reads
 language.frontend.dict_stores > language.compiler.passes.dict_encoding
-language.frontend.dispatch > language.compiler.syntax.dispatch
+language.frontend.dispatch > language.syntax.dispatch
 language.frontend.dry_runs > language.compiler.extensions.order_trials.copies
 language.frontend.eager > language.compiler.values.eager
 language.frontend.early_stops > language.compiler.passes.early_stops
@@ -214,11 +214,11 @@ language.frontend.functions > language.compiler.primitives.sequences
 language.frontend.generators > language.compiler.extensions.generators
 language.frontend.groups > language.compiler.extensions.iterators.groups
 language.frontend.heaps > language.compiler.extensions.library.heaps
-language.frontend.idioms > language.compiler.syntax.idioms
-language.frontend.imports > language.compiler.syntax.imports
+language.frontend.idioms > language.syntax.idioms
+language.frontend.imports > language.syntax.imports
 language.frontend.infinity > language.compiler.extensions.floats.infinity
 language.frontend.initial > language.compiler.values.initial
-language.frontend.inlining > language.compiler.analysis.callees language.compiler.analysis.narrowing language.compiler.core.builder language.compiler.functions.inlining language.compiler.syntax.scopes language.compiler.variables.local_variables
+language.frontend.inlining > language.compiler.analysis.callees language.compiler.analysis.narrowing language.compiler.core.builder language.compiler.functions.inlining language.syntax.scopes language.compiler.variables.local_variables
 language.frontend.insertions > language.compiler.extensions.insertion_order
 language.frontend.introspection > language.compiler.extensions.introspection
 language.frontend.iteration > language.compiler.analysis.loop_sources
@@ -264,7 +264,7 @@ language.frontend.refusals > language.compiler.core.refusals
 language.frontend.returns > language.compiler.functions.returns
 language.frontend.retyping > language.compiler.variables.retyping
 language.frontend.revisions > language.compiler.variables.revisions
-language.frontend.scopes > language.compiler.syntax.scopes
+language.frontend.scopes > language.syntax.scopes
 language.frontend.scopes:written_variables = language.ir.walk:state_written
 language.frontend.searches > language.compiler.passes.searches
 language.frontend.selection > language.compiler.values.selection
@@ -273,7 +273,7 @@ language.frontend.set_loops > language.compiler.passes.set_loops
 language.frontend.sharing > language.compiler.analysis.sharing
 language.frontend.slices > language.compiler.values.slices
 language.frontend.sliding > language.compiler.extensions.library.bounded_deques
-language.frontend.source > language.compiler.syntax.source
+language.frontend.source > language.syntax.source
 language.frontend.special > language.compiler.extensions.special_methods
 language.frontend.starting > language.compiler.declarations.starting
 language.frontend.statements > language.compiler.analysis.narrowing language.compiler.build.statements language.compiler.core.builder language.compiler.variables.local_variables
@@ -281,7 +281,7 @@ language.frontend.statements:is_call_of = language.compiler.core.builder:Builder
 language.frontend.statements:returning = language.compiler.functions.returns:returning
 language.frontend.streams > language.compiler.values.streams
 language.frontend.subscripts > language.compiler.build.subscripts
-language.frontend.syntax > language.compiler.syntax.templates
+language.frontend.syntax > language.syntax.templates
 language.frontend.tables > language.compiler.values.constants
 language.frontend.tabulation > language.compiler.extensions.tabulation
 language.frontend.targets > language.compiler.variables.targets
@@ -299,8 +299,8 @@ language.frontend.visits > language.compiler.extensions.recursion
 language.frontend.volatile > language.compiler.changes.places
 language.frontend.windows > language.compiler.extensions.iterators.positional
 language.frontend.worklists > language.compiler.extensions.worklists
-language.frontend.wrappers > language.compiler.syntax.wrappers
-language.instrumented > language.base.syntax
+language.frontend.wrappers > language.syntax.wrappers
+language.instrumented > language.syntax.forms
 language.interchangeable = language.symmetry.errors
 language.interpreter > language.declare.declarations language.reference
 language.ir.* = language.evaluation.* changes=updates evaluator expressions python traps
@@ -316,12 +316,15 @@ language.limited > language.reference
 language.limited:Limited = language.reference:Reference
 language.live_dicts > language.schema.checking
 language.live_dicts:checked = language.schema.checking:check
-language.rereading > language.base.syntax
+language.rereading > language.syntax.forms
+language.schema.annotations > language.declare.members language.schema.tables
 language.schema.checking > language.runtime.frozen
 language.schema.checking:Place = language.schema.checking:Destination
+language.schema.recursive_records > language.ir.types
 language.schema.shape > language.declare.binding language.declare.members
 language.tla.bodies:touched = language.ir.walk:state_written
 language.values > language.values.core
+language.values.core > language.values.universe
 models.consensus.spec = models.paxos.consensus
 models.distributed_lock.spec = models.locks.distributed
 models.gfs.spec > models.gfs.messages

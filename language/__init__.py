@@ -50,15 +50,24 @@ from .declare.temporal import (
     strong_fairness,
     weak_fairness,
 )
-from .instance import Instance, instantiate
 from .runtime.collections import Bag
 from .spec import Spec
 from .values.core import Node
 
 if TYPE_CHECKING:
+    from .instance import Instance, instantiate
     from .runtime.author_types import Map, Nodes, OrderedNodes, Seq, Set
 else:
     from .runtime.collections import Map, Nodes, OrderedNodes, Seq, Set
+
+    def __getattr__(name):
+        """Import the compiler only for those who ask for it."""
+        if name not in ("Instance", "instantiate"):
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        from . import instance
+
+        return getattr(instance, name)
+
 
 __all__ = [
     "Bag",

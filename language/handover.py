@@ -12,7 +12,6 @@ from .base.escaping import plain
 from .base.files import from_here
 from .base.kinds import Span
 from .compiler.declarations.methods import check_methods
-from .compiler.syntax.source import Sources
 from .cpython.machine import Machine
 from .cpython.program import program_of
 from .cpython.semantics import CPython
@@ -25,6 +24,7 @@ from .outline import outline_of, universe_of
 from .schema.shape import flaws_of
 from .settable import with_parameters
 from .spec import Spec, inferred_hint, sizes
+from .syntax.source import Sources
 
 SLOWER = "CPython runs the spec, about 1,000 times slower"
 

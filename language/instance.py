@@ -10,7 +10,6 @@ from typing import Any
 from .base.diagnostics import Code, Diagnostics, SpecErrors
 from .base.failures import UsageError
 from .base.stack import on_large_stack
-from .compiler.syntax.source import Sources
 from .compiler.translation import build_ir
 from .cpython.machine import Machine
 from .cpython.program import program_of
@@ -41,7 +40,8 @@ from .semantics import Semantics
 from .settable import with_parameters
 from .spec import Spec, inferred_hint, sizes
 from .string_survey import ENDED, LONGEST, new_strings, rearranged
-from .values.core import Universe
+from .syntax.source import Sources
+from .values.universe import Universe
 
 
 @dataclass(frozen=True)

@@ -14,7 +14,8 @@ from .evaluation.evaluator import Evaluator
 from .ir.bounds import lifted
 from .ir.nodes import Action, Const, Fairness, Parameter, Property, Refinement, SpecIR, Variable
 from .ir.types import BOOL, RecordType, strings
-from .values.core import Universe, Value
+from .values.core import Value
+from .values.universe import Universe
 
 OBJECT = RecordType("object", (("text", strings([])),))
 """The type of every value in an outline. It may hold anything, strings included."""

@@ -10,9 +10,10 @@ from .ir.nodes import Action, Const, Expr, Fairness, Kind, Property, Require, Sp
 from .ir.types import EnumType, NodeType, Type
 from .ir.walk import find, substituted
 from .outline import OutlinedClaim
-from .values.core import Universe, Value
+from .values.core import Value
 from .values.domains import values_of
 from .values.labels import Label
+from .values.universe import Universe
 
 
 class Case(NamedTuple):

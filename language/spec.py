@@ -12,7 +12,6 @@ from .declare.declarations import start
 from .declare.members import CONSTRUCTOR
 from .declare.parts import mix_in
 from .runtime.collections import Nodes
-from .schema.shape import variable_attributes
 from .values.core import Node, State
 
 
@@ -24,6 +23,7 @@ class Spec:
     Parameters are given by keyword (a node set by its size); state variables may be given too.
     """
 
+    __quorate_spec__ = True
     __shape: Program
 
     def __init_subclass__(cls, **options: Any) -> None:
@@ -90,4 +90,6 @@ def sizes(parameters: Mapping[str, Any]) -> dict[str, Any]:
 
 def inferred_hint(spec: Any, name: str) -> Any:
     """The annotation that the steps give a variable; None if they give none."""
+    from .schema.shape import variable_attributes
+
     return next((one.annotation for one in variable_attributes(spec) if one.name == name), None)

@@ -7,9 +7,10 @@ from dataclasses import dataclass
 
 from ..language.ir.nodes import SpecIR
 from ..language.semantics import Semantics
-from ..language.values.core import FrozenBag, Node, Universe, Value
+from ..language.values.core import FrozenBag, Node, Value
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
+from ..language.values.universe import Universe
 from ..traces.adapter import Named
 from ..traces.claims.properties import Truth, truths
 from ..traces.display.events import SYSTEM, Event, events_of, lanes, sent_in

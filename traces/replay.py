@@ -14,8 +14,9 @@ from dataclasses import replace as changed
 from ..language.ir.nodes import SpecIR
 from ..language.outline import semantics_of
 from ..language.semantics import Semantics
-from ..language.values.core import State, Universe
+from ..language.values.core import State
 from ..language.values.labels import Label, Transition, Trap
+from ..language.values.universe import Universe
 from .adapter import IGNORE, AnyAdapter, Control, Named, Trusts
 from .awaiting import strict_awaiting
 from .claims.disabled import WhyNot, why_not

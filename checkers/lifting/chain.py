@@ -18,8 +18,9 @@ from ...language.reference import Reference
 from ...language.retries import with_room
 from ...language.schema.shape import Shape, shape_of
 from ...language.spec import sizes
-from ...language.values.core import State, Universe, Value
+from ...language.values.core import State, Value
 from ...language.values.labels import Trap, Trapped
+from ...language.values.universe import Universe
 from ...traces.itf.values import Json, ValueCodec
 from ...traces.trace import stored
 

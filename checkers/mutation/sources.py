@@ -10,8 +10,8 @@ from types import CodeType
 
 from ...language.base.diagnostics import read_source
 from ...language.base.files import lines_of
-from ...language.compiler.syntax.source import SourceFile
 from ...language.ir.nodes import Span
+from ...language.syntax.source import SourceFile
 from .places import MutationSite, place_of
 
 _OTHER: dict[type[ast.cmpop], type[ast.cmpop]] = {

@@ -33,8 +33,9 @@ from ...language.ir.types import (
     Type,
 )
 from ...language.ir.walk import find, locals_read, types_of
-from ...language.values.core import Universe, Value
+from ...language.values.core import Value
 from ...language.values.domains import values_of
+from ...language.values.universe import Universe
 from ...traces.claims.hidden_values import known
 from .sequences import Agreements, Kept, same
 

@@ -23,7 +23,7 @@ from ...language.ir.nodes import (
 )
 from ...language.ir.types import NodeType
 from ...language.ir.walk import children, conjuncts, rewritten, state_read
-from ...language.values.core import Universe
+from ...language.values.universe import Universe
 from .code import PredicateWriter
 from .plain import plain
 from .stable import is_idle, is_symmetric, outlasts, sequences, stays_true

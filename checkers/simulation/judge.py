@@ -7,8 +7,8 @@ from enum import Enum
 
 from ...language.ir.nodes import Property, PropertyKind, SpecIR, TrapKind
 from ...language.ir.walk import state_read
-from ...language.values.core import Universe
 from ...language.values.labels import Trapped
+from ...language.values.universe import Universe
 from ...traces.claims.hidden_values import UnseenError
 from .code import NotPython
 from .conjuncts import Judging, Predicate, State

@@ -14,8 +14,9 @@ from ...language.base.diagnostics import Code, Diagnostic, SpecErrors
 from ...language.instance import Instance
 from ...language.ir.nodes import Property, PropertyKind, SpecIR
 from ...language.ir.walk import has_choice
-from ...language.values.core import State, Universe
+from ...language.values.core import State
 from ...language.values.labels import Label
+from ...language.values.universe import Universe
 from ..explorer.jit.native import compile_quickly
 from ..explorer.states.codec import Codec
 from ..explorer.states.layout import LayoutError, Part

@@ -20,9 +20,10 @@ from ...language.ir.types import (
     UnionType,
     cardinality,
 )
-from ...language.values.core import FrozenBag, FrozenMap, Universe, Value, order_key, variant_name
+from ...language.values.core import FrozenBag, FrozenMap, Value, order_key, variant_name
 from ...language.values.domains import values_of
 from ...language.values.enums import name_of
+from ...language.values.universe import Universe
 from . import bits, compare, numbers
 from .bits import Bit
 from .names import added, named, numbered

@@ -28,8 +28,8 @@ from ...language.ir.types import (
 )
 from ...language.ir.unions import family, is_variant
 from ...language.ir.walk import reads_names
-from ...language.values.core import Universe
 from ...language.values.labels import Trapped
+from ...language.values.universe import Universe
 from . import runtime, sharing
 from .sharing import shared
 

@@ -30,7 +30,7 @@ from ...language.ir.nodes import (
 )
 from ...language.ir.types import RecordType
 from ...language.ir.walk import children, parts_of
-from ...language.values.core import Universe
+from ...language.values.universe import Universe
 from .log import Candidate, Event, Told
 from .order import Cut, Runs
 from .patterns import Exact, Fields, Pattern

@@ -51,9 +51,10 @@ from ...language.ir.types import (
 )
 from ...language.ir.unions import INFINITY, content, family, is_variant
 from ...language.schema.recursive_records import require_room
-from ...language.values.core import FrozenBag, FrozenMap, Text, Universe, Value
+from ...language.values.core import FrozenBag, FrozenMap, Text, Value
 from ...language.values.enums import members_of
 from ...language.values.frozen_dicts import CLASSES
+from ...language.values.universe import Universe
 from ...traces.itf.values import Json, fail, integer, pairs, without_payload
 from ...traces.trace import TraceError
 from .sharing import LargeBag, record, settled

@@ -14,7 +14,8 @@ from typing import Any
 
 from ...language.ir.nodes import SpecIR
 from ...language.symmetry.order_dependence import dependences, permuted
-from ...language.values.core import FrozenBag, FrozenMap, Node, State, Universe, Value
+from ...language.values.core import FrozenBag, FrozenMap, Node, State, Value
+from ...language.values.universe import Universe
 from .sharing import LargeBag, LargeMap, LargeSet, LongSeq
 
 Blocks = frozenset[frozenset[Node]]

@@ -12,9 +12,10 @@ from ...language.evaluation.updates import ChangeRefusedError, changed
 from ...language.ir.capacity import exceeds
 from ...language.ir.nodes import Apply, Assign, Change, Mutate, TrapKind
 from ...language.ir.types import BagType, SeqType, SetType, Type
-from ...language.values.core import FrozenBag, FrozenMap, Universe, Value, order_key
+from ...language.values.core import FrozenBag, FrozenMap, Value, order_key
 from ...language.values.domains import values_of
 from ...language.values.labels import Trapped
+from ...language.values.universe import Universe
 from .sharing import LargeBag, LargeSet, LongSeq, plain, record, settled, shared
 
 _EMPTY: dict[type, Value] = {SetType: frozenset(), SeqType: (), BagType: FrozenBag()}

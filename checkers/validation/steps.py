@@ -24,8 +24,9 @@ from ...language.ir.nodes import (
     Stmt,
 )
 from ...language.ir.walk import rewritten
-from ...language.values.core import State, Universe, Value
+from ...language.values.core import State, Value
 from ...language.values.labels import Label, Transition, Trap, Trapped
+from ...language.values.universe import Universe
 from .expressions import Source
 from .sharing import plain, shared
 

@@ -15,8 +15,9 @@ from ...language.ir.capacity import is_open
 from ...language.ir.nodes import Action
 from ...language.ir.types import cardinality
 from ...language.retries import growing as with_more_room
-from ...language.values.core import State, Universe
+from ...language.values.core import State
 from ...language.values.domains import values_of
+from ...language.values.universe import Universe
 from ...traces.log_map import LogMap
 from ..assertions import require_start
 from .log import UNLOGGED, Candidate, Event, is_declared

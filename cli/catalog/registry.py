@@ -25,10 +25,10 @@ from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
 from ...language.declare.declarations import ParameterDeclaration, given_name, mark_of
 from ...language.declare.flaws import manifest_beside, with_flaws
+from ...language.declare.members import node_class_of
 from ...language.declare.temporal import refined_claims
 from ...language.instance import require_annotations
 from ...language.ir.nodes import PropertyKind
-from ...language.schema.annotations import node_class_of
 from ...language.schema.shape import flaws_of, parameter_attributes
 from ...language.settable import with_parameters
 from ...language.spec import Spec

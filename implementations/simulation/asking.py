@@ -18,8 +18,9 @@ from ...language.ir.types import (
     Type,
     UnionType,
 )
-from ...language.values.core import Universe, Value
+from ...language.values.core import Value
 from ...language.values.labels import Label
+from ...language.values.universe import Universe
 from ..sessions import Vocabulary
 
 Pick = Callable[[Random], Value]

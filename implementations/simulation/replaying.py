@@ -7,7 +7,8 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ...language.instance import Instance
-from ...language.values.core import Node, Universe, Value
+from ...language.values.core import Node, Value
+from ...language.values.universe import Universe
 from ...traces.adapter import Adapter
 from ...traces.shrinking import fewer
 from ..sessions import Need

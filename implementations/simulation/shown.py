@@ -9,7 +9,8 @@ from typing import Any, ParamSpec, Protocol, TypeGuard, TypeVar
 
 from ...language.base.failures import UsageError
 from ...language.ir.types import BoolType, IntType, MapType, NodeType, Type
-from ...language.values.core import Universe, Value
+from ...language.values.core import Value
+from ...language.values.universe import Universe
 from ...traces.adapter import IGNORE
 from ...traces.claims.hidden_values import UNSEEN, UnseenError, seen
 from ...traces.exceptions import told

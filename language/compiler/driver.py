@@ -20,8 +20,11 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple, TypeVar
 
 from ..base.diagnostics import Code, Diagnostic, Diagnostics
+from ..base.hooks import MissingExtension, load
 from ..schema.shape import Shape
 from ..spec import Spec
+from ..syntax.source import Sources
+from ..syntax.wrappers import is_helper
 from .analysis import class_uses, identity
 from .analysis.class_uses import Uses
 from .analysis.ordering import Orders
@@ -30,9 +33,6 @@ from .core import hooks
 from .core.builder import Builder
 from .core.context import Doubts, Restart, Skip, TooLarge, Unit
 from .passes import dict_encoding, early_stops, set_loops
-from .registry import MissingExtension, load
-from .syntax.source import Sources
-from .syntax.wrappers import is_helper
 from .values import key_orders
 
 R = TypeVar("R")

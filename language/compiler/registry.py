@@ -1,32 +1,17 @@
-"""Tables and hooks, with which handlers register themselves. Both import extensions on demand."""
+"""Tables with which handlers register themselves. A look-up imports an extension on demand."""
 
 from __future__ import annotations
 
-import importlib
 from collections.abc import Callable, Hashable, Iterator
-from functools import cache
-from importlib.util import find_spec
-from typing import Generic, ParamSpec, TypeVar
+from typing import Generic, TypeVar
 
+from ..base.hooks import load
 from . import extensions
 
 K = TypeVar("K", bound=Hashable)
 V = TypeVar("V")
-P = ParamSpec("P")
-R = TypeVar("R")
 
 _CLAIMANTS = {key: name for name, keys in extensions.CLAIMS.items() for key in keys.split()}
-
-
-class MissingExtension(Exception):
-    """A spec uses a construct whose extension is not there."""
-
-
-@cache
-def load(extension: str) -> bool:
-    """Import an extension. False if there is none of that name."""
-    name = f"{extensions.__name__}.{extension}"
-    return find_spec(name) is not None and bool(importlib.import_module(name))
 
 
 def claimant(key: object) -> str | None:
@@ -76,42 +61,3 @@ class Table(Generic[K, V]):
 
     def __iter__(self) -> Iterator[K]:
         return iter(self._entries)
-
-
-class Hook(Generic[P, R]):
-    """A function that the core declares and calls, and an extension implements."""
-
-    def __init__(
-        self,
-        extension: str,
-        default: Callable[P, R],
-        when: Callable[..., object] | None,
-        optional: bool,
-    ) -> None:
-        self.extension, self._default, self._optional = extension, default, optional
-        self._when, self._tested = when, when.__code__.co_argcount if when else 0
-        self.implementation: Callable[P, R] | None = None
-
-    def register(self, implementation: Callable[P, R]) -> Callable[P, R]:
-        """Decorate the implementation."""
-        self.implementation = implementation
-        return implementation
-
-    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
-        if self._when is None or self._when(*args[: self._tested]):
-            if load(self.extension) and self.implementation:
-                return self.implementation(*args, **kwargs)
-            if not self._optional:
-                raise MissingExtension(self.extension)
-        return self._default(*args, **kwargs)
-
-
-def hook(
-    extension: str, *, when: Callable[..., object] | None = None, optional: bool = False
-) -> Callable[[Callable[P, R]], Hook[P, R]]:
-    """Declare a hook. `when` tests its first arguments: is the construct in use?
-
-    If not, the body of the declaration runs, and nothing is imported. It also runs in place of an
-    `optional` extension that is missing; for any other, the spec is refused.
-    """
-    return lambda default: Hook(extension, default, when, optional)

@@ -18,13 +18,13 @@ from ..ir.nodes import Op, Property, Refinement, SpecIR
 from ..ir.types import Sort
 from ..schema.shape import Shape, shape_of
 from ..spec import Spec
+from ..syntax.source import Sources
 from .core import construct
 from .core.context import Unit
 from .declarations import fairness, units
 from .declarations.methods import check_methods
 from .declarations.properties import Stated
 from .declarations.refinement import refinement_mapping, with_abstract_claims
-from .syntax.source import Sources
 
 
 def build_ir(

@@ -6,14 +6,11 @@ import dataclasses
 import inspect
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ..base.failures import UsageError
 from ..runtime.collections import Nodes
 from ..values.enums import name_of
-
-if TYPE_CHECKING:
-    from ..spec import Spec
 
 
 @dataclasses.dataclass(frozen=True)
@@ -44,7 +41,7 @@ def sentence(function: Callable[..., Any]) -> str:
 
 
 def require_assumptions(
-    spec: type[Spec],
+    spec: type[Any],
     assumptions: Iterable[Assumption],
     parameters: Mapping[str, Any],
     variables: Iterable[str],
@@ -71,7 +68,7 @@ def require_assumptions(
 
 
 def _parameters_only(
-    spec: type[Spec],
+    spec: type[Any],
     parameters: Mapping[str, Any],
     variables: Iterable[str],
     read: dict[str, None],

@@ -214,11 +214,19 @@ def always_possible(
     return marker(Mark("property", kind, names, repairs=repairs, when=when))
 
 
+def is_spec(cls: object) -> bool:
+    """True for `Spec`, and for the classes that derive from it."""
+    return isinstance(cls, type) and hasattr(cls, "__quorate_spec__")
+
+
+def is_spec_itself(cls: type) -> bool:
+    """True for `Spec`."""
+    return "__quorate_spec__" in vars(cls)
+
+
 def refines(abstract: type) -> Callable[[F], F]:
     """The method maps this spec's state to a state of `abstract`; each step must be one of its."""
-    from ..spec import Spec
-
-    if not (isinstance(abstract, type) and issubclass(abstract, Spec)):
+    if not is_spec(abstract):
         raise UsageError("write @refines(AbstractSpec)")
     return marker(Mark("refinement", abstract=abstract))
 

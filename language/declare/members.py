@@ -13,16 +13,20 @@ import typing
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from types import CodeType, FunctionType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ..base.origin import LANGUAGE_FOLDER
 from ..runtime.collections import Nodes
 from ..values.core import Node
 from .assumptions import Assumption, sentence
-from .declarations import FlawDeclaration, Mark, ParameterDeclaration, mark_of
-
-if TYPE_CHECKING:
-    from ..spec import Spec
+from .declarations import (
+    FlawDeclaration,
+    Mark,
+    ParameterDeclaration,
+    is_spec,
+    is_spec_itself,
+    mark_of,
+)
 
 
 class DeclarationError(Exception):
@@ -103,9 +107,7 @@ def value_of(spec: type, name: str) -> Any:
 
 
 def _is_spec(owner: type) -> bool:
-    from ..spec import Spec
-
-    return issubclass(owner, Spec) and owner is not Spec
+    return is_spec(owner) and not is_spec_itself(owner)
 
 
 def _own_hints(owner: type) -> dict[str, Any]:
@@ -155,7 +157,7 @@ def is_parameter(attribute: Attribute) -> bool:
     return declared or node_class_of(attribute.annotation) is not None
 
 
-def overridden(spec: type[Spec]) -> Iterable[DeclarationError]:
+def overridden(spec: type[Any]) -> Iterable[DeclarationError]:
     """Methods that make a spec a spec and are not for redefinition."""
     for owner in spec.__mro__:
         for name in _OWN:
@@ -170,7 +172,7 @@ def _own_init(owner: type) -> bool:
     return "__init__" in vars(owner) and own_method(owner, "__init__") is not None
 
 
-def methods_of(spec: type[Spec], errors: list[DeclarationError]) -> Iterable[Method]:
+def methods_of(spec: type[Any], errors: list[DeclarationError]) -> Iterable[Method]:
     """Methods with a role, bases first, in order of definition; overriding keeps the place.
 
     `__init__` comes first: an object is made before any other method runs on it.
@@ -283,3 +285,12 @@ def own_code(code: CodeType) -> bool:
     """True for code that is neither generated, nor part of Python or of the language."""
     path = code.co_filename
     return not path.startswith(("<", LANGUAGE_FOLDER)) and os.path.dirname(path) not in _LIBRARIES
+
+
+class AnnotationError(Exception):
+    """An annotation that is not a type of the language; `advice` says what to write instead."""
+
+    def __init__(self, message: str, advice: str = "") -> None:
+        super().__init__(message)
+        self.message = message
+        self.advice = advice

@@ -19,7 +19,7 @@ from ..base.diagnostics import read_source
 from ..base.failures import UsageError
 from ..base.files import lines_of
 from ..base.kinds import PropertyKind
-from .declarations import mark_of
+from .declarations import is_spec_itself, mark_of
 from .part_bounds import require_own_bounds
 from .temporal import FairnessDeclaration
 
@@ -46,11 +46,9 @@ class Part:
     """A part in the body of a spec class. `members` are the names that its mixin declares."""
 
     def __init__(self, given: Any) -> None:
-        from ..spec import Spec
-
         self.mixin, self.arguments = typing.get_origin(given) or given, typing.get_args(given)
         bases = set(getattr(self.mixin, "__bases__", ())) - {typing.Generic}
-        if bases != {Spec}:
+        if len(bases) != 1 or not is_spec_itself(*bases):
             raise UsageError(f"part() takes a class that derives from Spec alone, not {given!r}")
         names = (*vars(self.mixin), *inspect.get_annotations(self.mixin))
         self.members = frozenset(name for name in names if not name.startswith("__"))

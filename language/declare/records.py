@@ -11,8 +11,7 @@ from typing import Any, is_typeddict
 
 from ..base.diagnostics import REDEFINE
 from ..ir import unions
-from ..ir.types import BoolType, EnumType, IntType, NodeType, RecordType
-from ..schema.recursive_records import class_name
+from ..ir.types import BoolType, EnumType, IntType, NodeType, RecordType, class_name
 from ..values import mutable_records
 from ..values.tuples import field_names
 from .declarations import is_record

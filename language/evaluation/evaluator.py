@@ -37,9 +37,10 @@ from ..ir.nodes import (
 )
 from ..ir.types import IntType, RecordType
 from ..ir.walk import has_choice
-from ..values.core import FrozenMap, State, Universe, Value, order_key
+from ..values.core import FrozenMap, State, Value, order_key
 from ..values.domains import is_value, values_of
 from ..values.labels import Label, Transition, Trap, Trapped
+from ..values.universe import Universe
 from .expressions import Expressions, Frame
 from .traps import place_name, trap_at
 from .updates import ChangeRefusedError, changed

@@ -42,10 +42,11 @@ from ..ir.types import (
     is_tuple,
     paired,
 )
-from ..values.core import FrozenBag, FrozenMap, Universe, Value, order_key
+from ..values.core import FrozenBag, FrozenMap, Value, order_key
 from ..values.domains import values_of
 from ..values.labels import Trapped
 from ..values.tuples import Row
+from ..values.universe import Universe
 from .traps import trap_at
 
 

@@ -40,8 +40,9 @@ from ..ir.types import (
     UnionType,
 )
 from ..ir.walk import locals_bound
-from ..values.core import Universe, order_key
+from ..values.core import order_key
 from ..values.labels import Trapped
+from ..values.universe import Universe
 from .traps import trap_at
 
 

@@ -8,7 +8,7 @@ import dataclasses
 from enum import Enum
 from itertools import combinations, combinations_with_replacement, permutations, product
 from types import FunctionType
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from ..values.core import Node
 from ..values.tuples import field_names, is_record_class
@@ -30,9 +30,6 @@ from .values import (
     tagged,
     union,
 )
-
-if TYPE_CHECKING:
-    from .program import Program
 
 _TUPLES = (product, permutations, combinations, combinations_with_replacement)
 
@@ -61,11 +58,35 @@ class Closure:
     scope: Scope
 
 
+class Whole(Protocol):
+    """The program around a function: see `program.Program`."""
+
+    def read(self, name: str, behind: type | None = None) -> Values:
+        """An attribute of the spec."""
+
+    def member(self, found: Any, receiver: Any, owner: type | None) -> Values:
+        """A method of the author's, or the value of a property."""
+
+    def write(self, name: str, values: Values, owner: type | None) -> None:
+        """Assign to an attribute of the spec."""
+
+    def annotate(self, name: str, scope: Scope, annotation: ast.expr) -> None:
+        """Note `self.name: annotation = ...`."""
+
+    def hinted(self, scope: Scope, annotation: ast.expr | None, values: Values) -> Values:
+        """The values of a local or result, completed by its annotation."""
+
+    def call(
+        self, called: Values, args: list[Values], named: library.Named | None = None
+    ) -> Values:
+        """Call each alternative."""
+
+
 @dataclasses.dataclass(eq=False)
 class Scope:
     """The names at one point of a function. `names` also has narrowed paths, by their text."""
 
-    program: Program
+    program: Whole
     outer: dict[str, Any]
     owner: type | None
     names: dict[str, Values]

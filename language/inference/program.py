@@ -9,13 +9,12 @@ import inspect
 from collections.abc import Iterable
 from typing import Any
 
-from ..compiler.syntax.source import SourceError, Sources
-from ..compiler.syntax.wrappers import is_helper
 from ..declare.computed import Computed
 from ..declare.declarations import mark_of
-from ..declare.members import MISSING, Attribute, type_variables, unmarked_start
+from ..declare.members import MISSING, Attribute, evaluated, type_variables, unmarked_start
 from ..declare.parts import members_of
-from ..schema.annotations import evaluated
+from ..syntax.source import SourceError, Sources
+from ..syntax.wrappers import is_helper
 from . import library
 from .expressions import Bound, Closure, Scope, Self
 from .hints import has_gap, hint_of

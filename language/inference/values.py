@@ -19,11 +19,11 @@ from typing import Any
 
 from ..declare import records
 from ..declare.declarations import InitialValue
+from ..declare.dict_families import family_of
+from ..declare.members import AnnotationError, node_class_of
 from ..declare.plain_classes import admitted
 from ..runtime.collections import Bag, Map, Seq, Set
 from ..runtime.frozen import Each, Empty
-from ..schema.annotations import AnnotationError, node_class_of
-from ..schema.dict_annotations import family_of
 from ..values.core import Node
 from ..values.tuples import field_names, is_record_class
 

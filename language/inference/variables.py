@@ -23,17 +23,18 @@ from ..declare.declarations import (
 )
 from ..declare.members import (
     MISSING,
+    AnnotationError,
     Attribute,
     DeclarationError,
     annotated_attributes,
     assigned,
     instructions,
+    node_class_of,
     spec_classes,
     value_of,
 )
 from ..declare.records import has_identity
 from ..runtime.frozen import Each
-from ..schema.annotations import AnnotationError, node_class_of
 from .hints import admitting, completed, has_gap, hint_of, written
 from .values import Known, Values, boxes, defaults_to_none, elements, is_bare, of_value, union
 

@@ -317,3 +317,10 @@ def is_subtype(source: Type, target: Type) -> bool:
 
 def _roomy(source: int | None, target: int | None) -> bool:
     return target is None or (source is not None and source <= target)
+
+
+def class_name(kind: Type) -> str:
+    """The name of a record type without its level."""
+    name = kind.name if isinstance(kind, RecordType) else ""
+    stem, _, level = name.rpartition("__")
+    return stem if stem and level.isdigit() else name

@@ -17,9 +17,7 @@ from typing import Annotated, Any
 from ..base.diagnostics import REDEFINE
 from ..declare import records
 from ..declare.declarations import AtMost, Between
-from ..declare.members import evaluated as evaluated
-from ..declare.members import member_class
-from ..declare.members import node_class_of as node_class_of
+from ..declare.members import AnnotationError, member_class
 from ..declare.plain_classes import admitted
 from ..declare.strings import formats, named_strings
 from ..ir.capacity import (
@@ -31,7 +29,6 @@ from ..ir.capacity import (
     Rooms,
     has_built_strings,
     is_open,
-    is_wide,
     parts,
 )
 from ..ir.types import (
@@ -64,14 +61,12 @@ from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..values import mutable_records
 from ..values.core import Node
 from ..values.enums import flag_objection, members_of
-from ..values.frozen_dicts import CLASSES
-from ..values.tuples import Row, field_names
-from . import dict_annotations, hashability, recursive_records, union_annotations
+from ..values.tuples import field_names
+from . import dict_annotations, recursive_records, union_annotations
+from .tables import TypeTables
 
 MAX_KEYS = 2**16
 MAX_INT = 2**62
-DENSE = 512
-"""Possible elements, at most, of a `set` that has room for all of them from the start."""
 _BAG = "a bag is a variable, or the value of a map"
 _VAGUE = (
     Any,
@@ -97,16 +92,7 @@ _SEQUENCES: dict[Any, str] = {
 }
 
 
-class AnnotationError(Exception):
-    """An annotation that is not a type of the language; `advice` says what to write instead."""
-
-    def __init__(self, message: str, advice: str = "") -> None:
-        super().__init__(message)
-        self.message = message
-        self.advice = advice
-
-
-class Resolver:
+class Resolver(TypeTables):
     """Resolves annotations within one instance of one spec class.
 
     Collects the enumerations and records it meets, by name. A bare `int` has 64 bits, unless
@@ -120,20 +106,14 @@ class Resolver:
         variables: Mapping[type, Mapping[Any, Any]],
         rooms: Rooms = UNLIMITED,
     ) -> None:
-        self.rooms = rooms
-        self.spec: type = object  # the class whose program names the values of `str`
-        self.computed: frozenset[str] = frozenset()  # more of them, from initial values
-        self.sorts = dict(sorts)
+        super().__init__(sorts, rooms)
+        self.computed: frozenset[str] = frozenset()  # values of `str`, from initial values
         self.integers = dict(integers)
         self._variables_of = variables
         self.type_variables: Mapping[Any, Any] = {}
-        self.enums: dict[str, type[Enum]] = {}
-        self.records: dict[str, type] = {"tuple": Row, **CLASSES}
         self.record_types: dict[str, RecordType] = {}
         self.sliding_fields: dict[str, int] = {}  # fields of records, with their `maxlen`
         self.listed: dict[tuple[Any, int], tuple[int, ...]] = {}  # `scattered`, by action and index
-        self.features: set[str] = set()  # those in use that need a pass of their own
-        self.tagged: list[frozenset[Type]] = []  # the unions of tuples that became sequences
         self.scaled: dict[str, str] = {}  # names in bounds of ints with * or //, and such a bound
         self.annotated: dict[tuple[ast.expr, type | None, bool], Type] = {}  # the front end's cache
         self._enum_types: dict[type[Enum], EnumType] = {}
@@ -216,20 +196,9 @@ class Resolver:
         bare = not args and origin in (list, set, frozenset, tuple, dict, deque, abc.Sequence)
         return bare or origin in _VAGUE or any(map(self.is_vague, args))
 
-    def room(self, collection: str, element: Type) -> Room:
-        """The provisional capacity of every "list", "set" or "dict" of an element type."""
-        return self.rooms.of(f"{collection} of {' '.join(map(_outline, parts(element)))}")
-
-    def list_of(self, element: Type) -> SeqType:
-        """The type of a list without a bound."""
-        return SeqType(element, self.room("list", element))
-
-    def set_of(self, element: Type) -> SetType:
-        """The type of a set without a bound."""
-        limited = (p for p in parts(element) if isinstance(p, SetType) and p.capacity is not None)
-        if is_open(element) or any(limited) or cardinality(element) > DENSE:
-            return SetType(element, self.room("set", element))
-        return SetType(element)
+    def mixed(self, kinds: list[Type]) -> Type | None:
+        """See `TypeTables`."""
+        return union_annotations.of_items(self, kinds)
 
     def texts(self) -> frozenset[str]:
         """The values of `str` so far."""
@@ -307,12 +276,6 @@ class Resolver:
         if typing.get_origin(annotation) in (set, frozenset):
             self.require_hash(kind, "an element of a set")
         return kind
-
-    def require_hash(self, kind: Type, role: str) -> None:
-        """Refuse a type whose values plain Python cannot hash."""
-        if name := hashability.unhashable_part(kind):
-            message = f"a {name} has no hash, so it cannot be in {role}"
-            raise AnnotationError(message, hashability.ADVICE)
 
     def _item(self, annotation: Any) -> Type:
         kind = self.resolve(dict[str, Any] if annotation is dict else annotation)
@@ -608,17 +571,6 @@ def _one_of(variants: list[RecordType]) -> Type:
             raise AnnotationError(message, "declare them with `@dataclass(frozen=True)`")
     ordered = tuple(sorted(variants, key=lambda variant: variant.name))
     return UnionType(ordered) if len(ordered) > 1 else ordered[0]
-
-
-def _outline(kind: Type) -> str:
-    """A word for a type that is the same with any room."""
-    if is_wide(kind):
-        return "int"
-    if is_string(kind) and has_built_strings(kind):
-        return "str"
-    if isinstance(kind, RecordType):
-        return f"({','.join(name for name, _ in kind.fields)})"
-    return repr(kind) if isinstance(kind, IntType | EnumType | NodeType) else type(kind).__name__
 
 
 def _hints(record: type) -> list[tuple[str, Any]]:

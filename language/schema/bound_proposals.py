@@ -8,12 +8,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, Any
 
 from ..declare.declarations import AtMost, Between
+from ..declare.members import AnnotationError
 from ..ir.capacity import is_open
 from ..ir.dicts import has_slots
 from ..ir.types import cardinality
 from ..values.core import State, Value
-from .annotations import DENSE, AnnotationError
 from .shape import Shape, variable_attributes
+from .tables import DENSE
 
 Site = tuple[str | int, ...]
 """A variable or `Record.field`, then positions among the arguments of its annotation."""

@@ -33,7 +33,6 @@ from ..values.core import (
     Node,
     PlusInfinity,
     Text,
-    Universe,
     Value,
     order_key,
     variant_name,
@@ -42,6 +41,7 @@ from ..values.domains import values_of
 from ..values.enums import name_of
 from ..values.frozen_dicts import CLASSES
 from ..values.tuples import Row, assembled, field_names, is_record_class
+from ..values.universe import Universe
 from .recursive_records import is_instance, require_room
 
 

@@ -7,9 +7,8 @@ from collections import Counter, OrderedDict, abc, defaultdict
 from dataclasses import replace
 from typing import Any
 
-from ..declare.computed import are_alike
-from ..declare.plain_classes import admitted
-from ..declare.records import compares_fields
+from ..declare.dict_families import family_of
+from ..declare.members import AnnotationError
 from ..ir.capacity import parts
 from ..ir.dicts import ORDERED, dict_of, has_slots
 from ..ir.types import (
@@ -24,14 +23,14 @@ from ..ir.types import (
     tuple_of,
 )
 from ..runtime.frozen import Each, Empty
-from . import annotations as resolving
+from .tables import TypeTables
 
 ORIGINS = (dict, OrderedDict, defaultdict, Counter, abc.Mapping, abc.MutableMapping)
 _ZEROS: dict[type, Any] = {IntType: 0, BoolType: False, OptionType: None}
 
 
 def resolved(
-    resolver: resolving.Resolver, annotation: Any, capacity: int | None, *, hint: bool
+    resolver: TypeTables, annotation: Any, capacity: int | None, *, hint: bool
 ) -> DictType:
     """The type of a dict annotation. A mere hint leaves the family to the value."""
     origin, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
@@ -39,12 +38,12 @@ def resolved(
     if len(arguments) != 2:
         advice = f"write {origin.__name__}[Node{'' if origin is Counter else ', int'}], say"
         message = f"{origin.__name__} needs the types of its contents"
-        raise resolving.AnnotationError(message, advice)
+        raise AnnotationError(message, advice)
     key, value = map(resolver.resolve, arguments)
     if any(isinstance(part, DictType | BagType) for part in parts(key)):
-        raise resolving.AnnotationError("a dict or Bag as a key", "write a tuple or a frozenset")
+        raise AnnotationError("a dict or Bag as a key", "write a tuple or a frozenset")
     if any(isinstance(part, BagType) for part in parts(value)):
-        raise resolving.AnnotationError("a Bag inside a dict", "write Map[..., Bag[...]]")
+        raise AnnotationError("a Bag inside a dict", "write Map[..., Bag[...]]")
     resolver.require_hash(key, "a key of a dict")
     kind = growing(resolver, key, value)
     if capacity is not None and capacity < cardinality(key):
@@ -56,7 +55,7 @@ def resolved(
     return replace(kind, spelled=origin.__name__)
 
 
-def growing(resolver: resolving.Resolver, key: Type, value: Type) -> DictType:
+def growing(resolver: TypeTables, key: Type, value: Type) -> DictType:
     """The type of a dict that has no declared bound."""
     resolver.features.add("dict")
     room = None if has_slots(key) else resolver.room("dict", tuple_of((key, value)))
@@ -66,30 +65,6 @@ def growing(resolver: resolving.Resolver, key: Type, value: Type) -> DictType:
 def _hinted(kind: DictType) -> DictType:
     value = _hinted(kind.value) if isinstance(kind.value, DictType) else kind.value
     return dict_of(kind.key, value, kind.capacity, "")
-
-
-def family_of(value: object) -> tuple[str, Any]:
-    """The family and the default of a Python dict."""
-    if isinstance(value, OrderedDict):
-        return ORDERED, None
-    if isinstance(value, Counter):
-        return "Counter", 0
-    if not isinstance(value, defaultdict) or value.default_factory is None:
-        return "dict", None
-    try:
-        default, again = value.default_factory(), value.default_factory()
-    except Exception as error:  # noqa: BLE001 - whatever the factory raises
-        raise resolving.AnnotationError(f"the default cannot be made: {error}") from None
-    admitted(type(default))
-    if not are_alike(default, again):
-        message = "the default of this defaultdict differs from call to call"
-        raise resolving.AnnotationError(message, "write `d.setdefault(key, value)` on a dict")
-    if default is again and (
-        isinstance(default, list | set | dict) or not compares_fields(type(default))
-    ):
-        message = "all keys of this defaultdict would share one object"
-        raise resolving.AnnotationError(message, "make it anew: `defaultdict(lambda: [...])`")
-    return "defaultdict", default
 
 
 def as_initial(kind: Type, value: object) -> Type:

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from ..declare.members import AnnotationError
 from ..declare.strings import class_named
 from ..ir.capacity import UNLIMITED
 from ..ir.types import (
@@ -28,13 +29,20 @@ from ..ir.types import (
     is_tuple,
     tuple_of,
 )
-from ..ir.unions import DICTS, SEQUENCES, SETS, UNCHECKED, content, family
+from ..ir.unions import (
+    DICTS,
+    SEQUENCES,
+    SETS,
+    UNCHECKED,
+    content,
+    family,
+)
 from ..runtime.frozen import FrozenSeq, FrozenSet
 from ..values.boxes import box_class
 from ..values.frozen_dicts import CLASSES
 from ..values.tuples import Row
-from . import annotations as resolving
-from . import dict_annotations, union_annotations
+from . import dict_annotations
+from .tables import TypeTables
 
 Path = tuple[str, ...]
 
@@ -45,10 +53,10 @@ _DEEPEST = 10
 _FAMILIES = SETS, SEQUENCES, DICTS
 
 
-def learn(resolver: resolving.Resolver, *paths: Path) -> None:
+def learn(resolver: TypeTables, *paths: Path) -> None:
     """Note some facts. Raises OutOfRoom if one is new."""
     if any(len(path) > _DEEPEST for path in paths):
-        raise resolving.AnnotationError("these tuples nest too deeply", union_annotations.ADVICE)
+        raise AnnotationError("these tuples nest too deeply", ADVICE)
     new = {" ".join(path) for path in paths} - all_facts(resolver)
     if not new:
         return
@@ -59,13 +67,13 @@ def learn(resolver: resolving.Resolver, *paths: Path) -> None:
         resolver.rooms.learn(fact)
 
 
-def all_facts(resolver: resolving.Resolver) -> set[str]:
+def all_facts(resolver: TypeTables) -> set[str]:
     """The facts so far, as text."""
     keys = (one for one in (*resolver.rooms.sizes, *resolver.features) if one.startswith(_FACT))
     return {fact for key in keys for fact in key.removeprefix(_FACT).split(",")}
 
 
-def known(resolver: resolving.Resolver, path: Path) -> set[str]:
+def known(resolver: TypeTables, path: Path) -> set[str]:
     """The words that follow a path in some fact."""
     if resolver.rooms is UNLIMITED:
         resolver.records[UNCHECKED] = object
@@ -74,7 +82,7 @@ def known(resolver: resolving.Resolver, path: Path) -> set[str]:
     return {one.removeprefix(start).split()[0] for one in facts}
 
 
-def word(resolver: resolving.Resolver, kind: Type) -> str:
+def word(resolver: TypeTables, kind: Type) -> str:
     """The name of a type in a path."""
     if isinstance(kind, NodeType):
         return next(cls.__name__ for cls, sort in resolver.sorts.items() if sort == kind.sort)
@@ -82,7 +90,7 @@ def word(resolver: resolving.Resolver, kind: Type) -> str:
     return plain or family(kind) or getattr(kind, "name", type(kind).__name__)
 
 
-def _paths(resolver: resolving.Resolver, kind: Type) -> Iterator[Path]:
+def _paths(resolver: TypeTables, kind: Type) -> Iterator[Path]:
     match kind:
         case OptionType(inner):
             yield ("None",)
@@ -94,7 +102,7 @@ def _paths(resolver: resolving.Resolver, kind: Type) -> Iterator[Path]:
             yield from ((word(resolver, kind), *path) for path in inside)
 
 
-def _inside(resolver: resolving.Resolver, kind: Type) -> Iterator[Path]:
+def _inside(resolver: TypeTables, kind: Type) -> Iterator[Path]:
     if isinstance(kind, SeqType):
         yield (_TUPLE if kind.spelled == "tuple" else _LIST,)
     match kind:
@@ -110,7 +118,7 @@ def _inside(resolver: resolving.Resolver, kind: Type) -> Iterator[Path]:
                     yield from (path, (f"<at{at}>", *path))
 
 
-def admit(resolver: resolving.Resolver, path: Path, kind: Type) -> None:
+def admit(resolver: TypeTables, path: Path, kind: Type) -> None:
     """Have the variant at a path hold the collections of a type."""
     learn(resolver, *((*path, *inner) for inner in _inside(resolver, kind)))
 
@@ -120,7 +128,7 @@ def path_of(box: RecordType) -> Path:
     return tuple(one if one in _FAMILIES else f"<{one}>" for one in box.name.split("_")[-2::-1])
 
 
-def variant(resolver: resolving.Resolver, path: Path) -> RecordType:
+def variant(resolver: TypeTables, path: Path) -> RecordType:
     """The variant for the collections at a path."""
     kind, name = _type(resolver, path), "".join(f"{one.strip('<>')}_" for one in path[::-1])
     plain: type = FrozenSet if isinstance(kind, SetType) else Row if is_tuple(kind) else FrozenSeq
@@ -129,12 +137,12 @@ def variant(resolver: resolving.Resolver, path: Path) -> RecordType:
     return RecordType(name, (("real", kind),), "plain")
 
 
-def member(resolver: resolving.Resolver, path: Path) -> Type:
+def member(resolver: TypeTables, path: Path) -> Type:
     """The type at a path, as a part of a union."""
     return (variant if path[-1] in _FAMILIES else _type)(resolver, path)
 
 
-def _type(resolver: resolving.Resolver, path: Path) -> Type:
+def _type(resolver: TypeTables, path: Path) -> Type:
     if path[-1] == SETS:
         return replace(resolver.set_of(_item(resolver, path)), spelled="frozenset")
     if path[-1] == DICTS:
@@ -149,7 +157,7 @@ def _type(resolver: resolving.Resolver, path: Path) -> Type:
             return tuple_of(_item(resolver, (*path, f"<at{at}>")) for at in range(int(length)))
         if _LIST in words and len(words) > 1:
             advice = "write `tuple(...)` for each list in a tuple of several shapes"
-            raise resolving.AnnotationError("mixed values cannot be both lists and tuples", advice)
+            raise AnnotationError("mixed values cannot be both lists and tuples", advice)
         return replace(
             resolver.list_of(_item(resolver, path)), spelled="list" if _LIST in words else "tuple"
         )
@@ -157,18 +165,24 @@ def _type(resolver: resolving.Resolver, path: Path) -> Type:
     classes = {cls.__name__: cls for cls in plain}
     if (cls := classes.get(path[-1]) or class_named(resolver.spec, path[-1])) is None:
         message = f"a mixed value cannot hold a {path[-1]}"
-        raise resolving.AnnotationError(message, union_annotations.ADVICE)
+        raise AnnotationError(message, ADVICE)
     return resolver.resolve(cls)
 
 
-def _item(resolver: resolving.Resolver, path: Path) -> Type:
+def _item(resolver: TypeTables, path: Path) -> Type:
     words = {one for one in known(resolver, path) if not one.startswith("<")}
     paths = [(*path, one) for one in sorted(words - {"None"})]
     if len(paths) < 2:
         kind: Type | None = _type(resolver, paths[0]) if paths else INT
     else:
-        kind = union_annotations.of_items(resolver, [member(resolver, one) for one in paths])
+        kind = resolver.mixed([member(resolver, one) for one in paths])
     if kind is None:
         message = f"{' and '.join(sorted(words))} cannot be in one union"
-        raise resolving.AnnotationError(message, union_annotations.ADVICE)
+        raise AnnotationError(message, ADVICE)
     return OptionType(kind) if "None" in words else kind
+
+
+ADVICE = (
+    "a union cannot hold mutable records, nor classes with equal values, such as ints and bools; "
+    "write a dataclass for each form"
+)

@@ -10,13 +10,11 @@ from __future__ import annotations
 import types
 import typing
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ..ir.capacity import CHAIN, LONGEST_CHAIN, Room, exceeds
-from ..ir.types import BOOL, OptionType, RecordType, SeqType, Type
-
-if TYPE_CHECKING:
-    from .annotations import Resolver
+from ..ir.types import BOOL, OptionType, RecordType, SeqType, Type, class_name
+from .tables import TypeTables
 
 
 def link_in(cls: type, hints: Sequence[tuple[str, Any]]) -> str | None:
@@ -30,7 +28,7 @@ def link_in(cls: type, hints: Sequence[tuple[str, Any]]) -> str | None:
     return found[0] if len(found) == 1 else None
 
 
-def unrolled(resolver: Resolver, cls: type, flat: RecordType, link: str) -> RecordType:
+def unrolled(resolver: TypeTables, cls: type, flat: RecordType, link: str) -> RecordType:
     """A record type with the levels below it in its field `link`."""
     room = resolver.rooms.of(CHAIN + flat.name)
     depth = min(room, LONGEST_CHAIN)
@@ -42,13 +40,6 @@ def unrolled(resolver: Resolver, cls: type, flat: RecordType, link: str) -> Reco
         resolver.records[name] = cls  # The outermost comes last, so a class is looked up as that.
     resolver.features.add("chain")
     return made
-
-
-def class_name(kind: Type) -> str:
-    """The name of a record type without its level."""
-    name = kind.name if isinstance(kind, RecordType) else ""
-    stem, _, level = name.rpartition("__")
-    return stem if stem and level.isdigit() else name
 
 
 def is_instance(value: object, kind: RecordType) -> bool:

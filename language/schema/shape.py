@@ -8,7 +8,7 @@ import types
 import typing
 from collections.abc import Iterable, Mapping
 from enum import Enum
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ..declare.assumptions import Assumption, AssumptionError, require_assumptions
 from ..declare.binding import bind, integers_of, node_sets
@@ -17,6 +17,7 @@ from ..declare.declarations import FlawDeclaration, InitialValue, between
 from ..declare.flaws import needs_flaws, with_flaws
 from ..declare.members import (
     MISSING,
+    AnnotationError,
     Attribute,
     DeclarationError,
     DeclarationErrors,
@@ -34,13 +35,11 @@ from ..ir.capacity import ORDERED, UNLIMITED, Rooms
 from ..ir.nodes import Durability
 from ..ir.types import Type
 from ..runtime.collections import Nodes
-from ..values.core import Node, Universe
-from .annotations import AnnotationError, Resolver
+from ..values.core import Node
+from ..values.universe import Universe
+from .annotations import Resolver
 from .dict_annotations import as_initial
 from .placeholders import placeholder
-
-if TYPE_CHECKING:
-    from ..spec import Spec
 
 
 @dataclasses.dataclass(frozen=True)
@@ -59,7 +58,7 @@ class VariableShape:
 class Shape:
     """A spec class with its parameters bound."""
 
-    spec: type[Spec]
+    spec: type[Any]
     parameters: Mapping[str, Any]  # node sets as `Nodes`, flaws as bools
     variables: Mapping[str, VariableShape]
     methods: tuple[Method, ...]
@@ -92,24 +91,24 @@ class Shape:
         return self.variables.keys() - written
 
 
-def attributes_of(spec: type[Spec]) -> list[Attribute]:
+def attributes_of(spec: type[Any]) -> list[Attribute]:
     """The parameters and variables of a class, those of its bases first, its flaws' included."""
     from ..inference.variables import declarations
 
     return list(declarations(typing.cast(Any, with_flaws(spec))))
 
 
-def parameter_attributes(spec: type[Spec]) -> list[Attribute]:
+def parameter_attributes(spec: type[Any]) -> list[Attribute]:
     """The parameters a spec class declares, flaws included, in order."""
     return [a for a in attributes_of(spec) if is_parameter(a)]
 
 
-def variable_attributes(spec: type[Spec]) -> list[Attribute]:
+def variable_attributes(spec: type[Any]) -> list[Attribute]:
     """The variables a spec class declares, in order."""
     return [a for a in attributes_of(spec) if not is_parameter(a)]
 
 
-def computed_attributes(spec: type[Spec]) -> list[Attribute]:
+def computed_attributes(spec: type[Any]) -> list[Attribute]:
     """The variables and constants whose values a class body computes from parameters."""
     spec = with_flaws(spec)
     return [
@@ -120,14 +119,14 @@ def computed_attributes(spec: type[Spec]) -> list[Attribute]:
     ]
 
 
-def flaws_of(spec: type[Spec]) -> dict[str, str]:
+def flaws_of(spec: type[Any]) -> dict[str, str]:
     """The flaws a spec class declares, with what each does wrong."""
     return {
         a.name: a.value.text for a in attributes_of(spec) if isinstance(a.value, FlawDeclaration)
     }
 
 
-def shape_of(spec: type[Spec], given: Mapping[str, Any], rooms: Rooms = UNLIMITED) -> Shape:
+def shape_of(spec: type[Any], given: Mapping[str, Any], rooms: Rooms = UNLIMITED) -> Shape:
     """Bind parameters (node sets by size) and type the variables.
 
     Raises UsageError for a wrong parameter, DeclarationErrors for wrong declarations.

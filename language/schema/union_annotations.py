@@ -12,6 +12,7 @@ from types import FunctionType
 from typing import Any
 
 from ..base.patches import original_vars, patch_class
+from ..declare.members import AnnotationError
 from ..declare.records import confusable
 from ..declare.strings import named_strings
 from ..ir.types import (
@@ -32,25 +33,22 @@ from ..ir.types import (
 )
 from ..ir.unions import BOOLS, INFINITY, INTS, NUMBERS, family, is_mixed
 from ..values.core import PlusInfinity, Text
-from . import annotations as resolving
 from . import payloads
+from .payloads import ADVICE as ADVICE
+from .tables import TypeTables
 
-ADVICE = (
-    "a union cannot hold mutable records, nor classes with equal values, such as ints and bools; "
-    "write a dataclass for each form"
-)
 _FLAT = "<flat>"
 _OPERATORS = [name for name in vars(operator) if name.startswith("__")] + ["__bool__"]
 
 
-def _registered(resolver: resolving.Resolver, cls: type, kind: RecordType) -> RecordType:
+def _registered(resolver: TypeTables, cls: type, kind: RecordType) -> RecordType:
     if resolver.records.setdefault(kind.name, cls) is not cls:
-        raise resolving.AnnotationError(f"the name {cls.__name__} is taken", "rename your class")
+        raise AnnotationError(f"the name {cls.__name__} is taken", "rename your class")
     resolver.features.update(("dict", "mixed"))  # The pass for dicts encodes the conversions.
     return kind
 
 
-def variant(resolver: resolving.Resolver, kind: Type) -> RecordType | None:
+def variant(resolver: TypeTables, kind: Type) -> RecordType | None:
     """The variant for the values of a type; None if they cannot be in a union."""
     cls: type
     if isinstance(kind, IntType):
@@ -76,7 +74,7 @@ def variant(resolver: resolving.Resolver, kind: Type) -> RecordType | None:
     return _registered(resolver, cls, RecordType(cls.__name__, (("real", kind),), "plain"))
 
 
-def united(resolver: resolving.Resolver, kinds: Iterable[Type]) -> Type | None:
+def united(resolver: TypeTables, kinds: Iterable[Type]) -> Type | None:
     """The union of some types; None if they are of one kind, or cannot mix."""
     kinds = list(kinds)
     if len({family(getattr(kind, "inner", kind)) or kind for kind in kinds}) < 2 and family(
@@ -98,7 +96,7 @@ def united(resolver: resolving.Resolver, kinds: Iterable[Type]) -> Type | None:
     return OptionType(union) if optional else union
 
 
-def underlying(resolver: resolving.Resolver, kind: Type) -> Type | None:
+def underlying(resolver: TypeTables, kind: Type) -> Type | None:
     """The ints or strings that bools, or the members of an IntEnum or a StrEnum, are equal to."""
     cls: Any = resolver.enums.get(kind.name) if isinstance(kind, EnumType) else None
     if kind == BOOL:
@@ -112,17 +110,17 @@ def underlying(resolver: resolving.Resolver, kind: Type) -> Type | None:
     return INT if issubclass(cls, int) else resolver.resolve(str) if issubclass(cls, str) else None
 
 
-def note_flattened(resolver: resolving.Resolver, kind: Type) -> None:
+def note_flattened(resolver: TypeTables, kind: Type) -> None:
     """Note that a union keeps the values of a type as the `underlying` ones."""
     payloads.learn(resolver, (_FLAT, payloads.word(resolver, kind)))
 
 
-def flattened(resolver: resolving.Resolver) -> set[str]:
+def flattened(resolver: TypeTables) -> set[str]:
     """The names of the types that some union keeps as the `underlying` ones."""
     return payloads.known(resolver, (_FLAT,))
 
 
-def of_items(resolver: resolving.Resolver, kinds: list[Type]) -> Type | None:
+def of_items(resolver: TypeTables, kinds: list[Type]) -> Type | None:
     """A mixed type for the items of tuples; None if they cannot mix."""
     texts = [resolver.resolve(str)] if named_strings(resolver.spec) else []
     plain = [underlying(resolver, kind) or kind for kind in kinds]
@@ -133,7 +131,7 @@ def of_items(resolver: resolving.Resolver, kinds: list[Type]) -> Type | None:
     return None
 
 
-def widen(resolver: resolving.Resolver, union: UnionType, kind: Type) -> None:
+def widen(resolver: TypeTables, union: UnionType, kind: Type) -> None:
     """If a union is that of `Any`, give it a variant for a type."""
     if (
         "Any" in resolver.features
@@ -143,14 +141,14 @@ def widen(resolver: resolving.Resolver, union: UnionType, kind: Type) -> None:
         payloads.learn(resolver, (payloads.ANY, payloads.word(resolver, kind)))
 
 
-def numbers(resolver: resolving.Resolver) -> Type:
+def numbers(resolver: TypeTables) -> Type:
     """The type of a `float`: an int, or `math.inf`."""
     _registered(resolver, int, INTS)
     _registered(resolver, PlusInfinity, INFINITY)
     return NUMBERS
 
 
-def untyped(resolver: resolving.Resolver) -> Type:
+def untyped(resolver: TypeTables) -> Type:
     """The type of `Any`, and of an item of a bare `tuple` or of a `namedtuple`."""
     kinds: list[Type] = [OptionType(INT), *map(NodeType, resolver.sorts.values())]
     texts = [resolver.resolve(str)] if named_strings(resolver.spec) else []
@@ -162,12 +160,12 @@ def untyped(resolver: resolving.Resolver) -> Type:
     return united(resolver, kinds + texts) or kinds[0]
 
 
-def any_length(resolver: resolving.Resolver, item: Type) -> SeqType:
+def any_length(resolver: TypeTables, item: Type) -> SeqType:
     """The type of `tuple[item, ...]`."""
     return replace(resolver.list_of(item), spelled="tuple")
 
 
-def tagged(resolver: resolving.Resolver, shapes: list[Any]) -> Type:
+def tagged(resolver: TypeTables, shapes: list[Any]) -> Type:
     """The type of a union of tuples. It is exact if they differ in one string only."""
     rows = [[kind for _, kind in one.fields] for one in shapes]
     columns = list(zip(*rows, strict=False))
@@ -180,6 +178,6 @@ def tagged(resolver: resolving.Resolver, shapes: list[Any]) -> Type:
     items = [kind for row in rows for kind in row]
     item = of_items(resolver, items)
     if item is None and len(set(items)) > 1:
-        raise resolving.AnnotationError("the items of these tuples cannot be in one union", ADVICE)
+        raise AnnotationError("the items of these tuples cannot be in one union", ADVICE)
     resolver.tagged.append(frozenset(shapes))
     return any_length(resolver, item or items[0])

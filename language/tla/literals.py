@@ -18,9 +18,10 @@ from ..ir.types import (
     Type,
     UnionType,
 )
-from ..values.core import Node, Universe, Value, order_key, variant_name
+from ..values.core import Node, Value, order_key, variant_name
 from ..values.domains import values_of
 from ..values.enums import name_of
+from ..values.universe import Universe
 from .layout import text
 from .terms import Listed, Name, Term
 from .vocabulary import NONE, Vocabulary

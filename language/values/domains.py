@@ -23,7 +23,8 @@ from ..ir.types import (
     UnionType,
     cardinality,
 )
-from .core import FrozenBag, FrozenMap, Universe, Value
+from .core import FrozenBag, FrozenMap, Value
+from .universe import Universe
 
 LISTED = 4096
 """Values of a field that are listed before those of the record begin."""

@@ -10,7 +10,8 @@ import ast
 import re
 import sys
 import tomllib
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
@@ -21,6 +22,7 @@ from quorate.cli.catalog.built_in import adapter_of
 
 MAX_FILE_LINES = 800
 MAX_FUNCTION_LINES = 70
+MAX_MODULES = 25
 MAX_PUBLIC_NAMES = 20
 MAX_VOCABULARY = 60  # of a language, and of a core: its events, effects, messages and records
 
@@ -56,12 +58,13 @@ LAYERS: dict[str, set[str] | None] = {
 }
 STANDARD_LIBRARY_ONLY = {"implementations", *SHARED}
 COMPILER = re.compile(
-    r"quorate\.(checkers\.(explorer|symbolic)|language\.(frontend|compiler|ir|inference|tla|schema"
-    r"|evaluation|symmetry|instance|reference|outline))\b"
+    r"quorate\.(checkers\.(explorer|symbolic)|language\.(compiler|ir|inference|tla|schema"
+    r"|evaluation|symmetry|syntax|instance|reference|outline))\b"
 )
 HANDLER = re.compile(
     r"quorate\.language\.compiler\.(build\.(?!visitor)|primitives\.|extensions\.(library\.)?)\w+"
 )
+TANGLED = {"language.compiler"}  # Its modules form no circle, but its folders do.
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 
 # In pieces, so that this file does not contain what it looks for.
@@ -254,18 +257,47 @@ def packages(root: Path) -> list[str]:
 
 
 def circles(root: Path) -> list[str]:
-    """Modules outside `language/` that import each other, also lazily or for types only."""
+    """Modules that import each other, also lazily or for types only."""
+    return _circles(_dependencies(root))
+
+
+def one_way(root: Path) -> list[str]:
+    """Parts of one package that import each other, through any of their files."""
+    between = []
+    for pair in _dependencies(root):
+        # A protocol's `adapter.py` and `adapters/` are one part.
+        ours, theirs = (name.replace(".adapters", ".adapter").split(".") for name in pair)
+        at = next((at for at, (a, b) in enumerate(zip(ours, theirs, strict=False)) if a != b), None)
+        if at and ours[1] not in NOT_SHIPPED and ".".join(ours[1:at]) not in TANGLED:
+            between.append((".".join(ours[: at + 1]), ".".join(theirs[: at + 1])))
+    return _circles(between)
+
+
+def _dependencies(root: Path) -> Iterator[tuple[str, str]]:
     files = {f"quorate.{module_name(root, path)}": path for path in python_files(root)}
-    graph = networkx.DiGraph()
     for name, path in files.items():
         imports = list(imports_of(root, path))
         # `from package import module` depends on the module, not on the package.
         parents = {(one.line, one.target.rpartition(".")[0]) for one in imports}
         for line, target, *_ in imports:
-            if (line, target) not in parents and not name.startswith("quorate.language"):
-                graph.add_edge(name, target if target in files else target.rpartition(".")[0])
-    groups = networkx.strongly_connected_components(graph)
+            module = target if target in files else target.rpartition(".")[0]
+            if (line, target) not in parents and module in files:
+                yield name, module
+
+
+def _circles(edges: Iterable[tuple[str, ...]]) -> list[str]:
+    groups = networkx.strongly_connected_components(networkx.DiGraph(list(edges)))
     return sorted(f"circle: {', '.join(sorted(group))}" for group in groups if len(group) > 1)
+
+
+def folders(root: Path) -> list[str]:
+    """Folders with too many modules."""
+    counts = Counter(path.parent.relative_to(root) for path in python_files(root))
+    return [
+        f"{folder}: {count} modules, at most {MAX_MODULES}"
+        for folder, count in sorted(counts.items())
+        if count > MAX_MODULES
+    ]
 
 
 def docstrings(root: Path) -> list[str]:
@@ -381,8 +413,9 @@ def dead_modules(root: Path) -> list[str]:
                 used |= {prefix + word for prefix in prefixes}
             models = re.findall(r'\[model\]\nname = "(.*)"', path.read_text(encoding="utf-8"))
             used |= {f"implementations.{adapter_of(one)}".partition(":")[0] for one in models}
-    for name in ("core.hooks", "syntax.rewrites", "extensions"):  # These load extensions by name.
-        if path := files.get(f"language.compiler.{name}"):
+    # These load extensions by name.
+    for name in ("compiler.core.hooks", "compiler.extensions", "syntax.rewrites"):
+        if path := files.get(f"language.{name}"):
             words = re.findall(r'"([\w.]+)"', path.read_text(encoding="utf-8"))
             used |= {f"language.compiler.extensions.{word}" for word in words}
     return [

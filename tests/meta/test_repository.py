@@ -17,6 +17,8 @@ RULES: list[Rule] = [
     repository.plain_engine,
     repository.handlers,
     repository.circles,
+    repository.one_way,
+    repository.folders,
     repository.docstrings,
     repository.sizes,
     repository.packages,
@@ -120,6 +122,30 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
 def test_a_breach_is_found(tree: Path, rule: Rule, name: str, text: str, complaint: str) -> None:
     write(tree, name, text)
     assert complaint in "\n".join(rule(tree))
+
+
+def test_the_language_has_no_circle_either(tree: Path) -> None:
+    write(tree, "language/words.py", "from . import more\n")
+    write(tree, "language/more.py", "if TYPE_CHECKING:\n    from .words import Word\n")
+    assert repository.circles(tree) == ["circle: quorate.language.more, quorate.language.words"]
+
+
+def test_packages_can_form_a_circle_though_their_modules_do_not(tree: Path) -> None:
+    write(tree, "cli/a/high.py", "from ..b import middle\n")
+    write(tree, "cli/b/middle.py", "")
+    write(tree, "cli/a/low.py", "")
+    assert repository.one_way(tree) == []
+    write(tree, "cli/b/middle.py", "from ..a.low import f\n")
+    assert repository.circles(tree) == []
+    assert repository.one_way(tree) == ["circle: quorate.cli.a, quorate.cli.b"]
+
+
+def test_a_folder_has_at_most_25_modules(tree: Path) -> None:
+    for number in range(25):
+        write(tree, f"tests/test_{number}.py", "")
+    assert repository.folders(tree) == []
+    write(tree, "tests/conftest.py", "")
+    assert repository.folders(tree) == ["tests: 26 modules, at most 25"]
 
 
 def test_functions_inside_a_function_are_measured_by_themselves(tree: Path) -> None:

@@ -52,8 +52,9 @@ from quorate.language.ir.types import (
     Type,
     UnionType,
 )
-from quorate.language.values.core import FrozenBag, FrozenMap, Universe, Value
+from quorate.language.values.core import FrozenBag, FrozenMap, Value
 from quorate.language.values.domains import values_of
+from quorate.language.values.universe import Universe
 from quorate.traces import Trace, TraceMeta
 
 # -- a vote: nodes prepare, a coordinator commits when all votes are in, or aborts ---------------

@@ -27,8 +27,9 @@ from quorate.language.ir.types import (
     UnionType,
 )
 from quorate.language.ir.walk import types_of
-from quorate.language.values.core import FrozenMap, Universe
+from quorate.language.values.core import FrozenMap
 from quorate.language.values.labels import Label, Trap
+from quorate.language.values.universe import Universe
 from quorate.tests.language.odd_specs import Level, Levels
 from quorate.tests.traces.support import (
     TYPES,

@@ -7,8 +7,9 @@ from dataclasses import replace
 
 from ...language.ir.nodes import SpecIR
 from ...language.semantics import Semantics
-from ...language.values.core import State, Universe
+from ...language.values.core import State
 from ...language.values.labels import Transition, Trap
+from ...language.values.universe import Universe
 from ..trace import Trace
 from .lassos import judge
 

@@ -27,8 +27,9 @@ from ...language.ir.nodes import (
 )
 from ...language.outline import Outline
 from ...language.semantics import Semantics
-from ...language.values.core import State, Universe, Value
+from ...language.values.core import State, Value
 from ...language.values.labels import Label, Trapped
+from ...language.values.universe import Universe
 from ..formatting import show, step_text
 from ..trace import Trace
 

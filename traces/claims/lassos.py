@@ -13,8 +13,9 @@ from functools import cached_property
 from ...language.ir.nodes import Fairness, Property, PropertyKind, SpecIR
 from ...language.progress import Duty, assumed, cases, duties
 from ...language.semantics import Semantics
-from ...language.values.core import Universe, Value
+from ...language.values.core import Value
 from ...language.values.labels import Label, Transition, Trapped
+from ...language.values.universe import Universe
 from ..formatting import show, step_text
 from ..trace import Trace
 

@@ -9,8 +9,9 @@ from ...language.cpython.semantics import CPython
 from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ...language.progress import cases
 from ...language.semantics import Semantics
-from ...language.values.core import State, Universe, Value
+from ...language.values.core import State, Value
 from ...language.values.labels import Trap, Trapped
+from ...language.values.universe import Universe
 from ..trace import Trace
 from .lassos import case_text
 from .verification import fits

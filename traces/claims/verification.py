@@ -15,8 +15,9 @@ from ...language.ir.walk import state_read
 from ...language.outline import semantics_of
 from ...language.progress import cases
 from ...language.semantics import Semantics
-from ...language.values.core import State, Universe
+from ...language.values.core import State
 from ...language.values.labels import Trap, Trapped
+from ...language.values.universe import Universe
 from ..formatting import step_text
 from ..trace import OF_RUNS, Trace, TraceError
 from . import lassos

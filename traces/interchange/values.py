@@ -43,10 +43,11 @@ from ...language.ir.types import (
 )
 from ...language.schema.recursive_records import require_room
 from ...language.tla.vocabulary import Vocabulary
-from ...language.values.core import FrozenBag, FrozenMap, Node, Universe, Value, order_key
+from ...language.values.core import FrozenBag, FrozenMap, Node, Value, order_key
 from ...language.values.domains import values_of
 from ...language.values.frozen_dicts import CLASSES
 from ...language.values.tuples import Row
+from ...language.values.universe import Universe
 from ..formatting import show
 from ..itf.values import Json, fail, integer, pairs, without_payload
 from ..trace import TraceError

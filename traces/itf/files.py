@@ -15,8 +15,9 @@ from pathlib import Path
 
 from ...language.ir.nodes import Action, Kind, SpecIR
 from ...language.outline import Outline
-from ...language.values.core import State, Universe
+from ...language.values.core import State
 from ...language.values.labels import Label
+from ...language.values.universe import Universe
 from ..trace import Trace, TraceError, TraceMeta
 from .document import FORMAT, VERSION, Document, object_at
 from .values import Json, ValueCodec, fail

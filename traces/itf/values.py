@@ -50,10 +50,11 @@ from ...language.ir.types import (
 )
 from ...language.outline import OBJECT
 from ...language.schema.recursive_records import require_room
-from ...language.values.core import FrozenBag, FrozenMap, Node, Text, Universe, Value, order_key
+from ...language.values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
 from ...language.values.enums import members_of, name_of
 from ...language.values.frozen_dicts import CLASSES, OrderedItems
 from ...language.values.tuples import Row, assembled, field_names, is_row
+from ...language.values.universe import Universe
 from ..formatting import show
 from ..trace import TraceError
 

@@ -37,8 +37,9 @@ import llvmlite.binding as llvm
 
 from ....language.ir.bounds import bounds
 from ....language.ir.nodes import SpecIR, TrapKind
-from ....language.values.core import State, Universe
+from ....language.values.core import State
 from ....language.values.labels import Trap
+from ....language.values.universe import Universe
 from ..lowering import marks
 from ..lowering.context import TrapTable
 from ..lowering.functions import SpecFunctions, excuses, state_properties, step_properties

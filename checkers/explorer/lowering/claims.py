@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from ....language.ir.nodes import Action, Expr, Fairness, Parameter, Property, PropertyKind, SpecIR
 from ....language.progress import Case, cases
-from ....language.values.core import Universe
+from ....language.values.universe import Universe
 from ..kernels.graph import fields as f
 from ..states.layout import layout_of
 from .access import Value, code

@@ -17,9 +17,10 @@ from ....language.evaluation.expressions import Expressions, Frame
 from ....language.ir.nodes import Const, Expr, Local, SpecIR, Var
 from ....language.ir.types import Type, cardinality
 from ....language.ir.walk import locals_bound, locals_read, mapped, reads_names, substituted
-from ....language.values.core import Universe, Value
+from ....language.values.core import Value
 from ....language.values.domains import values_of
 from ....language.values.labels import Trapped
+from ....language.values.universe import Universe
 from ..states.codec import Values
 from ..states.layout import WORD, Layout, enumerable
 from .safety import safe

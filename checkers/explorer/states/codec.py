@@ -19,9 +19,10 @@ from ....language.ir.types import (
     UnionType,
 )
 from ....language.values.boxes import Box
-from ....language.values.core import FrozenBag, FrozenMap, State, Universe, Value, order_key
+from ....language.values.core import FrozenBag, FrozenMap, State, Value, order_key
 from ....language.values.domains import values_of
 from ....language.values.enums import name_of
+from ....language.values.universe import Universe
 from .layout import (
     TAG,
     VALUE,

@@ -33,7 +33,8 @@ from ....language.ir.nodes import (
 )
 from ....language.ir.types import BagType, MapType, SeqType, SetType
 from ....language.ir.walk import locals_bound, locals_read, state_read, state_written, statements_of
-from ....language.values.core import FrozenBag, Universe
+from ....language.values.core import FrozenBag
+from ....language.values.universe import Universe
 from ..lowering.safety import safe
 from .collections import Elements
 from .formulas import FALSE, NOTHING, TRUE, Basis, Cell, Form, Formula

@@ -24,8 +24,9 @@ from ....language.ir.types import (
     is_subtype,
     is_tuple,
 )
-from ....language.values.core import FrozenMap, Universe
+from ....language.values.core import FrozenMap
 from ....language.values.labels import Trapped
+from ....language.values.universe import Universe
 from .collections import MOST_ELEMENTS, Collections, Elements, ordered, sequence
 from .formulas import FALSE, TRUE, Formula
 from .places import INNER, PRESENT, SIZE, Place, Via

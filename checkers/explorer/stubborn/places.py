@@ -7,7 +7,8 @@ from enum import IntEnum
 from functools import cached_property
 
 from ....language.ir.types import BoolType, EnumType, IntType, NodeType, Type, cardinality
-from ....language.values.core import Universe, Value
+from ....language.values.core import Value
+from ....language.values.universe import Universe
 
 EXACT = 128
 """Values of a type that each get a class, at most."""

@@ -12,7 +12,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from ....language.ir.nodes import Expr, PropertyKind, SpecIR
-from ....language.values.core import State, Universe
+from ....language.values.core import State
+from ....language.values.universe import Universe
 from .circuit import OFF, ON, Circuit
 from .effects import Transition, Write, transitions
 from .envelope import Envelope

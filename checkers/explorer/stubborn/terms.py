@@ -23,8 +23,9 @@ from ....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ....language.values.core import FrozenMap, Universe, Value
+from ....language.values.core import FrozenMap, Value
 from ....language.values.domains import is_value, values_of
+from ....language.values.universe import Universe
 from .formulas import FALSE, NOTHING, TRUE, Basis, Formula, Formulas
 from .places import INNER, MISSING, PRESENT, WINDOW, Place, Step, Via, follow
 

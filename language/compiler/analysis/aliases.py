@@ -41,10 +41,10 @@ from ...ir.types import (
     per_object,
 )
 from ...ir.walk import inner_types, locals_bound, locals_read, parts_of, state_read
+from ...syntax.scopes import assigned_names
 from ..core.builder import Builder
 from ..core.context import Unit
 from ..core.typing_rules import is_address, without_none
-from ..syntax.scopes import assigned_names
 from . import class_flow, ordering
 from .alias_facts import (
     CHANGEABLE,

@@ -10,10 +10,10 @@ import types
 from ...base.diagnostics import Code
 from ...declare.records import own_method
 from ...ir.nodes import Expr
+from ...syntax.wrappers import is_helper
 from ..core.builder import Builder, Target
 from ..core.context import Constant, SpecObject
 from ..core.typing_rules import is_object
-from ..syntax.wrappers import is_helper
 from .effects import record_methods
 
 

@@ -20,10 +20,10 @@ from ...ir.types import DictType, MapType, SeqType, SetType, Type, is_mutable, i
 from ...ir.unions import is_tagged
 from ...ir.walk import inner_types
 from ...schema.hashability import ADVICE, freezes
+from ...syntax.scopes import parents_in
 from ..core import hooks
 from ..core.builder import Builder
 from ..core.context import Skip, Unit
-from ..syntax.scopes import parents_in
 from .alias_facts import GROWS, RESIZES, Position
 from .aliases import is_range
 from .class_flow import (

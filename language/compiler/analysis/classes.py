@@ -10,11 +10,11 @@ import ast
 import heapq
 from collections import deque
 
-from ...base.syntax import SET_FUNCTIONS
 from ...declare.declarations import empty
 from ...ir.nodes import Expr
 from ...ir.types import DictType, MapType, RecordType, SeqType, SetType
 from ...runtime.collections import Map, Seq, Set
+from ...syntax.forms import SET_FUNCTIONS
 from ..core.builder import Builder
 from . import class_flow, class_uses
 from .class_flow import OWN, Origin

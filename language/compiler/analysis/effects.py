@@ -16,13 +16,13 @@ from functools import lru_cache
 from types import FunctionType
 from typing import Any, NamedTuple
 
-from ...base.syntax import HEAP_FUNCTIONS
 from ...declare import declarations
+from ...syntax import imports, scopes, wrappers
+from ...syntax.forms import HEAP_FUNCTIONS
+from ...syntax.imports import Unassigned
+from ...syntax.source import SourceError
+from ...syntax.wrappers import is_wrapper
 from ..core.builder import Builder
-from ..syntax import imports, scopes, wrappers
-from ..syntax.imports import Unassigned
-from ..syntax.source import SourceError
-from ..syntax.wrappers import is_wrapper
 
 CHANGING = frozenset({
     "add", "append", "appendleft", "clear", "difference_update", "discard", "extend", "extendleft",

@@ -13,10 +13,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from ...ir.nodes import Expr, Local
+from ...syntax.templates import root_of
 from ..core.builder import Builder
 from ..core.context import Unit
 from ..core.ir_paths import bare, path_of
-from ..syntax.templates import root_of
 from . import aliases
 from .alias_facts import Position, Token
 

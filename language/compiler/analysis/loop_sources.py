@@ -16,14 +16,14 @@ from ...ir.capacity import parts
 from ...ir.nodes import Apply, Bind, Do, Expr, For, Local, Op, Span
 from ...ir.types import DictType, SeqType, SetType
 from ...ir.walk import locals_read, state_read, statements_of
+from ...syntax import scopes
+from ...syntax.nodes import Want, notes, want_of
+from ...syntax.templates import edited, located, noted
 from ..changes import links
 from ..changes.dict_loops import Walks
 from ..core import construct, hooks, ir_paths, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
-from ..syntax import scopes
-from ..syntax.nodes import Want, notes, want_of
-from ..syntax.templates import edited, located, noted
 from ..values import blocks, none_checks
 from . import aliases, ordering, sharing
 from .alias_facts import (

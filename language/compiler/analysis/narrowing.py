@@ -9,6 +9,7 @@ from functools import lru_cache
 from typing import cast
 
 from ...base.diagnostics import Code
+from ...declare.members import AnnotationError
 from ...ir.nodes import Apply, Const, Expr, Key, Op, Path
 from ...ir.types import (
     BOOL,
@@ -25,13 +26,12 @@ from ...ir.types import (
 )
 from ...ir.unions import INFINITY, is_mixed
 from ...schema import union_annotations
-from ...schema.annotations import AnnotationError
+from ...syntax.scopes import assigned_in, attributes_changed, attributes_in, is_none, key_of
 from ...values.tuples import is_record_class
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..core.typing_rules import describe, typed_dict
-from ..syntax.scopes import assigned_in, attributes_changed, attributes_in, is_none, key_of
 from . import aliases, effects
 from .effects import ANYWHERE, CHANGING, effects_of, own_effects, record_methods
 

@@ -16,9 +16,9 @@ from ...ir.capacity import parts
 from ...ir.nodes import Apply, Bind, Binder, Comprehension, Do, Expr, Local, Op, Span
 from ...ir.types import OptionType, SeqType, SetType, Type, is_tuple, per_object
 from ...ir.walk import find
+from ...syntax import idioms
 from ..core.builder import Builder
 from ..core.context import LoopKey, Unit
-from ..syntax import idioms
 from .alias_facts import CONVERTED, Aliases, Order
 
 _LOOSE, _FIXED = frozenset({Order.LOOSE}), frozenset({Order.FIXED})

@@ -28,11 +28,11 @@ from ...ir.types import (
     UnionType,
     is_mutable,
 )
+from ...syntax.scopes import parents_in
 from ..core.builder import Builder
 from ..core.context import Unit
 from ..core.ir_paths import bare, path_of
 from ..core.typing_rules import has_blank
-from ..syntax.scopes import parents_in
 from . import aliases, class_uses, loop_elements
 from .alias_facts import (
     GROWS,

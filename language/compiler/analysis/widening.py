@@ -14,9 +14,9 @@ from collections.abc import Iterator, Mapping
 from ...base.diagnostics import Code
 from ...ir.nodes import Local
 from ...ir.types import IntType, Type
+from ...syntax.scopes import assigned_in
 from ..core.builder import Builder
 from ..core.context import Meaning, Unit
-from ..syntax.scopes import assigned_in
 from .alias_facts import Aliases, is_link
 
 SHORT = 32

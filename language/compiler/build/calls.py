@@ -12,6 +12,8 @@ from ...base.diagnostics import Code
 from ...declare.plain_classes import admitted
 from ...ir.nodes import Expr
 from ...ir.types import Type, UnionType
+from ...syntax.templates import edited
+from ...syntax.wrappers import is_helper, uncached
 from ..analysis import callees
 from ..analysis.callees import method_of
 from ..core import construct, hooks, meanings, refusals
@@ -21,8 +23,6 @@ from ..core.meanings import require_known
 from ..core.tables import EXPRESSIONS, FUNCTIONS, ITERATORS, method_for, python_class
 from ..core.typing_rules import VIEWS, describe, is_positional, typed_dict
 from ..functions import arguments, passing
-from ..syntax.templates import edited
-from ..syntax.wrappers import is_helper, uncached
 from ..values import entries, enumerations, fields, members, none_checks, records
 
 

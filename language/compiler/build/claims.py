@@ -5,15 +5,15 @@ from __future__ import annotations
 import ast
 
 from ...base.diagnostics import Code
-from ...base.syntax import text_of
 from ...ir.nodes import Stmt, TrapKind
+from ...syntax.forms import text_of
+from ...syntax.nodes import Limit, TooDeep
 from ..analysis.narrowing import contradictory, learn
 from ..changes import sequencing
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.tables import STATEMENTS
 from ..functions import assertions
-from ..syntax.nodes import Limit, TooDeep
 from ..values.eager import Claims
 
 

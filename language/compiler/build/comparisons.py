@@ -26,6 +26,8 @@ from ...ir.types import (
     tuple_of,
 )
 from ...ir.unions import INFINITY, is_mixed, is_tagged
+from ...syntax import idioms
+from ...syntax.scopes import is_none
 from ..analysis import callees, class_uses, ordering
 from ..analysis.aliases import is_range
 from ..core import construct, hooks, meanings
@@ -33,8 +35,6 @@ from ..core.builder import Builder
 from ..core.meanings import untyped_field
 from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import describe, fits, is_counter, is_positional, join, typed_dict
-from ..syntax import idioms
-from ..syntax.scopes import is_none
 from ..values import (
     arithmetic,
     constants,

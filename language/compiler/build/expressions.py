@@ -13,6 +13,8 @@ from ...ir.nodes import Apply, Expr, Local, Op, Var
 from ...ir.types import BOOL, OptionType, SetType, Type
 from ...ir.unions import INFINITY, NUMBERS
 from ...runtime.collections import Nodes
+from ...syntax import scopes
+from ...syntax.scopes import assigned_names
 from ...values.tuples import is_record_class
 from ..analysis import aliases, class_uses, classes, narrowing, ordering
 from ..analysis.alias_facts import Aliases
@@ -24,8 +26,6 @@ from ..core.builder import Builder
 from ..core.context import Constant, Lost, SpecObject
 from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import is_table
-from ..syntax import scopes
-from ..syntax.scopes import assigned_names
 from ..values import constants, eager, enumerations, fields, none_checks, ranges
 from ..values.eager import Claims
 from ..values.node_order import members

@@ -14,6 +14,10 @@ from dataclasses import replace
 from ...ir.nodes import Apply, Bind, Binder, Expr, For, If, Local, Op, Stmt
 from ...ir.types import BOOL, OptionType, Type
 from ...ir.walk import find, has_choice, locals_bound, rewritten
+from ...syntax import scopes
+from ...syntax.nodes import Limit
+from ...syntax.scopes import assigned_in
+from ...syntax.templates import edited, located
 from ..analysis import aliases, loop_elements, loop_sources, narrowing
 from ..analysis.aliases import note_element
 from ..analysis.effects import CHOICE, effects_of
@@ -27,10 +31,6 @@ from ..core.tables import BRANCHES, STATEMENTS
 from ..core.typing_rules import most_elements
 from ..functions import assertions, returns
 from ..passes import searches
-from ..syntax import scopes
-from ..syntax.nodes import Limit
-from ..syntax.scopes import assigned_in
-from ..syntax.templates import edited, located
 from ..values.comprehensions import element_type
 from ..variables import local_variables, targets
 

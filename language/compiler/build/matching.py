@@ -9,6 +9,7 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Const, Expr, If, Local, Op, Stmt
 from ...ir.types import BOOL, EnumType, OptionType, RecordType, Type, UnionType, is_tuple
 from ...ir.unions import is_variant
+from ...syntax.scopes import assigned_in, assigned_names, key_of
 from ..analysis import aliases, class_uses, ordering
 from ..analysis.flow import Flow
 from ..analysis.narrowing import CONTRADICTION, classes_of, forget, narrow_to
@@ -17,7 +18,6 @@ from ..core.builder import Builder
 from ..core.context import Lost, Matched
 from ..core.tables import BRANCHES, STATEMENTS
 from ..core.typing_rules import describe
-from ..syntax.scopes import assigned_in, assigned_names, key_of
 from ..values import texts, unions
 from ..variables.local_variables import rebindable
 

@@ -22,6 +22,8 @@ from ...ir.types import (
     is_string,
 )
 from ...ir.unions import is_mixed
+from ...syntax import idioms
+from ...syntax.scopes import is_none
 from ..analysis import aliases, class_uses, ordering
 from ..analysis.alias_facts import FROZEN
 from ..analysis.narrowing import contradictory, learn
@@ -31,8 +33,6 @@ from ..core.construct import where
 from ..core.meanings import declines, described
 from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import BLANK_SET, COUNTER_OPERATORS, is_counter, is_positional, join
-from ..syntax import idioms
-from ..syntax.scopes import is_none
 from ..values import (
     arithmetic,
     dict_making,

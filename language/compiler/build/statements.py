@@ -11,6 +11,10 @@ from ...declare import declarations
 from ...evaluation.traps import place_name
 from ...ir.nodes import Binder, Choose, Const, Expr, If, Local, Require, Stmt
 from ...ir.types import SetType, Type
+from ...syntax import idioms, scopes
+from ...syntax.idioms import is_only_tested
+from ...syntax.nodes import Attempt
+from ...syntax.scopes import assigned_in, assigned_names, tested_in
 from ..analysis import aliases, class_uses, narrowing, ordering
 from ..analysis.alias_facts import UNKNOWN, Aliases
 from ..analysis.aliases import may_be_live, note_element
@@ -28,10 +32,6 @@ from ..core.tables import BRANCHES, PROCEDURES, STATEMENTS
 from ..core.typing_rules import fits
 from ..functions import assertions, returns
 from ..functions.inlining import inline_procedure
-from ..syntax import idioms, scopes
-from ..syntax.idioms import is_only_tested
-from ..syntax.nodes import Attempt
-from ..syntax.scopes import assigned_in, assigned_names, tested_in
 from ..values import constants, eager, streams
 from ..values.comprehensions import element_type, set_comprehension
 from ..variables import empty_collections, retyping, targets

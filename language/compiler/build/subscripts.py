@@ -7,6 +7,7 @@ import ast
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.types import DictType, EnumType, IntType, MapType, OptionType, RecordType, SeqType, Type
+from ...syntax.scopes import is_none
 from ..analysis import aliases, class_uses, ordering
 from ..analysis.alias_facts import DEQUE
 from ..analysis.ordering import Orders
@@ -15,7 +16,6 @@ from ..core.builder import Builder
 from ..core.meanings import label_for, label_of
 from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import describe, is_positional, join
-from ..syntax.scopes import is_none
 from ..values import constants, enumerations, fields, none_checks, tuples
 from ..values.dict_reads import item
 from ..values.selection import single

@@ -26,13 +26,13 @@ from ...ir.types import (
     cardinality,
 )
 from ...ir.unions import is_mixed
+from ...syntax.scopes import is_none
 from ..analysis.callees import helper_of
 from ..analysis.narrowing import contradictory, learn, narrowed
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import describe, join
-from ..syntax.scopes import is_none
 
 
 def condition(body: Builder, node: ast.expr) -> Expr:

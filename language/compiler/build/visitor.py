@@ -9,10 +9,10 @@ from typing import Any
 from ...base.diagnostics import Diagnostics
 from ...ir.nodes import Binder
 from ...schema.shape import Shape
+from ...syntax.source import Sources
 from ..core.builder import Builder
 from ..core.context import Unit
 from ..functions import inlining
-from ..syntax.source import Sources
 from ..values import comprehensions, initial, streams
 from ..variables import local_variables
 from . import (

@@ -9,12 +9,12 @@ from ...base.diagnostics import Code
 from ...ir import dicts
 from ...ir.nodes import Expr, Stmt
 from ...ir.types import DictType, MapType
+from ...syntax.templates import written
 from ..analysis.effects import effects_of, position_of
 from ..core import hooks, meanings
 from ..core.builder import Builder
 from ..core.tables import DICT_CHANGES
 from ..core.typing_rules import COUNTER_OPERATORS, VIEWS, is_counter
-from ..syntax.templates import written
 from ..values import eager
 from ..values.dict_reads import as_dict
 

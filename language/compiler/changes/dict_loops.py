@@ -19,12 +19,12 @@ from ...ir.analysis.definedness import reads
 from ...ir.nodes import Apply, Bind, Const, Expr, For, Local, Op, Span, Stmt, Var
 from ...ir.types import DictType, RecordType
 from ...ir.walk import find, locals_bound, statements_of
+from ...syntax.templates import noted, written
 from ..analysis import aliases
 from ..analysis.alias_facts import SAME
 from ..core import ir_paths, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
-from ..syntax.templates import noted, written
 from . import dict_changes
 
 

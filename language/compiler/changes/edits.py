@@ -13,6 +13,9 @@ from collections.abc import Callable, Iterator
 from ...base.diagnostics import Code
 from ...ir.nodes import Assign, Expr, If, Stmt
 from ...ir.types import DictType, MapType, SeqType, SetType, is_mutable, is_tuple
+from ...syntax import templates
+from ...syntax.nodes import notes
+from ...syntax.templates import located, root_of, with_root
 from ..analysis import aliases, class_uses, loop_elements, narrowing, ordering
 from ..analysis.alias_facts import FROZEN, GROWS, RESIZES, Aliases, has_other_name
 from ..analysis.callees import helper_of
@@ -21,9 +24,6 @@ from ..core import meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe
 from ..functions import arguments
-from ..syntax import templates
-from ..syntax.nodes import notes
-from ..syntax.templates import located, root_of, with_root
 from ..values import blocks, constants, none_checks, slices
 from . import in_place, links, places, stores
 

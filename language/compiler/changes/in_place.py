@@ -8,6 +8,8 @@ from ...base.diagnostics import Code
 from ...evaluation.traps import TIE
 from ...ir.nodes import Apply, Expr, Op, Stmt
 from ...ir.types import SeqType, SetType, is_subtype
+from ...syntax.nodes import notes
+from ...syntax.templates import written
 from ..analysis import aliases, loop_sources
 from ..analysis.alias_facts import DEQUE
 from ..core import construct, hooks, meanings
@@ -15,8 +17,6 @@ from ..core.builder import Builder
 from ..core.tables import CHANGES, changes_of, python_class
 from ..core.typing_rules import describe
 from ..functions import arguments
-from ..syntax.nodes import notes
-from ..syntax.templates import written
 from ..values import blocks, ranges, streams
 from . import places, stores
 

@@ -8,6 +8,10 @@ from ...base.diagnostics import Code
 from ...ir.dicts import KNOWN
 from ...ir.nodes import Apply, Expr, Local, Op, Var
 from ...ir.types import is_tuple
+from ...syntax import scopes
+from ...syntax.nodes import Want
+from ...syntax.scopes import parents_in
+from ...syntax.templates import edited, located, noted, root_of, with_root
 from ..analysis import aliases
 from ..analysis.alias_facts import FROZEN, SAME, STORED, Aliases, has_other_name
 from ..analysis.loop_elements import LoopElements
@@ -15,10 +19,6 @@ from ..core import meanings
 from ..core.builder import Builder
 from ..core.context import SpecObject
 from ..core.typing_rules import typed_dict
-from ..syntax import scopes
-from ..syntax.nodes import Want
-from ..syntax.scopes import parents_in
-from ..syntax.templates import edited, located, noted, root_of, with_root
 from ..values import fields
 
 _SPEC = "_spec_"

@@ -11,15 +11,15 @@ from collections.abc import Callable
 
 from ...declare import declarations
 from ...ir.types import DictType, MapType, SeqType
+from ...syntax import idioms, scopes, templates
+from ...syntax.scopes import assigned_names, parents_in
+from ...syntax.templates import edited, located, noted
 from ..analysis import aliases, effects
 from ..analysis.alias_facts import Aliases
 from ..analysis.effects import effects_of
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Picked
-from ..syntax import idioms, scopes, templates
-from ..syntax.scopes import assigned_names, parents_in
-from ..syntax.templates import edited, located, noted
 
 
 def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.stmt:

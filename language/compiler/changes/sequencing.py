@@ -15,6 +15,9 @@ from ...base.diagnostics import Code
 from ...declare import declarations
 from ...declare.records import SPECIAL
 from ...ir.nodes import Bind, Expr, Local, Stmt
+from ...syntax import idioms, scopes
+from ...syntax.nodes import Comprehending, notes
+from ...syntax.templates import N, edited, located, standing_for
 from ..analysis import callees, effects, loop_sources, sharing
 from ..analysis.alias_facts import Aliases, Facts
 from ..analysis.aliases import elements_of, itself, may_be_live, roots_in
@@ -33,9 +36,6 @@ from ..core.builder import Builder
 from ..core.context import Constant, Skip
 from ..functions import assertions
 from ..functions.inlining import inline_effects
-from ..syntax import idioms, scopes
-from ..syntax.nodes import Comprehending, notes
-from ..syntax.templates import N, edited, located, standing_for
 from ..values import entries, none_checks
 from . import dict_changes, dict_loops, edits, links, places, references
 

@@ -18,18 +18,18 @@ from typing import Any, ClassVar, NoReturn
 
 from ...base.diagnostics import Code, Diagnostics
 from ...declare.computed import Computed
+from ...declare.members import AnnotationError, evaluated
 from ...declare.records import has_identity, own_method
 from ...ir.capacity import parts
 from ...ir.nodes import Binder, Expr, Local, Op, Span, Stmt
 from ...ir.types import RecordType, Type
-from ...schema.annotations import AnnotationError, evaluated
 from ...schema.shape import Shape
+from ...syntax import imports
+from ...syntax.nodes import notes
+from ...syntax.scopes import assigned_names
+from ...syntax.source import SourceFile, Sources
+from ...syntax.templates import located
 from ...values.tuples import is_record_class
-from ..syntax import imports
-from ..syntax.nodes import notes
-from ..syntax.scopes import assigned_names
-from ..syntax.source import SourceFile, Sources
-from ..syntax.templates import located
 from .context import (
     Constant,
     Loop,

@@ -1,4 +1,4 @@
-"""The points at which the core calls an extension. See `registry.hook`."""
+"""The points at which the core calls an extension. See `base/hooks.py`."""
 
 from __future__ import annotations
 
@@ -6,16 +6,16 @@ import ast
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NoReturn, TypeVar
 
-from ...base.syntax import HEAP_FUNCTIONS, appends_to_source
+from ...base.hooks import hook
 from ...declare.records import SPECIAL
 from ...ir.nodes import Binder, Expr, For, Local, Op, Span, Stmt, Var
 from ...ir.types import DictType, RecordType, Type, UnionType
 from ...ir.unions import family, is_mixed, variant_for
 from ...ir.walk import parts_of
+from ...syntax import imports
+from ...syntax.forms import HEAP_FUNCTIONS, appends_to_source
+from ...syntax.nodes import Attempt, Comprehending, TooDeep
 from ..analysis import loop_elements
-from ..registry import hook
-from ..syntax import imports
-from ..syntax.nodes import Attempt, Comprehending, TooDeep
 from ..values import blocks
 from . import meanings
 from .builder import Builder, Closure, Target

@@ -16,10 +16,10 @@ from ...declare.records import SPECIAL, own_method
 from ...ir.nodes import Apply, Const, Expr, Local, Op, Var
 from ...ir.types import EnumType, RecordType, Type
 from ...ir.walk import parts_of
+from ...syntax.scopes import assigned_names, own_statements
+from ...syntax.templates import root_of
 from ...values.mutable_records import original
 from ..analysis.alias_facts import ITEM, LocalRoot, Position
-from ..syntax.scopes import assigned_names, own_statements
-from ..syntax.templates import root_of
 from .builder import Builder
 from .context import Constant, Formula, SpecObject
 from .typing_rules import describe, is_table

@@ -6,7 +6,7 @@ import ast
 from typing import Any, NoReturn
 
 from ...base.diagnostics import Code
-from ..syntax.nodes import notes
+from ...syntax.nodes import notes
 from . import hooks, meanings
 from .builder import Builder
 

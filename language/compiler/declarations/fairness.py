@@ -8,7 +8,7 @@ from ...base.diagnostics import Code, Diagnostics
 from ...declare.claims import MistakeError, Signature, covered_by, decorator_of, meant, separate_for
 from ...declare.temporal import FairnessDeclaration, fairness_of
 from ...ir.nodes import Action, Fairness, Kind
-from ..syntax.source import Sources
+from ...syntax.source import Sources
 
 
 def resolved(

@@ -13,8 +13,8 @@ from typing import Any
 
 from ...base.diagnostics import REDEFINE, Code, Diagnostics
 from ...declare import declarations, temporal
-from ..syntax.source import SourceFile, Sources
-from ..syntax.wrappers import is_helper, is_wrapper
+from ...syntax.source import SourceFile, Sources
+from ...syntax.wrappers import is_helper, is_wrapper
 
 _ROLES = (
     *(getattr(declarations, kind) for kind in (

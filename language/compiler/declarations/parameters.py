@@ -32,13 +32,13 @@ from ...ir.types import (
 )
 from ...ir.walk import locals_read
 from ...schema.annotations import scattered
+from ...syntax.imports import global_named
+from ...syntax.scopes import without_docstring
+from ...syntax.wrappers import is_wrapper
 from ..core import meanings
 from ..core.builder import Builder
 from ..core.construct import ends
 from ..core.typing_rules import join
-from ..syntax.imports import global_named
-from ..syntax.scopes import without_docstring
-from ..syntax.wrappers import is_wrapper
 
 MOST_TRIED = 2**20
 """Values of an action's parameters that engines run through in each state, at most."""

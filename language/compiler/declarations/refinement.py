@@ -11,9 +11,9 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Bind, Binder, Do, Expr, Local, Property, Refinement, SpecIR, Stmt, Var
 from ...ir.walk import locals_bound, rewritten, state_read
 from ...schema.shape import Shape, parameter_attributes
+from ...syntax.scopes import without_docstring
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
-from ..syntax.scopes import without_docstring
 
 Mapping = Callable[[Shape], tuple[Expr, ...]]
 

@@ -15,6 +15,8 @@ from ...ir.analysis.definedness import completes
 from ...ir.dicts import unencoded
 from ...ir.nodes import Action, Expr, Kind, Local, Parameter, Require, Stmt, Variable
 from ...ir.types import BoolType, IntType, SetType
+from ...syntax import scopes
+from ...syntax.scopes import assigned_in, assigned_names, without_docstring
 from ..build import visitor
 from ..build.visitor import Visitor
 from ..core import construct, hooks
@@ -23,8 +25,6 @@ from ..core.context import Skip, SpecObject, Unit
 from ..driver import Driver
 from ..functions import returns
 from ..functions.inlining import open_body, value_of
-from ..syntax import scopes
-from ..syntax.scopes import assigned_in, assigned_names, without_docstring
 from ..variables.local_variables import rebindable
 from . import starting
 from .parameters import drawing_keys, literal_guards, parameter_type, require_few_values

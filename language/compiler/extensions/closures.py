@@ -8,14 +8,14 @@ from typing import Any
 
 from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Stmt
+from ...syntax import imports
+from ...syntax.nodes import notes
+from ...syntax.scopes import assigned_names
 from ..core import hooks
 from ..core.builder import Builder, Closure
 from ..core.context import Constant
 from ..core.tables import STATEMENTS
 from ..functions import arguments
-from ..syntax import imports
-from ..syntax.nodes import notes
-from ..syntax.scopes import assigned_names
 from ..values import blocks
 
 _PARTS = "body", "orelse", "finalbody"

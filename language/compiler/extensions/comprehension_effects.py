@@ -5,10 +5,10 @@ from __future__ import annotations
 import ast
 import copy
 
+from ...syntax.nodes import Comprehending
+from ...syntax.templates import located
 from ..core import hooks
 from ..core.builder import Builder
-from ..syntax.nodes import Comprehending
-from ..syntax.templates import located
 
 
 @hooks.collecting_loop.register

@@ -7,16 +7,16 @@ import copy
 import re
 from functools import lru_cache
 
-from ...base.syntax import text_of
 from ...evaluation.traps import NO_METHOD
 from ...ir.nodes import Expr, Op
 from ...ir.types import Type
+from ...syntax import dispatch, rewrites
+from ...syntax.dispatch import is_pure
+from ...syntax.forms import text_of
+from ...syntax.nodes import KnownName
 from ..core import construct
 from ..core.builder import Builder
 from ..core.tables import EXPRESSIONS
-from ..syntax import dispatch, rewrites
-from ..syntax.dispatch import is_pure
-from ..syntax.nodes import KnownName
 from ..values import blocks
 
 

@@ -14,13 +14,13 @@ from typing import Any
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Expr, Local, Op
 from ...ir.types import RecordType
+from ...syntax import scopes
+from ...syntax.templates import edited, located
 from ..analysis import aliases
 from ..analysis.alias_facts import Aliases
 from ..core import hooks
 from ..core.builder import Builder, Intrinsic, Target
 from ..core.context import Constant
-from ..syntax import scopes
-from ..syntax.templates import edited, located
 from ..values import blocks
 
 _ASSEMBLE = "_assemble_"

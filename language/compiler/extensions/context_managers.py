@@ -12,10 +12,10 @@ from collections.abc import Callable, Iterator
 from itertools import takewhile
 from typing import Any
 
-from ...base.syntax import text_of
-from ..syntax import imports, rewrites, wrappers
-from ..syntax.nodes import add_notes, notes
-from ..syntax.scopes import assigned_in
+from ...syntax import imports, rewrites, wrappers
+from ...syntax.forms import text_of
+from ...syntax.nodes import add_notes, notes
+from ...syntax.scopes import assigned_in
 
 _NO_METHOD = "it needs a @contextmanager method of the spec, in the same file"
 _JUMPS = ast.Return, ast.Break, ast.Continue

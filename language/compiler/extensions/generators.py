@@ -19,6 +19,10 @@ from ...declare.declarations import choose
 from ...ir.nodes import Expr
 from ...ir.types import Type
 from ...runtime.collections import Seq, Set
+from ...syntax import scopes
+from ...syntax.nodes import add_notes, notes
+from ...syntax.scopes import assigned_in, parents_in
+from ...syntax.templates import edited, located, noted, written
 from ..analysis import aliases, callees
 from ..analysis.effects import effects_of, own_effects
 from ..analysis.ordering import Orders
@@ -26,10 +30,6 @@ from ..core import construct, hooks, meanings
 from ..core.builder import Builder, Target
 from ..core.tables import EXPRESSIONS
 from ..functions import inlining, passing
-from ..syntax import scopes
-from ..syntax.nodes import add_notes, notes
-from ..syntax.scopes import assigned_in, parents_in
-from ..syntax.templates import edited, located, noted, written
 from ..values import blocks
 from ..variables import revisions
 

@@ -11,12 +11,12 @@ from collections import Counter, defaultdict
 from collections.abc import Mapping
 
 from ...ir.nodes import Expr
+from ...syntax.scopes import own_statements, parents_in
+from ...syntax.templates import edited, located, written
 from ..analysis import effects, ordering
 from ..core import hooks, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import is_blank
-from ..syntax.scopes import own_statements, parents_in
-from ..syntax.templates import edited, located, written
 from ..values import blocks
 from ..variables import revisions
 

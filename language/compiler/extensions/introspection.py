@@ -12,6 +12,8 @@ from ...ir.capacity import BUILDS
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, OptionType, Type, UnionType
 from ...ir.unions import INFINITY
+from ...syntax import scopes
+from ...syntax.templates import located
 from ...values.mutable_records import original
 from ...values.tuples import field_names, is_record_class
 from ..analysis import aliases
@@ -20,8 +22,6 @@ from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..core.tables import FUNCTIONS
 from ..core.typing_rules import describe
-from ..syntax import scopes
-from ..syntax.templates import located
 from ..values import blocks
 
 Cases = dict[type, Expr]

@@ -5,8 +5,8 @@ from __future__ import annotations
 import ast
 
 from ...ir.nodes import Apply, Const, Expr, Op
-from ...ir.types import BOOL, OptionType, RecordType, SeqType, Type
-from ...schema.recursive_records import class_name, is_end
+from ...ir.types import BOOL, OptionType, RecordType, SeqType, Type, class_name
+from ...schema.recursive_records import is_end
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..values import blocks

@@ -9,11 +9,11 @@ from collections.abc import Iterator
 from ...base.diagnostics import Code
 from ...ir.nodes import Bind, Const, Expr, Local, Stmt, Var
 from ...ir.types import BoolType, IntType, is_string
+from ...syntax.templates import edited, located
 from ..core import hooks
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..functions import assertions
-from ..syntax.templates import edited, located
 
 
 @hooks.evaluate_message.register

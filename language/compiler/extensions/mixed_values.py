@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ...base.diagnostics import Code
+from ...declare.members import AnnotationError
 from ...evaluation.traps import OTHER_TYPE
 from ...ir.nodes import Expr, Op
 from ...ir.types import (
@@ -39,12 +40,11 @@ from ...ir.unions import (
     variant_for,
 )
 from ...schema import payloads, union_annotations
-from ...schema.annotations import AnnotationError
+from ...syntax.templates import edited, located
 from ..analysis import class_uses, ordering
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank
-from ..syntax.templates import edited, located
 from ..values import blocks, enumerations, none_checks, tuples
 
 _CLASSES = {SETS: frozenset, SEQUENCES: tuple, DICTS: dict}

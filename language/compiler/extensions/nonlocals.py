@@ -5,9 +5,9 @@ from __future__ import annotations
 import ast
 import copy
 
-from ...base.syntax import text_of
-from ..syntax import rewrites
-from ..syntax.scopes import assigned_in, own_statements
+from ...syntax import rewrites
+from ...syntax.forms import text_of
+from ...syntax.scopes import assigned_in, own_statements
 
 
 @rewrites.box_nonlocal.register

@@ -8,12 +8,12 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Op
 from ...ir.types import SeqType, UnionType
 from ...ir.unions import variant_for
+from ...syntax.templates import written
 from ..analysis.narrowing import CONTRADICTION, classes_of, narrow_to
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
 from ..core.context import Matched
 from ..core.typing_rules import BLANK_LIST, describe, is_positional, typed_dict
-from ..syntax.templates import written
 from ..values import tuples, unions
 
 

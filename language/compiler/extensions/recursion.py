@@ -7,11 +7,14 @@ import contextlib
 import inspect
 
 from ...base.diagnostics import Code
+from ...declare.members import AnnotationError
 from ...evaluation.traps import CALLS
 from ...inference.variables import result_hint
 from ...ir.nodes import Expr, Stmt, TrapKind
 from ...ir.types import BOOL, IntType, OptionType, RecordType, SetType, Type, tuple_of
-from ...schema.annotations import AnnotationError
+from ...syntax import scopes
+from ...syntax.nodes import TooDeep
+from ...syntax.templates import edited, located
 from ..analysis import aliases, callees
 from ..analysis.callees import Inlined
 from ..analysis.effects import effects_of
@@ -20,9 +23,6 @@ from ..core.builder import Builder
 from ..core.context import Skip
 from ..core.typing_rules import BLANK_LIST
 from ..functions import assertions
-from ..syntax import scopes
-from ..syntax.nodes import TooDeep
-from ..syntax.templates import edited, located
 
 RECURSION_LIMIT, DEEPEST = 6, 20
 """The default `recursion_limit`, and the largest."""

@@ -13,6 +13,11 @@ from ...declare.records import ORDERS, SPECIAL, compares_fields, own_method
 from ...ir.capacity import parts
 from ...ir.nodes import Expr, Op
 from ...ir.types import BOOL, IntType, RecordType, Type, is_tuple
+from ...syntax import scopes
+from ...syntax.imports import global_named
+from ...syntax.scopes import assigned_names, own_statements
+from ...syntax.templates import edited, located
+from ...syntax.wrappers import is_wrapper
 from ...values.tuples import field_names
 from ..analysis import aliases
 from ..analysis.effects import effects_of, record_methods
@@ -20,11 +25,6 @@ from ..changes import links
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder, Target
 from ..core.context import SpecObject
-from ..syntax import scopes
-from ..syntax.imports import global_named
-from ..syntax.scopes import assigned_names, own_statements
-from ..syntax.templates import edited, located
-from ..syntax.wrappers import is_wrapper
 from ..values import blocks, members, none_checks
 
 _OPERATORS: dict[type, str] = {

@@ -18,6 +18,8 @@ from ...ir.analysis.definedness import Known, defined
 from ...ir.nodes import Apply, Bind, Binder, Comprehension, Expr, Local, Op, Span, Stmt, TrapKind
 from ...ir.types import SeqType, SetType
 from ...ir.walk import locals_bound, rewritten
+from ...syntax import scopes
+from ...syntax.scopes import assigned_in, own_statements, parents_in
 from ..analysis import aliases, loop_sources
 from ..analysis.alias_facts import Aliases, has_other_name
 from ..analysis.effects import effects_of
@@ -25,8 +27,6 @@ from ..analysis.ordering import Orders
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
 from ..passes import early_stops
-from ..syntax import scopes
-from ..syntax.scopes import assigned_in, own_statements, parents_in
 from ..values import blocks
 
 

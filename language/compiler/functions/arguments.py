@@ -10,13 +10,13 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Expr
 from ...ir.signatures import element_type
 from ...ir.types import OptionType, Type
+from ...syntax import scopes
+from ...syntax.templates import located
 from ..analysis import narrowing, ordering
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Constant
 from ..core.typing_rules import describe, is_blank
-from ..syntax import scopes
-from ..syntax.templates import located
 from ..values import constants
 
 

@@ -16,6 +16,10 @@ from ...ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
 from ...ir.types import ANY_INT, BOOL, OptionType, SeqType, Type
 from ...ir.walk import state_written
 from ...schema.shape import Shape
+from ...syntax import scopes
+from ...syntax.scopes import assigned_names, is_none
+from ...syntax.source import SourceError, Sources, WrapperError
+from ...syntax.wrappers import is_helper
 from ..analysis import aliases, callees, narrowing
 from ..analysis.alias_facts import Aliases, has_other_name, in_variable
 from ..analysis.callees import Inlined
@@ -24,10 +28,6 @@ from ..analysis.effects import effects_of
 from ..core import hooks
 from ..core.builder import Builder, Closure, Target
 from ..core.context import Constant, Meaning, Skip, SpecObject, TooLarge, Unit
-from ..syntax import scopes
-from ..syntax.scopes import assigned_names, is_none
-from ..syntax.source import SourceError, Sources, WrapperError
-from ..syntax.wrappers import is_helper
 from ..values import tuples
 from ..variables import optionals
 from . import passing

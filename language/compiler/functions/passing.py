@@ -9,16 +9,16 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Local, Stmt
 from ...ir.types import Type
 from ...ir.walk import find, state_read
+from ...syntax import idioms, scopes
+from ...syntax.nodes import notes
+from ...syntax.scopes import assigned_in, parents_in
+from ...syntax.templates import edited
 from ..analysis import aliases, effects
 from ..analysis.alias_facts import Root
 from ..analysis.effects import OfSpec, effects_of, position_of
 from ..core import hooks
 from ..core.builder import Builder
 from ..core.context import Constant, Keywords
-from ..syntax import idioms, scopes
-from ..syntax.nodes import notes
-from ..syntax.scopes import assigned_in, parents_in
-from ..syntax.templates import edited
 from ..values import entries, streams
 from ..variables import revisions
 

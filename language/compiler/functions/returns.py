@@ -10,16 +10,16 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Bind, Const, Do, Local, Stmt
 from ...ir.types import BOOL, OptionType, Type
 from ...ir.walk import rewritten
+from ...syntax import scopes
+from ...syntax.nodes import Abandon, TooDeep
+from ...syntax.scopes import is_none, own_statements
+from ...syntax.templates import located
 from ..analysis.alias_facts import Aliases
 from ..analysis.callees import Inlined
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.context import Skip
 from ..passes import searches
-from ..syntax import scopes
-from ..syntax.nodes import Abandon, TooDeep
-from ..syntax.scopes import is_none, own_statements
-from ..syntax.templates import located
 from ..values.eager import Claims
 from . import assertions
 

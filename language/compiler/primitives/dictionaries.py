@@ -9,6 +9,10 @@ from ...base.diagnostics import Code
 from ...ir import dicts
 from ...ir.nodes import Apply, Expr, Op, Stmt
 from ...ir.types import DictType, MapType, OptionType, SetType, Type, is_subtype
+from ...syntax import idioms, scopes
+from ...syntax.nodes import Want, add_notes, want_of
+from ...syntax.scopes import parents_in
+from ...syntax.templates import written
 from ..analysis import aliases, callees, narrowing, sharing
 from ..analysis.alias_facts import FROZEN, RESIZES, SAME, VIEW, Aliases
 from ..analysis.aliases import facts_of, marked, roots_in
@@ -18,10 +22,6 @@ from ..core.builder import Builder
 from ..core.meanings import label_of
 from ..core.tables import DICT_CHANGES, FUNCTIONS, METHODS
 from ..core.typing_rules import VIEWS, is_blank_dict, is_counter
-from ..syntax import idioms, scopes
-from ..syntax.nodes import Want, add_notes, want_of
-from ..syntax.scopes import parents_in
-from ..syntax.templates import written
 from ..values import dict_making, dict_reads, eager, streams
 from ..values.dict_reads import as_dict, key_for, of_family
 

@@ -21,6 +21,7 @@ from ...ir.types import (
     is_string,
 )
 from ...ir.unions import INFINITY, content, family
+from ...syntax.templates import edited
 from ..analysis import aliases, callees, class_uses
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
@@ -28,7 +29,6 @@ from ..core.tables import FUNCTIONS
 from ..core.typing_rules import describe, is_counter, is_positional
 from ..functions import arguments
 from ..functions.signatures import without_keywords
-from ..syntax.templates import edited
 from ..values import blocks, comprehensions, eager, none_checks, selection, streams
 
 

@@ -6,10 +6,11 @@ import ast
 from typing import cast
 
 from ...base.diagnostics import Code
-from ...base.syntax import SET_FUNCTIONS
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BagType, IntType, SetType, Type
 from ...runtime.collections import Bag, Set
+from ...syntax.forms import SET_FUNCTIONS
+from ...syntax.templates import edited, written
 from ..analysis import aliases, callees, class_uses, ordering
 from ..analysis.alias_facts import DEQUE, FROZEN
 from ..core import construct, meanings
@@ -21,7 +22,6 @@ from ..core.typing_rules import BLANK_SET
 from ..functions import arguments
 from ..functions.arguments import ANY_COUNT
 from ..functions.signatures import without_keywords
-from ..syntax.templates import edited, written
 from ..values import blocks, initial, ranges, streams
 from ..values.comprehensions import as_set, set_comprehension
 

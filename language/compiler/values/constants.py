@@ -12,6 +12,8 @@ from typing import Any
 
 from ...base.diagnostics import Code
 from ...declare.computed import parts_of
+from ...declare.dict_families import family_of
+from ...declare.members import AnnotationError
 from ...declare.records import has_identity, own_method, spelling
 from ...ir import dicts
 from ...ir.nodes import Apply, Expr, Op
@@ -30,8 +32,6 @@ from ...ir.types import (
     strings,
     tuple_of,
 )
-from ...schema.annotations import AnnotationError
-from ...schema.dict_annotations import family_of
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_SET, COLLECTIONS, LARGEST, describe, is_object, is_table, join

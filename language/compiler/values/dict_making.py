@@ -11,6 +11,7 @@ from typing import Any
 
 from ...base.diagnostics import Code
 from ...declare.computed import are_alike
+from ...declare.dict_families import family_of
 from ...evaluation.traps import TIE
 from ...ir import dicts
 from ...ir.analysis.commutativity import is_key_of
@@ -31,7 +32,9 @@ from ...ir.unions import variant_for
 from ...ir.walk import locals_read
 from ...runtime.frozen import Each, Empty
 from ...schema import union_annotations
-from ...schema.dict_annotations import family_of, growing
+from ...schema.dict_annotations import growing
+from ...syntax import scopes
+from ...syntax.templates import written
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.alias_facts import Aliases
 from ..analysis.aliases import may_be_live
@@ -46,8 +49,6 @@ from ..core.typing_rules import (
     is_blank_dict,
     typed_dict,
 )
-from ..syntax import scopes
-from ..syntax.templates import written
 from . import blocks, dict_reads, entries, fields, none_checks, unions
 from .dict_reads import after, as_dict, held, key_for, of_family
 

@@ -21,13 +21,13 @@ from ...ir.types import (
     is_tuple,
 )
 from ...schema.dict_annotations import growing
+from ...syntax import scopes
+from ...syntax.nodes import notes
+from ...syntax.templates import written
 from ..analysis import class_uses, narrowing
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank_dict, join
-from ..syntax import scopes
-from ..syntax.nodes import notes
-from ..syntax.templates import written
 from . import blocks, eager
 
 

@@ -14,12 +14,12 @@ from ...ir.capacity import BUILDS
 from ...ir.nodes import Expr
 from ...ir.types import RecordType
 from ...ir.walk import inner_types
+from ...syntax.templates import edited, located, noted
 from ..analysis.effects import effects_of
 from ..core import meanings
 from ..core.builder import Builder
 from ..core.context import Keywords
 from ..core.typing_rules import typed_dict
-from ..syntax.templates import edited, located, noted
 
 
 def _record(body: Builder, node: ast.expr) -> RecordType | None:

@@ -11,15 +11,15 @@ from itertools import pairwise, product
 from typing import Any
 
 from ...base.diagnostics import Code
+from ...declare.members import AnnotationError
 from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Span
 from ...ir.types import BOOL, EnumType, IntType, SeqType, Type, UnionType, is_string
 from ...ir.unions import INFINITY, NUMBERS, is_mixed, is_tagged
-from ...schema.annotations import AnnotationError
-from ...schema.union_annotations import ADVICE
+from ...schema.payloads import ADVICE
+from ...syntax.wrappers import is_helper
 from ...values.enums import members_of, name_of
 from ..core import construct, hooks
 from ..core.builder import Builder
-from ..syntax.wrappers import is_helper
 from . import eager, texts
 
 _PYTHON: dict[Op, tuple[Callable[[Any, Any], Any], ...]] = {

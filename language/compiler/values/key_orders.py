@@ -33,10 +33,10 @@ from ...ir.types import DictType, EnumType, NodeType, SeqType
 from ...ir.walk import find
 from ...schema.shape import Shape
 from ...symmetry.order_dependence import permuted
+from ...syntax.templates import written
 from ...values.domains import values_of
 from ..core import construct, hooks, ir_paths
 from ..core.builder import Builder
-from ..syntax.templates import written
 from . import dict_reads
 
 _FACT = "the keys of "

@@ -12,11 +12,11 @@ from ...base.diagnostics import Code
 from ...declare.records import own_method
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, OptionType, RecordType, Type, UnionType
+from ...syntax.nodes import add_notes
+from ...syntax.templates import standing_for
 from ..core import construct, meanings
 from ..core.builder import Builder, Target
 from ..core.context import Constant
-from ..syntax.nodes import add_notes
-from ..syntax.templates import standing_for
 from . import eager, none_checks
 
 

@@ -25,11 +25,11 @@ from ...ir.types import (
 )
 from ...ir.unions import is_mixed
 from ...ir.walk import find
+from ...syntax import scopes
+from ...syntax.templates import edited
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import fits
-from ..syntax import scopes
-from ..syntax.templates import edited
 from . import eager
 
 

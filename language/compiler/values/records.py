@@ -11,14 +11,14 @@ from ...declare.records import default_of, own_method, positional
 from ...ir import dicts
 from ...ir.nodes import UNTESTED, Apply, Expr, Op
 from ...ir.types import BOOL, DictType, OptionType, RecordType, Type, UnionType, is_string
+from ...syntax.idioms import needs_hint
+from ...syntax.scopes import is_none
+from ...syntax.templates import edited, written
 from ...values.tuples import field_names
 from ..analysis import aliases
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_positional
-from ..syntax.idioms import needs_hint
-from ..syntax.scopes import is_none
-from ..syntax.templates import edited, written
 from . import blocks, eager, none_checks, tuples
 
 

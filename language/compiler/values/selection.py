@@ -27,6 +27,10 @@ from ...ir.types import (
 )
 from ...ir.walk import find
 from ...symmetry.order_dependence import permuted
+from ...syntax import scopes
+from ...syntax.nodes import notes
+from ...syntax.scopes import parents_in
+from ...syntax.templates import edited
 from ..analysis import aliases, ordering
 from ..analysis.ordering import Orders
 from ..core import construct, hooks
@@ -34,10 +38,6 @@ from ..core.builder import Builder
 from ..core.context import Stream
 from ..core.typing_rules import is_positional
 from ..functions import arguments
-from ..syntax import scopes
-from ..syntax.nodes import notes
-from ..syntax.scopes import parents_in
-from ..syntax.templates import edited
 from . import blocks, comprehensions, slices, streams
 
 

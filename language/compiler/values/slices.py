@@ -9,13 +9,13 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Comprehension, Const, Expr, Fold, Op
 from ...ir.signatures import element_type
 from ...ir.types import IntType, SeqType
+from ...syntax import scopes
 from ..analysis import aliases, ordering
 from ..analysis.alias_facts import FROZEN, UNKNOWN, Facts
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.construct import integer, size
 from ..core.typing_rules import most_elements
-from ..syntax import scopes
 from . import blocks, streams
 
 

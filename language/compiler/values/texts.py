@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from ...base.diagnostics import Code
 from ...ir.nodes import Const, Expr, Op
 from ...ir.types import EnumType, OptionType, Type, is_string, strings
+from ...syntax.nodes import notes
 from ..core import construct
 from ..core.builder import Builder
-from ..syntax.nodes import notes
 from . import eager
 
 

@@ -8,14 +8,14 @@ from collections.abc import Sequence
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Bind, Expr, Local, Op, Stmt
 from ...ir.types import OptionType, Type, is_tuple
+from ...syntax import scopes
+from ...syntax.scopes import assigned_in
 from ..analysis import aliases, narrowing
 from ..analysis.aliases import note_alias
 from ..core import hooks, meanings
 from ..core.builder import Builder
 from ..core.context import SpecObject
 from ..core.typing_rules import describe, has_blank, is_address
-from ..syntax import scopes
-from ..syntax.scopes import assigned_in
 from ..values import unions
 from . import optionals, retyping, revisions
 from .empty_collections import typed

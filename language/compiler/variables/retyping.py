@@ -11,14 +11,14 @@ import ast
 
 from ...ir.nodes import Expr, Local
 from ...ir.types import SeqType, SetType
+from ...syntax import idioms
+from ...syntax.scopes import parents_in
+from ...syntax.templates import edited, located
 from ..analysis import aliases
 from ..core import meanings
 from ..core.builder import Builder
 from ..core.context import Restart
 from ..core.typing_rules import join
-from ..syntax import idioms
-from ..syntax.scopes import parents_in
-from ..syntax.templates import edited, located
 from .empty_collections import ElementTypes
 
 

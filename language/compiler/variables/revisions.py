@@ -13,16 +13,16 @@ import copy
 from typing import NoReturn
 
 from ...base.diagnostics import Code
-from ...base.syntax import text_of
 from ...evaluation.traps import UNBOUND
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import OptionType
+from ...syntax.dispatch import is_pure
+from ...syntax.forms import text_of
+from ...syntax.nodes import notes
+from ...syntax.scopes import assigned_in, own_statements, parents_in
+from ...syntax.templates import edited, located, noted
 from ..core.builder import Builder
 from ..core.context import Restart
-from ..syntax.dispatch import is_pure
-from ..syntax.nodes import notes
-from ..syntax.scopes import assigned_in, own_statements, parents_in
-from ..syntax.templates import edited, located, noted
 from ..values.eager import Claims
 
 

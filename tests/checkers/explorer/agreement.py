@@ -16,8 +16,9 @@ from quorate.checkers.explorer.states.codec import Codec
 from quorate.checkers.explorer.states.layout import StateLayout
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import PropertyKind, SpecIR
-from quorate.language.values.core import FrozenMap, Node, State, Universe, Value
+from quorate.language.values.core import FrozenMap, Node, State, Value
 from quorate.language.values.labels import Trap, Trapped
+from quorate.language.values.universe import Universe
 from quorate.tests.checkers.explorer.native_calls import LIMIT, Calls
 
 T = TypeVar("T")

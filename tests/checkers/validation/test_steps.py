@@ -11,8 +11,9 @@ from quorate.checkers.validation import sharing
 from quorate.checkers.validation.steps import Steps
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import SpecIR
-from quorate.language.values.core import State, Universe
+from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap
+from quorate.language.values.universe import Universe
 from quorate.tests.generated.ir.specs import random_spec
 
 SEEDS = 80

@@ -8,13 +8,14 @@ import sys
 import pytest
 
 from quorate.language import SpecErrors
+from quorate.language.base.hooks import Hook, load
 from quorate.language.compiler import extensions, registry
 from quorate.language.compiler.core import construct, hooks, tables
 from quorate.language.compiler.extensions import library
 from quorate.language.compiler.functions import signatures
-from quorate.language.compiler.syntax import nodes, rewrites
-from quorate.language.ir.printer import print_ir
+from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.types import IntType, SetType
+from quorate.language.syntax import nodes, rewrites
 from quorate.tests.generated.sources import instance_of
 
 PREFIX = f"{extensions.__name__}."
@@ -22,9 +23,7 @@ NAMES = [
     *(one.name for one in pkgutil.iter_modules(extensions.__path__) if one.name != "library"),
     *(f"library.{one.name}" for one in pkgutil.iter_modules(library.__path__)),
 ]
-HOOKS = [
-    one for one in (*vars(hooks).values(), *vars(rewrites).values()) if type(one) is registry.Hook
-]
+HOOKS = [one for one in (*vars(hooks).values(), *vars(rewrites).values()) if type(one) is Hook]
 TABLES = [one for one in vars(tables).values() if type(one) is registry.Table]
 
 LOADED = f"""
@@ -76,7 +75,7 @@ def test_an_extension_is_imported_when_a_spec_uses_it():
 
 
 def test_a_translation_cannot_depend_on_the_extensions_that_earlier_ones_have_loaded():
-    assert all(map(registry.load, NAMES))
+    assert all(map(load, NAMES))
     for one in HOOKS:
         assert home(one.implementation) == one.extension
     for table in TABLES:
@@ -89,7 +88,7 @@ def test_a_translation_cannot_depend_on_the_extensions_that_earlier_ones_have_lo
 def test_a_construct_is_refused_without_its_extension(monkeypatch):
     text = source("heapq.heappush(self.xs, 1)")
     instance_of(text)
-    monkeypatch.setattr(registry, "load", lambda name: name != "library.heaps")
+    monkeypatch.setattr("quorate.language.base.hooks.load", lambda name: name != "library.heaps")
     with pytest.raises(SpecErrors, match=r"needs the compiler's extension `library\.heaps`"):
         instance_of(text)
 

@@ -7,8 +7,8 @@ from collections import defaultdict
 import pytest
 
 from quorate.language import SpecErrors
-from quorate.language.schema.annotations import AnnotationError
-from quorate.language.schema.dict_annotations import family_of
+from quorate.language.declare.dict_families import family_of
+from quorate.language.declare.members import AnnotationError
 from quorate.tests.generated.plain_lists import assert_as_python, instance
 
 REFUSED = {

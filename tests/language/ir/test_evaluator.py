@@ -24,9 +24,10 @@ from quorate.language.ir.types import (
     cardinality,
 )
 from quorate.language.ir.verifier import verify
-from quorate.language.values.core import FrozenBag, FrozenMap, Node, Universe, order_key
+from quorate.language.values.core import FrozenBag, FrozenMap, Node, order_key
 from quorate.language.values.domains import values_of
 from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.language.values.universe import Universe
 
 DECLARATIONS = """
   (sort peers 3)

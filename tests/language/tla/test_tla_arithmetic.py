@@ -37,8 +37,8 @@ from quorate.language.ir.nodes import (
 from quorate.language.ir.signatures import IllTypedError
 from quorate.language.ir.types import BOOL, IntType, SetType
 from quorate.language.tla.module import Checked, write_module
-from quorate.language.values.core import Universe
 from quorate.language.values.labels import Trapped
+from quorate.language.values.universe import Universe
 from quorate.tests.generated.ir.expressions import natural
 
 # -- expressions ----------------------------------------------------------------------------------

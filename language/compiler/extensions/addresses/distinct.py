@@ -6,12 +6,12 @@ import ast
 
 from ....ir.nodes import Expr
 from ....ir.types import DictType, MapType, SetType
+from ....syntax.nodes import notes
+from ....syntax.scopes import assigned_in
 from ...analysis import aliases, loop_elements
 from ...analysis.alias_facts import Aliases
 from ...core import hooks, meanings
 from ...core.builder import Builder
-from ...syntax.nodes import notes
-from ...syntax.scopes import assigned_in
 
 
 @hooks.loop_element.register

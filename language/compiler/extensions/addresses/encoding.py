@@ -29,6 +29,8 @@ from ....ir.types import (
     UnionType,
     is_tuple,
 )
+from ....syntax.nodes import Want, notes, want_of
+from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, narrowing
 from ...analysis.alias_facts import SAME
 from ...analysis.identity import note_identity
@@ -37,8 +39,6 @@ from ...core import construct, hooks, meanings
 from ...core.builder import Builder
 from ...core.context import Restart
 from ...core.typing_rules import ADDRESS_TAG, is_address, without_none
-from ...syntax.nodes import Want, notes, want_of
-from ...syntax.templates import edited, located, noted, written
 from ...values import blocks, eager
 from ...variables.empty_collections import ElementTypes
 from ...variables.optionals import OptionalTypes

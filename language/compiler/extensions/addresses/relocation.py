@@ -14,15 +14,15 @@ from typing import Any
 from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Expr, Local, Op, Stmt
 from ....ir.types import DictType, SeqType, is_mutable
+from ....syntax.nodes import Want, notes
+from ....syntax.scopes import assigned_in
+from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, sharing
 from ...analysis.alias_facts import ITEM, SAME, UNLINKED, Aliases, local_of
 from ...analysis.effects import effects_of
 from ...changes import links
 from ...core import hooks, ir_paths, meanings
 from ...core.builder import Builder
-from ...syntax.nodes import Want, notes
-from ...syntax.scopes import assigned_in
-from ...syntax.templates import edited, located, noted, written
 
 _CLOSED, _OPENED = "K - 1 if P < K else K", "K + 1 if P <= K else K"
 """The index of element K after a removal, and after an insertion, at P."""

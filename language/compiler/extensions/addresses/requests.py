@@ -16,8 +16,13 @@ from collections.abc import Iterator
 from dataclasses import is_dataclass
 from typing import Any
 
-from ....base.syntax import reread, text_of
 from ....declare.declarations import choose
+from ....syntax import scopes
+from ....syntax.forms import reread, text_of
+from ....syntax.imports import global_named
+from ....syntax.nodes import Want, notes, want_of
+from ....syntax.scopes import assigned_in, own_statements
+from ....syntax.templates import edited, located, noted, root_of, written
 from ...analysis import aliases, effects
 from ...analysis.effects import (
     ANYWHERE,
@@ -30,11 +35,6 @@ from ...analysis.effects import (
 from ...core import hooks
 from ...core.builder import Builder
 from ...core.context import Lasting
-from ...syntax import scopes
-from ...syntax.imports import global_named
-from ...syntax.nodes import Want, notes, want_of
-from ...syntax.scopes import assigned_in, own_statements
-from ...syntax.templates import edited, located, noted, root_of, written
 
 _RANKING = sorted, min, max
 _OF_FIRST = (

@@ -15,6 +15,11 @@ from typing import Any, cast
 from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Const, Expr, Op, Stmt
 from ....ir.types import BoolType, EnumType, IntType, OptionType, SeqType, SetType, Type
+from ....syntax import scopes, wrappers
+from ....syntax.imports import global_named
+from ....syntax.nodes import Abandon, Attempt, notes
+from ....syntax.scopes import assigned_names
+from ....syntax.templates import edited, located, noted
 from ...analysis import callees
 from ...analysis.effects import effects_of
 from ...core import construct, hooks
@@ -22,11 +27,6 @@ from ...core.builder import Builder, Target
 from ...core.meanings import require_known
 from ...core.tables import BRANCHES, STATEMENTS
 from ...functions import assertions, inlining
-from ...syntax import scopes, wrappers
-from ...syntax.imports import global_named
-from ...syntax.nodes import Abandon, Attempt, notes
-from ...syntax.scopes import assigned_names
-from ...syntax.templates import edited, located, noted
 from . import raising
 
 Classes = tuple[type, ...]

@@ -25,16 +25,16 @@ from ....ir.types import (
     is_tuple,
 )
 from ....ir.unions import is_mixed
+from ....syntax.imports import global_named
+from ....syntax.source import SourceError
+from ....syntax.templates import edited, written
+from ....syntax.wrappers import is_helper, uncached
 from ....values.mutable_records import original
 from ....values.tuples import is_record_class
 from ...analysis.effects import effects_of
 from ...core import hooks
 from ...core.builder import Builder
 from ...core.context import SpecObject
-from ...syntax.imports import global_named
-from ...syntax.source import SourceError
-from ...syntax.templates import edited, written
-from ...syntax.wrappers import is_helper, uncached
 
 Classes = tuple[type, ...]
 

@@ -18,14 +18,14 @@ from typing import Any, cast
 from ....evaluation.traps import NO_NUMBER
 from ....ir.nodes import Bind, Const, Expr, Local, Op, Stmt
 from ....ir.types import Type
+from ....syntax import idioms
+from ....syntax.scopes import assigned_names, parents_in
+from ....syntax.templates import written
 from ...core import construct, hooks, meanings
 from ...core.builder import Builder
 from ...core.context import Constant, Formula
 from ...core.tables import FUNCTIONS
 from ...functions import arguments
-from ...syntax import idioms
-from ...syntax.scopes import assigned_names, parents_in
-from ...syntax.templates import written
 from ...values import blocks
 from . import quotients
 

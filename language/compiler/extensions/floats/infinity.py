@@ -17,14 +17,14 @@ from ....ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
 from ....ir.types import BOOL, INT, IntType, Type, is_subtype
 from ....ir.unions import INFINITY, INTS, NUMBERS
 from ....schema import union_annotations
+from ....syntax.scopes import parents_in
+from ....syntax.templates import edited, located, written
 from ...core import construct, hooks, meanings
 from ...core.builder import Builder
 from ...core.context import Restart
 from ...core.tables import EXPRESSIONS, FUNCTIONS
 from ...core.typing_rules import describe
 from ...functions import arguments
-from ...syntax.scopes import parents_in
-from ...syntax.templates import edited, located, written
 from ...values import arithmetic, blocks, comprehensions
 from ...variables import revisions
 

@@ -14,6 +14,7 @@ from ....ir.capacity import parts
 from ....ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
 from ....ir.types import BOOL, IntType, RecordType, SeqType, SetType, Type
 from ....runtime.collections import Set
+from ....syntax import idioms
 from ...analysis import ordering
 from ...analysis.effects import effects_of
 from ...core import construct
@@ -23,7 +24,6 @@ from ...core.context import Stream
 from ...core.tables import ITERATORS
 from ...core.typing_rules import most_elements
 from ...functions import arguments
-from ...syntax import idioms
 from ...values import blocks, streams
 
 MOST_ARRANGED = 720

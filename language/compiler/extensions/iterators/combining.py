@@ -8,13 +8,13 @@ from functools import partial, reduce
 
 from ....base.diagnostics import Code
 from ....ir.nodes import Binder, Const, Expr, Op
+from ....syntax import scopes
+from ....syntax.templates import edited, located
 from ...core import construct, meanings
 from ...core.construct import integer, size
 from ...core.context import Stream
 from ...core.tables import ITERATORS
 from ...functions import arguments
-from ...syntax import scopes
-from ...syntax.templates import edited, located
 from ...values import blocks, streams
 from . import endless, positional
 

@@ -7,17 +7,17 @@ import itertools
 from collections.abc import Callable
 from typing import Any, cast
 
-from ....base.syntax import appends_to_source
 from ....ir.signatures import element_type
 from ....ir.types import SeqType
+from ....syntax import idioms, scopes
+from ....syntax.forms import appends_to_source
+from ....syntax.scopes import assigned_in, parents_in
+from ....syntax.templates import located, written
 from ...analysis import aliases
 from ...analysis.alias_facts import DEQUE, UNKNOWN
 from ...core import hooks, meanings
 from ...core.builder import Builder
 from ...functions import arguments, passing
-from ...syntax import idioms, scopes
-from ...syntax.scopes import assigned_in, parents_in
-from ...syntax.templates import located, written
 from ...values import blocks, streams
 from ...variables import revisions
 from . import endless

@@ -14,6 +14,7 @@ from typing import NamedTuple
 from ....base.diagnostics import Code
 from ....evaluation.traps import ENDLESS
 from ....ir.nodes import Binder, Expr, Op
+from ....syntax.templates import edited, located, written
 from ...analysis import aliases
 from ...analysis.alias_facts import UNKNOWN
 from ...core import construct, hooks, meanings
@@ -21,7 +22,6 @@ from ...core.builder import Builder
 from ...core.context import Stream
 from ...core.tables import ITERATORS
 from ...functions import arguments, passing
-from ...syntax.templates import edited, located, written
 from ...values import blocks, streams
 
 

@@ -8,15 +8,15 @@ import itertools
 from ....base.diagnostics import Code
 from ....ir.nodes import Binder, Comprehension, Expr, Fold, Op
 from ....ir.types import BOOL
+from ....syntax import scopes
+from ....syntax.nodes import add_notes
+from ....syntax.scopes import parents_in
 from ...analysis import class_uses
 from ...core import construct
 from ...core.builder import Builder
 from ...core.context import Stream
 from ...core.tables import ITERATORS
 from ...functions import arguments, passing
-from ...syntax import scopes
-from ...syntax.nodes import add_notes
-from ...syntax.scopes import parents_in
 from ...values import blocks, streams
 
 

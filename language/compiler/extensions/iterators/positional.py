@@ -11,6 +11,8 @@ from ....evaluation.traps import NO_NUMBER
 from ....ir.nodes import Binder, Comprehension, Const, Expr, Fold, Op
 from ....ir.signatures import element_type
 from ....ir.types import BOOL, IntType, OptionType
+from ....syntax import scopes
+from ....syntax.templates import written
 from ...analysis import aliases
 from ...core import construct, hooks, meanings
 from ...core.builder import Builder
@@ -18,8 +20,6 @@ from ...core.context import Constant, Stream
 from ...core.tables import ITERATORS
 from ...core.typing_rules import is_positional, most_elements
 from ...functions import arguments
-from ...syntax import scopes
-from ...syntax.templates import written
 from ...values import blocks, streams
 from . import arrangements, endless
 

@@ -7,13 +7,13 @@ import bisect
 
 from ....ir.nodes import Expr, Op, Stmt
 from ....ir.types import Type
+from ....syntax.templates import edited, located
 from ...analysis import aliases, class_uses
 from ...core import construct, meanings
 from ...core.builder import Builder
 from ...core.tables import FUNCTIONS, PROCEDURES
 from ...core.typing_rules import most_elements
 from ...functions import arguments
-from ...syntax.templates import edited, located
 from ...values import blocks, streams
 
 

@@ -8,13 +8,13 @@ from typing import cast
 
 from ....base.diagnostics import Code
 from ....ir.nodes import Expr, Op, Stmt
+from ....syntax.templates import written
 from ...analysis import ordering
 from ...core import hooks, meanings
 from ...core.builder import Builder
 from ...core.context import Constant, Stream
 from ...core.tables import FUNCTIONS, ITERATORS, METHODS
 from ...core.typing_rules import is_blank_dict, is_counter
-from ...syntax.templates import written
 from ...values import blocks, dict_making
 from ...values.streams import folded
 

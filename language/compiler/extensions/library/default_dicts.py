@@ -14,6 +14,8 @@ from dataclasses import replace
 from typing import Any, TypeVar
 
 from ....base.diagnostics import Code
+from ....declare.dict_families import family_of
+from ....declare.members import AnnotationError
 from ....ir import dicts
 from ....ir.analysis.definedness import Known, reads
 from ....ir.nodes import (
@@ -42,14 +44,13 @@ from ....ir.nodes import (
 )
 from ....ir.types import BOOL, DictType, SeqType, Type, is_subtype
 from ....ir.walk import children, find, locals_bound, parts_of, rewritten, statements_of
-from ....schema.annotations import AnnotationError
-from ....schema.dict_annotations import as_initial, family_of
+from ....schema.dict_annotations import as_initial
+from ....syntax.scopes import assigned_names
 from ...core import construct, hooks
 from ...core.builder import Builder
 from ...core.ir_paths import bare, path_of, store_of
 from ...core.tables import FUNCTIONS
 from ...core.typing_rules import has_default
-from ...syntax.scopes import assigned_names
 from ...values import dict_making
 
 N = TypeVar("N")

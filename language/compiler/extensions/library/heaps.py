@@ -12,6 +12,9 @@ from ....ir.nodes import Binder, Const, Expr, If, Local, Op
 from ....ir.signatures import element_type
 from ....ir.types import IntType, NodeType, RecordType, SeqType, Type, is_mutable, is_string
 from ....ir.walk import inner_types
+from ....syntax import scopes
+from ....syntax.imports import global_named
+from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, ordering
 from ...analysis.alias_facts import DEQUE
 from ...core import construct, hooks, meanings
@@ -21,9 +24,6 @@ from ...core.context import Stream
 from ...core.tables import FUNCTIONS, ITERATORS
 from ...core.typing_rules import is_blank, is_positional, most_elements
 from ...functions import arguments
-from ...syntax import scopes
-from ...syntax.imports import global_named
-from ...syntax.templates import edited, located, noted, written
 from ...values import blocks, selection, slices, streams
 
 _METHODS: dict[Any, str] = {

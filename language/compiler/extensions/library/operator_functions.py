@@ -8,12 +8,12 @@ from typing import Any
 
 from ....ir.nodes import Expr, Op
 from ....ir.types import Type
+from ....syntax.templates import edited, written
 from ...core import construct, hooks
 from ...core.builder import Builder
 from ...core.context import Constant
 from ...core.tables import FUNCTIONS
 from ...functions import arguments
-from ...syntax.templates import edited, written
 from ...values import blocks
 
 _OPERATORS: dict[Any, str] = {

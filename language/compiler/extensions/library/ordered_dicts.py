@@ -9,13 +9,13 @@ from ....base.diagnostics import Code
 from ....ir import dicts
 from ....ir.nodes import Apply, Expr, Op
 from ....ir.types import DictType, MapType, OptionType, Type
+from ....syntax.templates import written
 from ...analysis import aliases
 from ...core import construct, hooks, meanings
 from ...core.builder import Builder
 from ...core.tables import FUNCTIONS
 from ...core.typing_rules import is_positional
 from ...functions import arguments
-from ...syntax.templates import written
 from ...values import blocks, dict_making, dict_reads, streams
 
 

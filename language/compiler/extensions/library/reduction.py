@@ -8,11 +8,11 @@ import math
 import operator
 from collections.abc import Callable
 
-from ....base.syntax import SET_FUNCTIONS
 from ....ir.nodes import Apply, Bind, Do, Expr, Local, Op
 from ....ir.signatures import element_type
 from ....ir.types import BoolType, IntType, RecordType, SetType, Type
 from ....ir.walk import locals_read, rewritten
+from ....syntax.forms import SET_FUNCTIONS
 from ...analysis import ordering
 from ...core import construct, ir_paths
 from ...core.builder import Builder

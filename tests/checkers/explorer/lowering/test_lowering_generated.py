@@ -7,8 +7,8 @@ import pytest
 from quorate.checkers.explorer.jit.native import compile_quickly
 from quorate.checkers.explorer.states.layout import LayoutError
 from quorate.language.evaluation.evaluator import Evaluator
-from quorate.language.values.core import Universe
 from quorate.language.values.labels import Trap
+from quorate.language.values.universe import Universe
 from quorate.tests.checkers.explorer.agreement import Agreement, narrow_layouts
 from quorate.tests.checkers.explorer.native_calls import Calls
 from quorate.tests.generated.ir.specs import random_spec

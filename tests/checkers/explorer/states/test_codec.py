@@ -24,8 +24,9 @@ from quorate.language.ir.types import (
     Type,
     UnionType,
 )
-from quorate.language.values.core import Universe, order_key
+from quorate.language.values.core import order_key
 from quorate.language.values.domains import values_of
+from quorate.language.values.universe import Universe
 from quorate.tests.checkers.explorer.agreement import narrow_layouts
 
 NODE = NodeType(Sort("rms", 3))

@@ -6,7 +6,7 @@ import ast
 from collections.abc import Callable
 from typing import Any
 
-from ..registry import hook
+from ..base.hooks import hook
 
 
 @hook("computed_names", optional=True)

@@ -12,8 +12,8 @@ import re
 from collections import Counter
 from functools import lru_cache
 
-from ...base.syntax import Origins, parsed, text_of
 from . import dispatch, rewrites
+from .forms import Origins, parsed, text_of
 from .nodes import add_notes
 
 _STORING_LOOP = re.compile(r"  for (\w+, )*\w+[.\[]")

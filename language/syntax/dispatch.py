@@ -10,8 +10,8 @@ from functools import lru_cache
 from types import FunctionType
 from typing import Any
 
-from ...declare.records import family
-from ...values.tuples import is_record_class
+from ..declare.records import family
+from ..values.tuples import is_record_class
 
 
 def is_pure(node: ast.AST) -> bool:

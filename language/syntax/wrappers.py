@@ -14,8 +14,8 @@ from functools import lru_cache
 from types import FunctionType
 from typing import Any
 
-from ...base.diagnostics import REDEFINE
-from ...base.origin import LANGUAGE_FOLDER
+from ..base.diagnostics import REDEFINE
+from ..base.origin import LANGUAGE_FOLDER
 
 _CACHE = type(lru_cache(len))
 

@@ -12,11 +12,11 @@ from functools import lru_cache
 from types import CodeType
 from typing import Any
 
-from ...base.diagnostics import read_source
-from ...base.files import lines_of
-from ...declare.records import own_code
-from ...declare.strings import named_strings
-from ...ir.nodes import Span
+from ..base.diagnostics import read_source
+from ..base.files import lines_of
+from ..declare.records import own_code
+from ..declare.strings import named_strings
+from ..ir.nodes import Span
 from . import dispatch, imports, rewrites, scopes, wrappers
 from .desugaring import desugared, flattened
 from .nodes import notes

@@ -6,8 +6,8 @@ import ast
 from enum import Enum, auto
 from typing import Any, TypedDict, Unpack
 
-from ...ir.nodes import Expr, Local, Span
-from ...ir.types import Type
+from ..ir.nodes import Expr, Local, Span
+from ..ir.types import Type
 
 
 class Want(Enum):
