@@ -63,9 +63,10 @@ class Comparison:
         left = iter(range(steps, 0, -1))
         return self._opinion(lambda: self._wander(self._starts(), lambda: bool(next(left, 0))))
 
-    def followed(self, traces: Iterable[Trace]) -> SecondOpinion:
-        """Compare along the runs of some traces of the compiled spec."""
-        return self._opinion(lambda: list(map(self._follow, traces)))
+    def followed(self, traces: Iterable[Trace], seconds: float) -> SecondOpinion:
+        """Compare along the runs of some traces of the compiled spec, for some processor time."""
+        end = time.thread_time() + seconds
+        return self._opinion(lambda: [self._follow(one, end) for one in traces])
 
     def _opinion(self, work: Callable[[], object]) -> SecondOpinion:
         difference = obstacle = ""
@@ -122,7 +123,7 @@ class Comparison:
                     by_action.setdefault(one.label.action, []).append(one)
             options, length = list(by_action.values()), length + 1
 
-    def _follow(self, trace: Trace) -> None:
+    def _follow(self, trace: Trace, end: float) -> None:
         """A lasso is followed twice around its loop."""
         states = map(
             self._compiled.numbered,
@@ -130,6 +131,8 @@ class Comparison:
         )
         visits = self._starts()
         for state in states:
+            if time.thread_time() > end:
+                raise NoOpinion("there was no time for all of the counterexample")
             here = {one.snapshot: one for one in visits if one.state == state}
             visits = [one for visit in here.values() for one in self._expand(visit)]
 

@@ -95,7 +95,7 @@ class Asking:
         traces = [one for one in traces if one.meta.parameters == stored(self._instance.parameters)]
         if not traces or found.whole or found.obstacle or max(map(len, traces)) <= found.depth:
             return found
-        along = self._awaited(self._begun(lambda one: one.followed(traces)))
+        along = self._awaited(self._begun(lambda one: one.followed(traces, max(self._seconds, 1))))
         return replace(
             found,
             difference=along.difference,

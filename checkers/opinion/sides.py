@@ -95,10 +95,8 @@ class Sides:
                 groups.setdefault(label.parameters, (label, [], []))[2].append(end)
             for label, own, ends in groups.values():
                 again = partial(machine.labelled, visit.snapshot, label)
-                # The compiler knows strings that the class builds, and tries them too.
-                found += self._matched(
-                    own or (again() if machine.guesses(name) else []), ends, visit, label, again
-                )
+                # The compiler may know more arguments, such as strings that the class builds.
+                found += self._matched(own or again(), ends, visit, label, again)
             if cut != bool(cuts) and not self.ended:
                 side = "when compiled" if cut else "under CPython"
                 raise Differs(f"{name} ends at a `within` only {side}")

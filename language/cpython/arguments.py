@@ -5,13 +5,15 @@ from __future__ import annotations
 import inspect
 import math
 from collections.abc import Callable, Iterable, Iterator
-from itertools import product
+from enum import Enum, auto
+from functools import cached_property
+from itertools import chain, count, islice, product
 from typing import Any, NamedTuple
 
 from ..declare.computed import parts_of
 from ..declare.members import DeclarationError
-from .declared import ANYTHING, Declared, Ints, OneOf, Record, Strings
-from .guards import guarded_values
+from .declared import ANYTHING, Declared, Ints, Many, OneOf, Record, Strings
+from .guards import GuardError, changing, guarded_values
 from .objects import Objects
 from .probes import Needed, Probe, Split
 from .rules import Rule
@@ -24,8 +26,17 @@ MOST = 100_000
 
 Binding = tuple[Frozen, ...]
 
-Attempt = Callable[[Rule, Snapshot, Callable[[Thawing], list[Any]]], bool]
-"""Runs a step on the arguments that a function makes, with all choices. True if it is disabled."""
+
+class Probed(Enum):
+    """The end of a step for all values of its parameters that it does not name."""
+
+    DISABLED = auto()
+    FAILS = auto()
+    OPEN = auto()
+
+
+Attempt = Callable[[Rule, Snapshot, Callable[[Thawing], list[Any]]], Probed]
+"""Runs a step on the arguments that a function makes."""
 
 
 class _Open(NamedTuple):
@@ -139,10 +150,15 @@ class Arguments:
             return found
 
         try:
-            if self._objects.trials.has_copy(self._rule.function) and self._attempt(
-                self._rule, snapshot, made
-            ):
-                return [(at, self._fitting(left[at], met[at])) for at in left]
+            known = self._objects.trials.has_copy(self._rule.function)
+            end = self._attempt(self._rule, snapshot, made) if known else Probed.OPEN
+            if end is not Probed.OPEN:
+                found = {at: self._fitting(left[at], met[at]) for at in left}
+                more = end is Probed.FAILS
+                return [
+                    (at, own + (self._others(at, left[at], own) if more else []))
+                    for at, own in found.items()
+                ]
         except Split as split:
             kind, span = left[at := probes[id(split.probe)]]
             assert span is not None
@@ -159,10 +175,31 @@ class Arguments:
             self._names[at]: thawing.one(one) for at, one in enumerate(partial) if at not in left
         }
         for at in left:
-            found = guarded_values(self._rule.function, self._names[at], known)
+            try:
+                found = guarded_values(self._rule.function, self._names[at], known, self._changing)
+            except GuardError:
+                return [(at, self._others(at, left[at], []))]
             if found is not None:
                 return [(at, self._fitting(left[at], [(thawing, found)]))]
         return []
+
+    @cached_property
+    def _changing(self) -> frozenset[str]:
+        return changing(self._objects.reach.functions)
+
+    def _others(self, at: int, open_: _Open, named: list[Frozen]) -> list[Frozen]:
+        """One value besides the named ones, to stand for all on which the step fails."""
+        kind = Ints(*open_.span) if open_.span else open_.kind
+        some = (self._frozen(one, None) for one in islice(_samples(kind), len(named) + 1))
+        found = [one for one in some if one not in named][:1]
+        if not found and open_.size > len(named):
+            raise self._too_many(self._names[at])
+        return found
+
+    def _too_many(self, name: str) -> DeclarationError:
+        message = f"the parameter {name} of {self._rule.name} has too many values to try"
+        advice = f"begin with `require({name} in ...)`, or give it a small type"
+        return DeclarationError(message, self._rule.owner, self._rule.name, advice)
 
     def _fitting(self, open_: _Open, met: list[tuple[Thawing, list[Any]]]) -> list[Frozen]:
         pairs = (
@@ -174,9 +211,7 @@ class Arguments:
         """All values of a parameter."""
         name = self._names[at]
         if open_.size > MOST:
-            message = f"the parameter {name} of {self._rule.name} has too many values to try"
-            advice = f"begin with `require({name} in ...)`, or give it a small type"
-            raise DeclarationError(message, self._rule.owner, self._rule.name, advice)
+            raise self._too_many(name)
         if open_.span:
             return [(at, [self._frozen(one, None) for one in Ints(*open_.span).values()])]
         found = self._every(open_.kind)
@@ -192,6 +227,26 @@ def _variants(kind: Declared) -> list[Declared]:
     return (
         [v for one in kind.variants for v in _variants(one)] if isinstance(kind, OneOf) else [kind]
     )
+
+
+def _samples(kind: Declared) -> Iterator[Any]:
+    """Values of a type that may have endlessly many; none of a class that cannot be made."""
+    match kind:
+        case Ints(low, high):
+            first = int(max(low, min(high, 0)))
+            steps = (first + sign * n for n in count() for sign in ((1, -1) if n else (1,)))
+            yield from islice(filter(kind.has, steps), int(min(kind.count, MOST)))
+        case Strings():
+            yield from chain(kind.values(), map(str, count()))
+        case OneOf(variants):
+            yield from chain.from_iterable(map(_samples, variants))
+        case Record() if kind.is_flat:
+            rows = product(*(list(islice(_samples(one), FEW)) for one in kind.fields.values()))
+            yield from map(kind.made, rows)
+        case Many():
+            yield kind.cls()
+        case _:
+            yield from kind.values()
 
 
 def _size(kind: Declared) -> float:

@@ -243,12 +243,13 @@ class Record(Declared):
 
     def values(self) -> Iterator[Any]:
         """An object for each combination of fields."""
-        for items in product(*(one.values() for one in self.fields.values())):
-            yield (
-                items
-                if self.cls is tuple
-                else self.cls(**dict(zip(self.fields, items, strict=True)))
-            )
+        return map(self.made, product(*(one.values() for one in self.fields.values())))
+
+    def made(self, items: tuple[Any, ...]) -> Any:
+        """An object with some fields."""
+        return (
+            items if self.cls is tuple else self.cls(**dict(zip(self.fields, items, strict=True)))
+        )
 
     def _items(self, value: Any) -> dict[Any, Any] | None:
         """The fields of a value; None if it is of another class."""

@@ -3,35 +3,84 @@
 from __future__ import annotations
 
 import ast
+import bisect
+import dis
+import heapq
 import inspect
 import warnings
-from collections.abc import Iterator, Mapping
+from collections import Counter, OrderedDict, deque
+from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
-from types import CodeType, FunctionType, MethodType
+from types import CodeType, FunctionType, MappingProxyType, MethodType
 from typing import Any
 
 from ..base.diagnostics import read_source
 from ..declare.declarations import require
 from .probes import is_listing
+from .reach import nested
 
 _DEEPEST = 4  # helpers within helpers
+_STORES = {dis.opmap[f"{a}_{b}"] for a in ("STORE", "DELETE") for b in ("ATTR", "SUBSCR")}
+_MUTATORS = {
+    *(name for one in (list, set, deque, OrderedDict, Counter, heapq, bisect) for name in dir(one)),
+    *("setattr", "delattr", "next", "lose_volatile"),
+} - {
+    *dir(tuple),
+    *dir(frozenset),
+    *dir(MappingProxyType),
+    "total",
+    "most_common",
+    "maxlen",
+    "__name__",
+}
 
 
 class _UnknownError(Exception):
     """An expression reads a local, or a parameter that has no value yet."""
 
 
+class GuardError(Exception):
+    """The values of a guard cannot be evaluated: an earlier guard is false, or the step fails."""
+
+
+def changing(functions: Iterable[FunctionType]) -> frozenset[str]:
+    """The names of the methods and functions that may change an object, Python's and these."""
+    codes = [(one.__name__, list(nested(one.__code__))) for one in functions]
+    found = _MUTATORS | {
+        name
+        for name, own in codes
+        if any(not _STORES.isdisjoint(code.co_code[::2]) for code in own)
+    }
+    while more := {
+        name
+        for name, own in codes
+        if name not in found and any(not found.isdisjoint(code.co_names) for code in own)
+    }:
+        found |= more
+    return frozenset(found)
+
+
+def _may_change(node: ast.AST, names: frozenset[str]) -> bool:
+    return any(
+        isinstance(one, ast.AugAssign | ast.With)
+        or (isinstance(one, ast.Attribute | ast.Subscript) and not isinstance(one.ctx, ast.Load))
+        or getattr(one, "attr", None) in names
+        or (isinstance(one, ast.Call) and getattr(one.func, "id", None) in names)
+        for one in ast.walk(node)
+    )
+
+
 def guarded_values(
-    function: Any, name: str, known: Mapping[str, Any], depth: int = 0
+    function: Any, name: str, known: Mapping[str, Any], changes: frozenset[str], depth: int = 0
 ) -> list[Any] | None:
     """The values that `require(name in ...)` or `require(name == ...)` admits; None without one.
 
     Every way through the function passes such a guard, in itself or in a helper that gets the
-    parameter. `known` are the values of the other parameters.
+    parameter, and none of the `changes` before. `known` are the values of the other parameters.
+    Raises GuardError.
     """
-    function = inspect.unwrap(function)
     body = _body(function.__code__) if depth < _DEEPEST else []
-    return _of_block(function, body, name, dict(known), depth)
+    return _of_block(function, body, name, dict(known), changes, depth)
 
 
 def _branches(statement: ast.stmt) -> list[list[ast.stmt]]:
@@ -45,17 +94,28 @@ def _branches(statement: ast.stmt) -> list[list[ast.stmt]]:
 
 
 def _of_block(
-    function: FunctionType, block: list[ast.stmt], name: str, known: dict[str, Any], depth: int
+    function: FunctionType,
+    block: list[ast.stmt],
+    name: str,
+    known: dict[str, Any],
+    changes: frozenset[str],
+    depth: int,
 ) -> list[Any] | None:
     for statement in block:
         call = getattr(statement, "value", None)
         if isinstance(statement, ast.Expr | ast.Assign) and isinstance(call, ast.Call):
-            found = _of_call(function, call, name, known, depth)
+            found = _of_call(function, call, name, known, changes, depth)
             if found is not None:
                 return found
-        ways = [_of_block(function, one, name, dict(known), depth) for one in _branches(statement)]
-        if ways and None not in ways:
+        ways = [
+            _of_block(function, one, name, dict(known), changes, depth)
+            for one in _branches(statement)
+        ]
+        test = getattr(statement, "test", None) or getattr(statement, "subject", statement)
+        if ways and None not in ways and not _may_change(test, changes):
             return [value for one in ways for value in one or ()]
+        if _may_change(statement, changes):
+            return None
         for node in ast.walk(statement):
             stored = isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)
             if isinstance(node, ast.Return) or (stored and getattr(node, "id", "") == name):
@@ -65,7 +125,12 @@ def _of_block(
 
 
 def _of_call(
-    function: FunctionType, call: ast.Call, name: str, known: dict[str, Any], depth: int
+    function: FunctionType,
+    call: ast.Call,
+    name: str,
+    known: dict[str, Any],
+    changes: frozenset[str],
+    depth: int,
 ) -> list[Any] | None:
     def value(node: ast.expr) -> Any:
         code = _compiled(node)
@@ -80,14 +145,16 @@ def _of_call(
         called = value(call.func)
     except Exception:  # noqa: BLE001 - then it is no guard that can be read
         return None
+    if any(_may_change(one, changes) for one in call.args):
+        return None
     if called is require and call.args:
         for many, node in _sources(call.args[0], name):
             try:
                 found = value(node)
             except _UnknownError:
                 continue
-            except Exception:  # noqa: BLE001 - an earlier guard is false here
-                return []
+            except Exception as error:
+                raise GuardError from error
             if not many or is_listing(found):
                 return list(found) if many else [found]
     elif name in given and isinstance(called, FunctionType | MethodType):
@@ -98,7 +165,7 @@ def _of_call(
         mapped = dict(zip(names[len(own) :], given, strict=False))
         passed |= {inner: known[outer] for inner, outer in mapped.items() if outer in known}
         for inner in (inner for inner, outer in mapped.items() if outer == name):
-            return guarded_values(called, inner, passed, depth + 1)
+            return guarded_values(called, inner, passed, changes, depth + 1)
     return None
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any, Self, TypeVar
 
@@ -36,7 +36,9 @@ class Judge(Runner):
         return self._value(function, states, tuple(arguments), self._truth)
 
     def _truth(self, function: Function, value: object) -> bool:
-        if isinstance(value, Iterator) or callable(value):
+        if isinstance(value, Iterator | Awaitable) or callable(value):
+            if isinstance(value, Coroutine):
+                value.close()
             raise TypeError(
                 f"{function.__name__}() returns a {type(value).__name__}, which is always true"
             )

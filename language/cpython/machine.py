@@ -11,7 +11,7 @@ from ..base.failures import Disabled, LeftOut
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
 from ..values.labels import Label, Trap, Trapped
-from .arguments import Arguments, Binding
+from .arguments import Arguments, Binding, Probed
 from .failures import trap_of
 from .judge import Judge
 from .objects import Objects
@@ -125,12 +125,8 @@ class Machine(Judge):
     def arguments(self, rule: Rule) -> Arguments:
         """The values of the parameters of an action."""
         if rule not in self._arguments:
-            self._arguments[rule] = Arguments(rule, self.objects, self._is_disabled)
+            self._arguments[rule] = Arguments(rule, self.objects, self._attempt)
         return self._arguments[rule]
-
-    def guesses(self, action: str) -> bool:
-        """True if a parameter of an action has taken the strings that the spec names."""
-        return bool(self.arguments(self.rules.actions[action]).guessed)
 
     def labelled(self, state: Snapshot, label: Label) -> list[Step]:
         """The steps with the action and the arguments of a label."""
@@ -141,7 +137,7 @@ class Machine(Judge):
         found = [
             one for one in every if self._label(rule, state, one).parameters == label.parameters
         ]
-        if not found and self.guesses(rule.name):
+        if not found and self.arguments(rule).vary:
             found = self.arguments(rule).binding_of([value for _, value in label.parameters])
         return [step for one in found for step in self.taken(rule, state, one)]
 
@@ -248,31 +244,33 @@ class Machine(Judge):
                 self._labels[rule, binding] = label
         return label
 
-    def _is_disabled(
-        self, rule: Rule, state: Snapshot, made: Callable[[Thawing], list[Any]]
-    ) -> bool:
-        """Run an action on probes. Raises what they raise."""
+    def _attempt(self, rule: Rule, state: Snapshot, made: Callable[[Thawing], list[Any]]) -> Probed:
+        """Run an action on probes, with all its choices. Raises what they raise."""
         run = self._run
-        probing.either = run.choose
+        probing.either, probing.raised = run.choose, None
         self._runs += 1
         try:
             with self.objects.trials.trying():
                 while True:
                     live, thawing = self.objects.live(state)
+                    run.stopped, found = None, Probed.OPEN
                     try:
                         rule.function(live, *made(thawing))
                     except Disabled as guard:
-                        if isinstance(guard, LeftOut):
-                            return False
-                    except FAILURES:
-                        return False
-                    else:
-                        return False
+                        run.stopped = run.stopped or guard
+                    except FAILURES as error:
+                        found = Probed.OPEN if isinstance(error, TypeError) else Probed.FAILS
+                    if probing.raised is not None:
+                        raise probing.raised
+                    if run.stopped is None:
+                        return found
+                    if isinstance(run.stopped, LeftOut):
+                        return Probed.OPEN
                     if not run.advance():
-                        return True
+                        return Probed.DISABLED
         finally:
             self._runs += 1
-            probing.either = None
+            probing.either = probing.raised = None
             run.rewind()
 
 

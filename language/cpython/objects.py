@@ -50,8 +50,9 @@ class Objects:
     """
 
     def __init__(self, program: Program, reach: Reach) -> None:
-        self.program = program
+        self.program, self.reach = program, reach
         self._names = list(program.variables)
+        self._declared = {*self._names, *program.parameters, THAWING, "_Spec__shape"}
         self._shown = [self._names.index(name) for name in program.names]
         self.view = Viewer(reach.by_name())
         self.trials = Trials(reach, self.rank)
@@ -132,6 +133,9 @@ class Objects:
     def snapshot(self, live: Any) -> Snapshot:
         """The state of an object. Raises `Trapped` if it is outside the declared bounds."""
         own = self._attributes(live)
+        if not own.keys() <= self._declared:
+            name = min(own.keys() - self._declared)
+            raise AttributeError(f"{type(live).__name__}.{name} cannot be set: it is not declared")
         found = self._frozen(live, own)
         pairs = enumerate(zip(found, self._settled, strict=True))
         if fresh := [at for at, (one, settled) in pairs if one not in settled]:

@@ -8,13 +8,14 @@ import pickle
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator
+from contextvars import ContextVar
 from enum import Enum
 from types import CellType
 from typing import Any
 
 from ..runtime.frozen import Live
 from .reach import Reach, has_identity
-from .snapshots import LOCKS, attributes_of
+from .snapshots import LOCKS, attributes_of, is_written_in_python
 
 _ABSENT = object()
 
@@ -99,7 +100,10 @@ def _reader(value: object) -> Callable[[Any], Any]:
         return vars
     if isinstance(value, CellType):
         return lambda cell: [cell.cell_contents]
-    return _progress if isinstance(value, Iterator) else attributes_of
+    if isinstance(value, ContextVar):
+        return lambda one: [one.get(_ABSENT)]
+    opaque = not (is_written_in_python(value) or hasattr(value, "__dict__"))
+    return _progress if opaque or isinstance(value, Iterator) else attributes_of
 
 
 def _global(name: str) -> Callable[[Any], Any]:
@@ -107,7 +111,7 @@ def _global(name: str) -> Callable[[Any], Any]:
 
 
 def _progress(iterator: Any) -> object:
-    """The position of an iterator, as far as Python shows it."""
+    """The position of an iterator, or the content of an object in C, as far as Python shows it."""
     if frame := getattr(iterator, "gi_frame", None):
         return frame.f_lasti, repr(frame.f_locals)
     with contextlib.suppress(Exception):

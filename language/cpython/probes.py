@@ -7,6 +7,7 @@ If the step is disabled for it, only the values that it was compared with can en
 from __future__ import annotations
 
 import math
+import sys
 import threading
 from collections import deque
 from collections.abc import Callable
@@ -37,13 +38,26 @@ class _Probing(threading.local):
     """While a step runs on probes: a function that tries each of some options in turn."""
 
     either: Callable[[list[Any]], Any] | None = None
+    raised: BaseException | None = None
+    """The `Split` or `Needed` of this run. A step's `except` cannot take it back."""
 
 
 probing = _Probing()
 
 
+def _raise(error: BaseException) -> NoReturn:
+    probing.raised = probing.raised or error
+    raise error
+
+
 def _needed(*_: object, **__: object) -> NoReturn:
-    raise Needed
+    _raise(Needed())
+
+
+def caught() -> None:
+    """Look at an exception in flight: code in C answers a probe with a TypeError."""
+    if probing.either is not None and isinstance(sys.exception(), TypeError):
+        _needed()
 
 
 class Probe:
@@ -62,7 +76,7 @@ class Probe:
 
     def __eq__(self, other: object) -> bool:
         if type(other) is Probe:
-            raise Needed
+            _needed()
         self._met.append(other)
         return False
 
@@ -85,14 +99,14 @@ def _is_below(probe: Probe, other: Any, more: int) -> bool:
     """`probe < other + more`. The ranges are split until the answer is the same for all of them."""
     theirs = other._span if type(other) is Probe else (other, other) if type(other) is int else None
     if probe._span is None or theirs is None:
-        raise Needed
+        _needed()
     (low, high), (least, most) = probe._span, (theirs[0] + more, theirs[1] + more)
     if high < least or low >= most:
         return bool(high < least)
     if high >= most and math.isfinite(most):
-        raise Split(probe, most)
+        _raise(Split(probe, most))
     if least <= low and math.isfinite(low):
-        raise Split(other, low + 1 - more)
+        _raise(Split(other, low + 1 - more))
     assert probing.either is not None
     return bool(probing.either([False, True]))
 

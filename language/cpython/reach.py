@@ -10,7 +10,6 @@ import dis
 import functools
 import inspect
 import sys
-import threading
 from collections import defaultdict, deque
 from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
@@ -21,7 +20,7 @@ from ..base.kinds import Span
 from ..base.patches import original_vars
 from ..declare.computed import Computed
 from ..declare.declarations import mark_of
-from .snapshots import LOCKS, attributes_of, is_written_in_python
+from .snapshots import attributes_of, can_change, is_written_in_python
 
 _LANGUAGE = __package__.rpartition(".")[0]
 
@@ -127,7 +126,7 @@ class Reach:
             inner = type(value), *attributes_of(value).values()
             if not isinstance(value, Enum) or any(one[0] != "_" for one in vars(value)):
                 self.objects[id(value)] = value, name
-        elif isinstance(value, (Iterator, bytearray, threading.local, *LOCKS)):
+        elif isinstance(value, Iterator) or _is_mutable_in_c(value):
             self.objects[id(value)] = value, name
         else:  # a wrapper or a declaration
             if isinstance(value, _CACHED):
@@ -268,6 +267,12 @@ def _is_foreign_object(value: object) -> bool:
     of_language = type(value).__module__.startswith((_LANGUAGE, "typing", "dataclasses"))
     plain = is_written_in_python(value) or type(value) is SimpleNamespace
     return plain and not (of_language or _is_routine(value))
+
+
+def _is_mutable_in_c(value: object) -> bool:
+    """True for a lock, an array, a context variable and their like."""
+    declares = type(value).__module__.startswith((_LANGUAGE, "typing", "types", "dataclasses"))
+    return can_change(value) and not (declares or _is_routine(value) or is_written_in_python(value))
 
 
 def has_identity(value: Any) -> bool:

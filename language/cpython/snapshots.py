@@ -55,7 +55,7 @@ class Frozen:
 
     A `fixed` one is immutable throughout, and `value` is the object. Otherwise `thaw` makes it
     anew. `linked`: it has an object that an earlier place has, too. `unordered`: it has one of
-    Python's sets with several elements.
+    Python's sets with several elements, or makes sets.
     """
 
     __slots__ = (
@@ -167,6 +167,7 @@ class Store:
 
     def _frozen(self, value: Any) -> Frozen:
         cls = self._same.get(type(value), type(value))
+        value = self._same.get(value, value) if cls is type else value
         if cls is Text:
             cls, value = str, str(value)
         kind = _kind_of(cls)
@@ -245,6 +246,7 @@ class Store:
         parts = self._all([*items, *own.values()] if own else items)
         made = self._made(_python, cls, (kind, extra, *own), parts)
         made.unordered |= kind in (set, frozenset) and len(items) > 1
+        made.unordered |= kind is defaultdict and parts[0].value in (set, frozenset)
         immutable = kind in (tuple, frozenset) or _is_value(cls)
         if immutable and not made.fixed and all(part.fixed for part in parts):
             made.fixed, made.value = True, _python(made, Thawing((), None, None))
@@ -354,6 +356,11 @@ def is_written_in_python(value: Any) -> bool:
     return _kind_of(value.__class__) is object
 
 
+def can_change(value: Any) -> bool:
+    """False for an object that snapshots take as it is."""
+    return _kind_of(value.__class__) not in (_ATOMS, _BY_TEXT)
+
+
 def _dict_of(value: object) -> Any:
     return object.__getattribute__(value, "__dict__") if type(value).__dictoffset__ else None
 
@@ -384,6 +391,8 @@ def _python(frozen: Frozen, thawing: Thawing) -> Any:
         if not _is_value(cls):
             thawing.made.append(made)
         parts = thawing.all(frozen)
+        if thawing.sets and kind is defaultdict and parts[0] in (set, frozenset):
+            parts = [thawing.sets[parts[0]], *parts[1:]]
         filling = kind, made, parts[: -len(names)] if names else parts, extra
         waits = frozen.linked and thawing.objects and -1 not in thawing.objects and kind is not list
         thawing.later.append(filling) if waits else _fill(*filling)

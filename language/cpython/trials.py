@@ -14,13 +14,14 @@ import sys
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import is_dataclass
 from functools import cached_property, partial
 from itertools import pairwise, permutations
-from types import CodeType, FunctionType
+from types import CellType, CodeType, FunctionType
 from typing import Any
 
 from ..base.diagnostics import read_source
-from .probes import contains, getter, is_same, seen
+from .probes import caught, contains, getter, is_same, seen
 from .reach import Reach, nested
 
 _SELF = "the trials of this spec"  # a constant in the copy, until it is replaced by the object
@@ -31,6 +32,7 @@ PERMUTED = 4
 _OWN_LOOPS = set.__iter__, frozenset.__iter__
 _READERS = {"iter", "list", "tuple", "deque", "min", "max", "sorted", "enumerate", "zip", "map"}
 _READERS |= {"filter", "join", "extend", "fromkeys", "reduce", "islice", "chain", "combinations"}
+_READERS |= {"Counter", "dict", "OrderedDict", "permutations", "product", "cycle", "extendleft"}
 _METHODS = {"union", "intersection", "difference", "symmetric_difference", "copy"}
 
 
@@ -39,7 +41,7 @@ class Trials:
 
     contains, is_same, getter = staticmethod(contains), staticmethod(is_same), staticmethod(getter)
 
-    seen = staticmethod(seen)
+    seen, caught = staticmethod(seen), staticmethod(caught)
 
     def __init__(self, reach: Reach, rank: Callable[[Any], Any]) -> None:
         self._reach = reach
@@ -69,11 +71,23 @@ class Trials:
         self._turn, self.longest = turn, 0
         for function, _, copy in self._copies:
             function.__code__ = copy
+        for cell, maker in self._factories:
+            cell.cell_contents = self.sets[maker]
         try:
             yield
         finally:
             for function, original, _ in self._copies:
                 function.__code__ = original
+            for cell, maker in self._factories:
+                cell.cell_contents = maker
+
+    @cached_property
+    def _factories(self) -> list[tuple[CellType, type]]:
+        """The places in which dataclasses keep a `default_factory` of sets."""
+        own = (vars(one).get("__init__") for one in self._reach.classes if is_dataclass(one))
+        cells = (cell for one in own for cell in getattr(one, "__closure__", None) or ())
+        pairs = ((cell, cell.cell_contents) for cell in cells)
+        return [(cell, one) for cell, one in pairs if one is set or one is frozenset]
 
     def other_turns(self) -> list[int]:
         """The turns after 0: every order of a small set; a large one backwards, and rotated."""
@@ -85,6 +99,10 @@ class Trials:
         """Any set, where code only runs over it, as one with the order of the trial."""
         found = any(getattr(type(value), "__iter__", None) is one for one in _OWN_LOOPS)
         return self.sets[set](value) if found else value
+
+    def maker(self, value: Any) -> Any:
+        """A factory. In place of `set`, one whose sets have the order of the trial."""
+        return self.sets[value] if value is set or value is frozenset else value
 
     def popping(self, value: Any) -> Any:
         """`value.pop`, which for a set takes the first element in the order of the trial."""
@@ -191,9 +209,13 @@ def _compiled(path: str, sets: set[str]) -> dict[tuple[object, ...], CodeType]:
     return {_key(code): code for code in codes if counts[_key(code)] == 1}
 
 
-def _hook(name: str, *arguments: ast.expr) -> ast.expr:
+def _call(name: str, place: ast.AST, *arguments: ast.expr) -> ast.expr:
     called = ast.Attribute(ast.Constant(_SELF), name, ast.Load())
-    return ast.copy_location(ast.Call(called, list(arguments), []), arguments[0])
+    return ast.copy_location(ast.Call(called, list(arguments), []), place)
+
+
+def _hook(name: str, *arguments: ast.expr) -> ast.expr:
+    return _call(name, arguments[0], *arguments)
 
 
 class _Copier(ast.NodeTransformer):
@@ -206,10 +228,17 @@ class _Copier(ast.NodeTransformer):
         match self.generic_visit(node):
             case ast.For() | ast.comprehension() as loop:
                 loop.iter = _hook("read", loop.iter)
-            case ast.Starred(_, ast.Load()) | ast.Assign([ast.Tuple()]) as spread:
+            case (
+                ast.Starred(_, ast.Load())
+                | ast.Assign([ast.Tuple()])
+                | ast.AugAssign(_, ast.Add())
+                | ast.YieldFrom() as spread
+            ):
                 spread.value = _hook("read", spread.value)
             case ast.Call(ast.Attribute(whole, "pop"), [], []) as made:
                 made.func = _hook("popping", whole)
+            case ast.Call(ast.Name("defaultdict") | ast.Attribute(_, "defaultdict"), [maker, *_]):
+                node.args[0] = _hook("maker", maker)  # type: ignore[attr-defined]
             case ast.Call(ast.Name(name) | ast.Attribute(_, name), given) as made if (
                 name in _READERS
             ):
@@ -222,6 +251,9 @@ class _Copier(ast.NodeTransformer):
                 | ast.BinOp(op=ast.BitOr() | ast.BitAnd() | ast.BitXor() | ast.Sub()) as made
             ):
                 return _hook("ordered", made)
+            case ast.Try() | ast.With() as block:
+                watch = ast.copy_location(ast.Expr(_call("caught", block)), block)
+                block.body = [ast.copy_location(ast.Try(block.body, [], [], [watch]), block)]
             case ast.Match() as made:
                 made.subject = _hook("seen", made.subject)
             case ast.Call(ast.Name("type"), [subject], []) as made if not isinstance(

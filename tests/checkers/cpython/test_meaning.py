@@ -43,6 +43,16 @@ class Job:
 @dataclass(frozen=True)
 class Lease:
     cell: Cell
+@dataclass
+class Pool:
+    free: set = field(default_factory=set)
+def from_one(step):
+    @functools.wraps(step)
+    def shifted(self, n): return step(self, n - 1)
+    return shifted
+import array, contextlib, contextvars
+CURRENT = contextvars.ContextVar("current", default=0)
+BYTES = array.array("b", [0])
 TABLE = {"n": 0}
 COUNT = itertools.count()
 total = 0
@@ -56,6 +66,70 @@ def pair(n): return n, Vote(n)
 """
 
 RUNS = {
+    "a step fails before its guard, for any argument": (
+        """sent: set[int] = {1}
+        step close(): self.sent.clear()
+        step take(m: int): assert self.sent; require(m in self.sent)""",
+        ("violated", 2),
+    ),
+    "a guard fails, for any argument": (
+        """boxes: list[list[int]] = [[1]]
+        step drop(): self.boxes.clear()
+        step take(m: int): require(m in self.boxes[0])""",
+        ("error", 2),
+    ),
+    "a guard fails, for some arguments": (
+        """boxes: list[list[int]] = []
+        step take(m: int): require(m % 2 == 0); require(m in self.boxes[0])""",
+        ("error", 1),
+    ),
+    "a guard that cannot be evaluated is not reached": (
+        """boxes: list[list[int]] = []
+        step take(m: int): require(m % 2 == 0 and self.boxes); require(m in self.boxes[0])""",
+        ("holds", 1),
+    ),
+    "a step catches what arithmetic on its argument raises": (
+        """got = 0
+        step put(n: Annotated[int, between(0, 99)]):
+            try: share = 12 // n
+            except BaseException: share = 0
+            require(share == 4); self.got = n
+        claim: not self.got""",
+        ("violated", 2),
+    ),
+    "a step suppresses what a function raises for its argument": (
+        """got = 0
+        step put(n: Annotated[int, between(0, 99)]):
+            with contextlib.suppress(TypeError): self.got = chr(n) == "a"
+            require(self.got)
+        claim: not self.got""",
+        ("violated", 2),
+    ),
+    "a step changes what its guard reads": (
+        """inbox, got = [], 0
+        def poll(self): self.inbox.append(7)
+        step take(m: Annotated[int, between(0, 99)]):
+            self.poll(); require(m % 2 == 1 and m in self.inbox); self.got = m
+        claim: not self.got""",
+        ("violated", 2),
+    ),
+    "a decorator changes an argument": (
+        """free, got = [0], 0
+        @action
+        @from_one
+        def take(self, n: Annotated[int, between(0, 99)]): require(n in self.free); self.got = 1
+        claim: not self.got""",
+        ("violated", 2),
+    ),
+    "a coroutine is no truth value": (
+        """async def check(self): return False
+        claim: self.check()""",
+        ("error", 1),
+    ),
+    "a step cannot add an attribute behind the spec's back": (
+        """step go(): self.__dict__.setdefault("flag", True)""",
+        ("error", 1),
+    ),
     "a dict stores a copy of a Set": (
         """d: dict[Node, Set[int]] = each(set())
         step go(a: Node, b: Node):
@@ -358,6 +432,10 @@ def test_a_class_means_what_cpython_does_with_it(body, expected):
         "claim: next(iter({1, 2, 3} | {1})) != 2",
         "claim: list({1, 2, 3, 4})[:2] != [1, 3]",
         "n = 0\nstep go(): d = defaultdict(set); d[0].update([1, 2]); self.n = next(iter(d[0]))",
+        "n = 0\nstep go(): d = defaultdict(set); d[0].update([1, 2]); a, b = (0, d[0])[1]; self.n = a",
+        "n = []\nstep go(): d = defaultdict(set); d[0].update([1, 2]); self.n = []; self.n += d[0]",
+        "n = 0\nstep go(): p = Pool(); p.free.update([1, 2]); self.n = next(itertools.accumulate(p.free))",
+        "n, d = 0, defaultdict(set)\nstep go(): self.d[0].update([1, 2]); self.n = next(itertools.accumulate(self.d[0]))",
     ],
 )
 def test_a_result_that_depends_on_the_order_of_a_set_is_an_error(body):
@@ -414,6 +492,8 @@ def test_the_order_of_a_set_lives_on_in_a_dict():
         ("step go(): row(0)[0] = 1\nclaim: row(0) == [0]", "changes the cache of row"),
         ("step go(): entry(0)['n'] = 1", "changes the cache of entry"),
         ("t = None\nstep a(): self.t = TABLE\nstep b(): require(self.t); self.t.clear()", "TABLE"),
+        ("step go(): CURRENT.set(CURRENT.get() + 1)", "go changes CURRENT"),
+        ("step go(): BYTES[0] = 1 - BYTES[0]", "go changes BYTES"),
         ("step go(): next(COUNT)", "go changes COUNT"),
         ("step go():\n    global total\n    total += 1", "go changes total"),
         ("step go(): Cell.made = 1", "go changes Cell.made"),
