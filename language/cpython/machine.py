@@ -219,17 +219,18 @@ class Machine(Judge):
             self.output.truncate()
         self._runs += 1
         try:
-            function(live, *arguments)
+            try:
+                function(live, *arguments)
+            finally:
+                if self.objects.store.has_weak and not run.stopped:
+                    self.objects.require_alive(live)
             return None if run.stopped else self.objects.snapshot(live)
         except Disabled:
             return None
         except MemoryError:
             raise
         except UnstorableError as error:
-            message = (
-                f"a {error} cannot be part of a state: store what it stands for, as a list, say"
-            )
-            return Trap(TrapKind.LIMIT, str(error), message)
+            return Trap(TrapKind.LIMIT, "the state", str(error))
         except FAILURES as error:
             return None if run.stopped else trap_of(error, self.files)
         finally:

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import gc
+import inspect
+import weakref
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
@@ -11,7 +14,16 @@ from .copies import Copies
 from .probes import probing
 from .program import Program
 from .reach import Reach
-from .snapshots import Frozen, Snapshot, Store, Thawing, first_places, is_written_in_python
+from .snapshots import (
+    Frozen,
+    Snapshot,
+    Store,
+    Thawing,
+    UnstorableError,
+    can_change,
+    first_places,
+    is_written_in_python,
+)
 from .trials import Trials
 from .views import Viewer
 
@@ -65,7 +77,7 @@ class Objects:
         self._attributes = next(
             vars(c)["__dict__"] for c in program.spec.__mro__ if "__dict__" in vars(c)
         ).__get__
-        self._cls = self._subclass()
+        self.cls = self._subclass()
         self._thawing = Thawing((), None, None)  # of the latest object
         self.read: set[int] = set()
 
@@ -104,7 +116,7 @@ class Objects:
 
     def declared(self) -> Snapshot:
         """The state that the class body describes. Raises `Trapped`, DeclarationError."""
-        live: Any = object.__new__(self._cls)
+        live: Any = object.__new__(self.cls)
         self._attributes(live).update(self.program.initial(self._names))
         return self.snapshot(live)
 
@@ -115,7 +127,7 @@ class Objects:
 
         The positions of the variables that it uses are added to `read`, behind an `offset`.
         """
-        live = object.__new__(self._cls)
+        live = object.__new__(self.cls)
         self._attributes(live)[THAWING] = thawing = self._thawing = Thawing(snapshot, live, sets)
         thawing.read = (lambda at: self.read.add(at + offset)) if offset else self.read.add
         if self.is_linked(snapshot):  # A change through one variable may show in another.
@@ -156,6 +168,21 @@ class Objects:
                 found[at] = store.variable(at, own[name])
                 self.read.add(at)
         return tuple(found)
+
+    def require_alive(self, live: Any) -> None:
+        """Raise UnstorableError if only weak references lead to an object."""
+        todo = [one for name, one in self._attributes(live).items() if name in self._names]
+        seen = {id(live), *self.reach.objects, *map(id, todo)}
+        for one in todo:
+            for part in one.__closure__ or () if inspect.isfunction(one) else gc.get_referents(one):
+                if id(part) not in seen and can_change(part):
+                    seen.add(id(part))
+                    todo.append(part)
+        for target in (one() for one in todo if type(one) in (weakref.ref, weakref.KeyedRef)):
+            if target is not None and id(target) not in seen and can_change(target):
+                found = f"only weak references lead to a {type(target).__name__}"
+                advice = "remove them in the step that drops it"
+                raise UnstorableError(f"{found}, so the garbage collector decides: {advice}")
 
     def under_way(self) -> Snapshot:
         """The state of the latest object, in the middle of its step."""

@@ -23,7 +23,7 @@ _ABSENT = object()
 class Outside:
     """The objects outside the state, as they were when it was made."""
 
-    def __init__(self, reach: Reach) -> None:
+    def __init__(self, reach: Reach, spec: type) -> None:
         self._watched: list[tuple[Callable[[Any], Any], Any, Any, str]] = []
         for value, name in reach.objects.values():
             read = _reader(value)
@@ -32,9 +32,8 @@ class Outside:
             read = _global(name)
             self._watched.append((read, scope, read(scope), name))
         self._caches = [_Cache(one) for one in reach.caches]
-        self._classes = [
-            (vars(cls), dict(vars(cls)), cls) for cls in reach.classes if not issubclass(cls, Enum)
-        ]
+        classes = (cls for cls in (spec, *reach.classes) if not issubclass(cls, Enum))
+        self._classes = [(vars(cls), dict(vars(cls)), cls) for cls in classes]
 
     def changed(self) -> str | None:
         """The name of an object that has changed. It gets its content back, where it can."""

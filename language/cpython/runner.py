@@ -90,7 +90,7 @@ class Runner:
         stack.callback(sys.setrecursionlimit, sys.getrecursionlimit())
         sys.setrecursionlimit(max(sys.getrecursionlimit(), _FRAMES))
         stack.callback(setattr, self, "_outside", None)
-        self._outside = Outside(self.reach)
+        self._outside = Outside(self.reach, self.objects.cls)
 
     def _remembers(self, states: Sequence[Snapshot]) -> bool:
         """True if results in these states may come from the memo, and go into it."""

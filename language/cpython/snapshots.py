@@ -20,7 +20,8 @@ import weakref
 from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable, ItemsView, Iterable, KeysView, Mapping, Sequence, ValuesView
 from enum import Enum
-from functools import lru_cache
+from functools import cached_property, lru_cache
+from operator import attrgetter
 from typing import Any, cast
 
 from ..runtime.collections import Bag, Map, Nodes, Seq, Set
@@ -38,12 +39,18 @@ _ATOMS = (
 _BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
 """Classes whose equal objects can be told apart, such as 0.0 and -0.0."""
 _SCALARS = int, str, bytes, float
+_PLAIN = {int, str, Text, type(None)}
 _IMMUTABLE_TYPE = 1 << 8  # the flag of classes that are written in C
 LOCKS = _LOCK, _REENTRANT = type(threading.Lock()), type(threading.RLock())
 
 
 class UnstorableError(Exception):
-    """An object that cannot be part of a state, such as a running generator."""
+    """The objects cannot be restored as they are. The argument says why."""
+
+
+def _unstorable(what: str) -> UnstorableError:
+    advice = "store what it stands for, as a list, say"
+    return UnstorableError(f"a {what} cannot be part of a state: {advice}")
 
 
 class NestingError(MemoryError):
@@ -143,6 +150,8 @@ class Store:
         self.apart = False
         """True if each place is to get an object of its own."""
         self.linked: set[Frozen] = set()
+        self.has_weak = False
+        """True once there has been a weak reference."""
         self.holds_library = False
         """True once an object of Python's has held a collection of the library."""
         for one in constants:
@@ -175,10 +184,7 @@ class Store:
             kind = _SCALARS
         if kind is _ATOMS:
             try:
-                fields = vars(value).values() if is_frozen(cls) else ()  # True is equal to 1.
-                return self._atom(
-                    (cls, value, *[one is True or one is False for one in fields]), value
-                )
+                return self._atom((cls, value, _spelling(value)), value)
             except TypeError:  # a record that holds a mutable object
                 kind = object if is_frozen(cls) else tuple
         if kind is _BY_TEXT:
@@ -193,7 +199,7 @@ class Store:
             if place := self._places.get(id(value)):
                 return self._made(_shared, None, place[1:], ())
             if id(value) in self._scopes:
-                raise UnstorableError("`__dict__` apart from its object")
+                raise _unstorable("`__dict__` apart from its object")
             self._places[id(value)] = value, self._index, self._count
             self._count += 1
         if cls is types.FunctionType:
@@ -205,16 +211,18 @@ class Store:
     def _of_library(self, cls: type, value: Any) -> Frozen:
         self.holds_library |= value is not self._whole and self._places is not None
         home, items = getattr(value, "home", None), value._items
-        if type(items) is set:
-            return self._made(_set, cls, (home, frozenset(items)), ())
-        if isinstance(value, Bag):
-            return self._made(_bag, cls, (home, frozenset(items.items())), ())
         places, self._places = self._places, None
         try:
-            parts = self._all(items if type(items) is list else items.values())
+            parts = self._all(items.values() if isinstance(value, Map) else items)
         finally:
             self._places = places
-        return self._made(_seq if type(items) is list else _map, cls, home, parts)
+        if isinstance(value, Seq | Map):
+            return self._made(_seq if isinstance(value, Seq) else _map, cls, home, parts)
+        ordered = tuple(sorted(parts, key=attrgetter("number")))
+        if isinstance(value, Bag):
+            copies = dict(zip(parts, items.values(), strict=True))
+            return self._made(_bag, cls, (home, *map(copies.get, ordered)), ordered)
+        return self._made(_set, cls, home, ordered)
 
     def _of_function(self, value: types.FunctionType) -> Frozen:
         """A closure. Its cells come before their contents, which may lead back to it."""
@@ -245,6 +253,8 @@ class Store:
             self._scopes.add(id(scope))
         parts = self._all([*items, *own.values()] if own else items)
         made = self._made(_python, cls, (kind, extra, *own), parts)
+        if made.value is None and issubclass(kind, set | frozenset | dict):
+            _require_hashes(kind, value)
         made.unordered |= kind in (set, frozenset) and len(items) > 1
         made.unordered |= kind is defaultdict and parts[0].value in (set, frozenset)
         immutable = kind in (tuple, frozenset) or _is_value(cls)
@@ -277,6 +287,7 @@ class Store:
                 base: Any = next(one for one in _SCALARS if isinstance(value, one))
                 return _scalar, base, type(value), *base.__getnewargs__(value), vars(value).copy()
             case weakref.ref():
+                self.has_weak = True
                 return _weak, value()
             case BaseException():
                 base = _kind_of(cast(Any, type(value)))
@@ -291,16 +302,16 @@ class Store:
         if isinstance(value, _LOCK | _REENTRANT):
             return _lock, isinstance(value, _REENTRANT), _depth(repr(value))
         if re.fullmatch(r"(o?dict|set)_\w*iterator", type(value).__name__):  # It would get a list.
-            raise UnstorableError(type(value).__name__)
+            raise _unstorable(type(value).__name__)
         try:
             found = value.__reduce_ex__(4)
         except TypeError:
-            raise UnstorableError(type(value).__name__) from None
+            raise _unstorable(type(value).__name__) from None
         if isinstance(found, str):  # a global name
             return _itself, self._atom(id(value), value).value
         maker, arguments, state, items, pairs = (*found, None, None, None)[:5]
         if items or pairs:
-            raise UnstorableError(type(value).__name__)
+            raise _unstorable(type(value).__name__)
         return _reduced, maker, arguments, state
 
     def _atom(self, key: object, value: object) -> Frozen:
@@ -345,6 +356,9 @@ def _kind_of(cls: type) -> Any:
 
 @lru_cache(maxsize=4096)
 def _is_value(cls: type) -> bool:
+    """True for a class whose objects have no identity, though their parts may."""
+    if any(isinstance(one, cached_property) for base in cls.__mro__ for one in vars(base).values()):
+        return False
     return is_frozen(cls) or cls in (
         types.MethodType,
         types.BuiltinFunctionType,
@@ -356,9 +370,33 @@ def is_written_in_python(value: Any) -> bool:
     return _kind_of(value.__class__) is object
 
 
+def _spelling(value: Any) -> object:
+    """What tells equal immutable values apart, such as True and 1."""
+    cls = type(value)
+    if cls in _PLAIN or isinstance(value, Enum | Node):
+        return None
+    if isinstance(value, _SCALARS):
+        base: Any = next(one for one in _SCALARS if isinstance(value, one))
+        return cls, base.__repr__(value)
+    if isinstance(value, frozenset):
+        return frozenset((one, how) for one in frozenset.__iter__(value) if (how := _spelling(one)))
+    parts = vars(value).values() if is_frozen(cls) and hasattr(value, "__dict__") else ()
+    parts = value.values() if isinstance(value, FrozenMap) else parts
+    found = tuple(map(_spelling, value if isinstance(value, tuple) else parts))
+    return found if any(found) else None
+
+
 def can_change(value: Any) -> bool:
     """False for an object that snapshots take as it is."""
     return _kind_of(value.__class__) not in (_ATOMS, _BY_TEXT)
+
+
+def _require_hashes(kind: Any, value: Any) -> None:
+    """A restored set or dict would find an element again that Python has lost."""
+    for one in (dict if issubclass(kind, dict) else kind).__iter__(value):
+        if not kind.__contains__(value, one):
+            name = type(one).__name__
+            raise UnstorableError(f"a {name} has changed its hash as a key or an element of a set")
 
 
 def _dict_of(value: object) -> Any:
@@ -512,22 +550,21 @@ def _the_spec(frozen: Frozen, thawing: Thawing) -> Any:
     return thawing.live
 
 
-def _set(frozen: Frozen, thawing: Thawing) -> Any:
-    home, items = frozen.head
-    return held(frozen.cls, home, set(items))
-
-
-def _bag(frozen: Frozen, thawing: Thawing) -> Any:
-    home, items = frozen.head
-    return held(frozen.cls, home, dict(items))
-
-
 def _inside(frozen: Frozen, thawing: Thawing) -> Sequence[Any]:
     """The parts of a collection of the library. They have no position, as nothing shares them."""
     outer, thawing.made = thawing.made, []
     parts = thawing.all(frozen)
     thawing.made = outer
     return parts
+
+
+def _set(frozen: Frozen, thawing: Thawing) -> Any:
+    return held(frozen.cls, frozen.head, set(_inside(frozen, thawing)))
+
+
+def _bag(frozen: Frozen, thawing: Thawing) -> Any:
+    home, *copies = frozen.head
+    return held(frozen.cls, home, dict(zip(_inside(frozen, thawing), copies, strict=True)))
 
 
 def _seq(frozen: Frozen, thawing: Thawing) -> Any:

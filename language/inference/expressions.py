@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import ast
 import builtins
+import copy
 import dataclasses
 from enum import Enum
+from functools import cached_property
 from itertools import combinations, combinations_with_replacement, permutations, product
 from types import FunctionType
 from typing import Any, Protocol
@@ -190,7 +192,10 @@ class Scope:
         if isinstance(one, Self):
             return self.program.read(name, one.behind)
         if isinstance(one, Known):
-            return of_value(getattr(one.value, name, dataclasses.MISSING))
+            known = one.value
+            if isinstance(getattr(type(known), name, None), cached_property):
+                known = copy.copy(known)  # It would fill the cache of an initial value.
+            return of_value(getattr(known, name, dataclasses.MISSING))
         cls = one.cls if isinstance(one, Box) else one
         if is_record_class(cls) and isinstance(one, Box) and name in field_names(cls):
             return one.field(name)

@@ -50,7 +50,25 @@ def from_one(step):
     @functools.wraps(step)
     def shifted(self, n): return step(self, n - 1)
     return shifted
-import array, contextlib, contextvars
+import array, contextlib, contextvars, weakref
+class Cluster:
+    size = 1
+    @functools.cached_property
+    def quorum(self): return self.size // 2 + 1
+@dataclass(frozen=True)
+class Members:
+    names: list
+    @functools.cached_property
+    def count(self): return len(self.names)
+@dataclass(unsafe_hash=True)
+class Task:
+    tries: int = 0
+@record
+class Call:
+    given: tuple
+class Header(str):
+    def __eq__(self, other): return self.lower() == other.lower()
+    def __hash__(self): return hash(self.lower())
 CURRENT = contextvars.ContextVar("current", default=0)
 BYTES = array.array("b", [0])
 TABLE = {"n": 0}
@@ -66,6 +84,49 @@ def pair(n): return n, Vote(n)
 """
 
 RUNS = {
+    "the cache of an initial value stays empty": (
+        """cluster, used = Cluster(), 0
+        step go(): self.cluster.size = 3; self.used = self.cluster.quorum
+        claim: self.used in (0, 2)""",
+        ("holds", 2),
+    ),
+    "a frozen object shares its cache": (
+        """def __init__(self): self.a = self.b = Members([1])
+        step read(): self.a.count
+        step join(): require(len(self.a.names) < 2); self.a.names.append(2)
+        claim: self.b.count == len(self.b.names)""",
+        ("violated", 3),
+    ),
+    "an element that has changed its hash is not found again": (
+        """def __init__(self): self.task = Task(); self.running = {self.task}
+        step go(): self.task.tries = 1
+        claim: self.task in self.running""",
+        ("error", 1),
+    ),
+    "True is not 1 inside a record or a Set": (
+        """calls: Set[Call] = {Call((1,))}
+        step go(): self.calls = {Call((True,))}
+        claim: all(one.given[0] is not True for one in self.calls)""",
+        ("violated", 2),
+    ),
+    "equal strings of a subclass differ": (
+        """name = Header("etag")
+        step go(): self.name = Header("ETag")
+        claim: self.name.islower()""",
+        ("violated", 2),
+    ),
+    "a weak reference keeps nothing alive": (
+        """def __init__(self): self.held = [Bus()]; self.live = weakref.WeakValueDictionary(a=self.held[0])
+        step drop(): self.held.clear()
+        claim: "a" in self.live""",
+        ("error", 1),
+    ),
+    "a weak reference leads to an object that is held": (
+        """def __init__(self): self.bus = Bus(); self.weak = weakref.ref(self.bus)
+        step go(): self.weak().bump()
+        claim: self.bus.n < 2""",
+        ("violated", 3),
+    ),
     "a step fails before its guard, for any argument": (
         """sent: set[int] = {1}
         step close(): self.sent.clear()
@@ -494,6 +555,7 @@ def test_the_order_of_a_set_lives_on_in_a_dict():
         ("t = None\nstep a(): self.t = TABLE\nstep b(): require(self.t); self.t.clear()", "TABLE"),
         ("step go(): CURRENT.set(CURRENT.get() + 1)", "go changes CURRENT"),
         ("step go(): BYTES[0] = 1 - BYTES[0]", "go changes BYTES"),
+        ("n = 0\nstep go(): type(self).n += 1", "go changes Generated.n"),
         ("step go(): next(COUNT)", "go changes COUNT"),
         ("step go():\n    global total\n    total += 1", "go changes total"),
         ("step go(): Cell.made = 1", "go changes Cell.made"),
