@@ -73,7 +73,11 @@ def _answer(
         return with_room(instance, confirmed, seconds)
     except LimitError as limit:
         if isinstance(so_far := limit.so_far, CheckResult) and so_far.engine == name:
-            return so_far if so_far.violations else replace(so_far, reason=str(limit))
+            return (
+                so_far
+                if so_far.violations
+                else replace(so_far, reason=str(limit), at_capacity=True)
+            )
         asked = options.get("properties")
         if asked is None:
             asked = [item.name for item in instance.ir.properties]
@@ -87,4 +91,5 @@ def _answer(
             properties=dict.fromkeys(asked, PropertyVerdict.INCONCLUSIVE),
             violations=(),
             covered="the check did not end",
+            at_capacity=True,
         )

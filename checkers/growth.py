@@ -6,6 +6,7 @@ It reads plain values, so it serves any engine that can show a few states of eac
 from __future__ import annotations
 
 import dataclasses
+import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
@@ -52,9 +53,9 @@ def growing(thirds: Sequence[Iterable[Mapping[str, object]]]) -> dict[str, str]:
     return found
 
 
-def _sizes(states: Iterable[Mapping[str, object]]) -> dict[_Place, int]:
+def _sizes(states: Iterable[Mapping[str, object]]) -> dict[_Place, float]:
     """The greatest length or magnitude at each place."""
-    sizes: dict[_Place, int] = {}
+    sizes: dict[_Place, float] = {}
     for state in states:
         for variable, value in state.items():
             for steps, measure, size in _measures(value, ()):
@@ -65,10 +66,10 @@ def _sizes(states: Iterable[Mapping[str, object]]) -> dict[_Place, int]:
 
 def _measures(
     value: object, steps: tuple[_Step, ...]
-) -> Iterator[tuple[tuple[_Step, ...], str, int]]:
+) -> Iterator[tuple[tuple[_Step, ...], str, float]]:
     if isinstance(value, bool | Enum) or len(steps) > _DEEPEST:
         return
-    if type(value) is int:
+    if type(value) is int or (type(value) is float and math.isfinite(value)):
         yield steps, "abs({})" if value < 0 else "{}", abs(value)
     elif isinstance(value, Mapping | Sequence | AbstractSet) and not hasattr(value, "_fields"):
         yield steps, "len({})", len(value)

@@ -116,10 +116,10 @@ class SecondOpinion:
         if self.difference:
             return [f"CPython decides, since compiled code differs from it: {self.difference}"]
         states = counted(self.states, "state")
-        if self.whole:
-            return [f"confirmed by CPython on {'all ' * (self.states != 1)}{states}"]
         told = f"confirmed by CPython on {states}" if self.states else "not confirmed by CPython"
-        if self.failed:
+        if self.whole:
+            told = f"confirmed by CPython on {'all ' * (self.states != 1)}{states}"
+        elif self.failed and not self.obstacle:
             told = "confirmed by CPython up to the failure"
         elif self.obstacle:
             told += f": {self.obstacle}"
@@ -128,7 +128,8 @@ class SecondOpinion:
         if not self.unconfirmed:
             return [told]
         doubt = "may share a mutable object or change its class, where compiled code copies"
-        return [told, f"a store into {', '.join(self.unconfirmed)} {doubt}: see --confirm all"]
+        where = ", in other sizes" if self.whole else ": see --confirm all"
+        return [told, f"a store into {', '.join(self.unconfirmed)} {doubt}{where}"]
 
 
 INTERRUPTED = "interrupted"
@@ -201,7 +202,8 @@ class CheckResult:
         there are any, `coverage` and `left_out` are about the visited states only, and `coverage`
         includes the skipped steps. `unskipped` explains why it was requested but not applied.
     14. `not_compiled` says why the compiler left a spec to CPython. `second_opinion` is that of
-        CPython on a compiled spec; commands add it.
+        CPython on a compiled spec; commands add it. `at_capacity`: a limit of compiled code, such
+        as the length of a list, has ended the search.
     """
 
     engine: str
@@ -238,6 +240,7 @@ class CheckResult:
     skipped_steps: int | None = None
     unskipped: str = ""
     growth_limits: Mapping[str, str] = field(default_factory=dict)
+    at_capacity: bool = False
     not_compiled: str = ""
     second_opinion: SecondOpinion | None = None
 

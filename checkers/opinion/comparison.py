@@ -66,7 +66,7 @@ class Comparison:
     def followed(self, traces: Iterable[Trace], seconds: float) -> SecondOpinion:
         """Compare along the runs of some traces of the compiled spec, for some processor time."""
         end = time.thread_time() + seconds
-        return self._opinion(lambda: [self._follow(one, end) for one in traces])
+        return self._opinion(lambda: list(map(partial(self._follow, end=end), traces)))
 
     def _opinion(self, work: Callable[[], object]) -> SecondOpinion:
         difference = obstacle = ""

@@ -80,8 +80,12 @@ class Asking:
         found = SecondOpinion() if self._aside is None else self._awaited(self._aside)
         if result is not None and self._aside is not None and not found.difference:
             found = self._of_result(found, result)
-        if found.whole or found.difference or (found.failed and result and result.violations):
+        for_all_sizes = result is not None and result.engine == "prove"
+        shown = result is not None and any(one.kind != "inductive" for one in result.violations)
+        if found.difference or (found.whole and not for_all_sizes) or (found.failed and shown):
             return found
+        if found.failed and result is not None:
+            found = replace(found, obstacle="it meets a failure that a full search would show")
         return replace(found, unconfirmed=tuple(may_differ(self._instance)))
 
     def _of_result(self, found: SecondOpinion, result: CheckResult) -> SecondOpinion:

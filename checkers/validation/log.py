@@ -23,6 +23,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from ...language.base.failures import UsageError
 from ...language.declare.flaws import with_flaws
 from ...language.instance import Instance
 from ...language.ir.nodes import Action, Kind
@@ -192,6 +193,8 @@ def read_events(
 
 def _refusal(where: str, error: Exception) -> TraceError:
     """A log map's exception. A plain ValueError is its way to refuse, any other a surprise."""
+    if isinstance(error, UsageError):  # of the file, which it names
+        return TraceError(str(error))
     kind = "" if type(error) is ValueError else f"{type(error).__name__}: "
     return TraceError(f"{where}: {kind}{error}")
 

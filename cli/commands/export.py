@@ -25,6 +25,7 @@ from ...traces.display.mermaid import mermaid
 from ...traces.interchange.shiviz import shiviz
 from ...traces.interchange.tlc import tlc_json
 from ...traces.itf.document import Document, read_document
+from ...traces.itf.files import is_untyped
 from ...traces.itf.untyped import as_trace
 from ...traces.trace import Trace
 from ..catalog.bounds import bounds_of
@@ -32,6 +33,7 @@ from ..catalog.layers import select
 from ..catalog.registry import Model, find, manifest_of
 from ..catalog.settings import Settings, instance_options, stored
 from ..running.instances import build
+from ..running.opinions import require_same
 from ..running.replay import load
 from ..terminal.options import (
     FlawOption,
@@ -143,7 +145,7 @@ def export_model(model: Model, settings: Settings, out: Path) -> Status:
 
 def module_of(model: Model, settings: Settings) -> Module:
     """The module of an instance. Raises UsageError, SpecErrors."""
-    instance = build(model, settings.parameters, settings.flaws)
+    instance = require_same(model, build(model, settings.parameters, settings.flaws))
     limits = list(_limits(instance, settings))
     for limit in limits:
         say(limit)
@@ -206,6 +208,8 @@ def export_trace(path: Path, to: str, out: Path | None, model: str | None = None
         )
     document = read_document(path)
     ours = document.header is not None and manifest_of(document.header.model) is not None
+    if to == "tlc" and is_untyped(document):
+        raise UsageError(f"{path}: --to tlc needs a compiled spec, and CPython has run this one")
     if to == "tlc" and not (ours or model):
         raise UsageError(
             f"{path}: --to tlc needs the types of the spec, and export runs no code that only a "

@@ -21,6 +21,7 @@ from ..catalog.named_code import replay_command
 from ..catalog.registry import Model, find
 from ..catalog.settings import Settings, instance_options, stored
 from ..running.instances import build
+from ..running.opinions import require_same
 from ..running.results import sign
 from ..running.saving import SUFFIX
 from ..terminal.options import (
@@ -59,7 +60,7 @@ def import_trace(path: Path, model: Model, settings: Settings, out: Path | None)
     if target.exists() and path.exists() and target.samefile(path):
         raise UsageError(f"{path} would be overwritten: name another file with --out")
     foreign = read_foreign(path)
-    instance = build(model, settings.parameters, settings.flaws)
+    instance = require_same(model, build(model, settings.parameters, settings.flaws))
     parameters = stored(instance.parameters)
     meta = TraceMeta(model.name, note=f"written by {foreign.tool}")
     trace = with_room(instance, lambda: recognised(foreign, instance, meta))

@@ -19,6 +19,7 @@ from ..catalog.registry import Model, find
 from ..catalog.settings import Settings, instance_options
 from ..running.engines import Limits
 from ..running.instances import build
+from ..running.opinions import require_same
 from ..running.result_json import document
 from ..running.results import CheckReport, finished, status_of
 from ..running.saving import say_unsaved
@@ -149,7 +150,7 @@ def _asked(
         more = dataclasses.replace(model, outside={**model.outside, **lemmas})
         return build(more, {**settings.parameters, **sizes}, settings.flaws)
 
-    instance = with_lemmas({}, {})
+    instance = require_same(model, with_lemmas({}, {}))
     with Progress(quiet=quiet) as progress:
         return inferred(
             instance,

@@ -21,6 +21,7 @@ from ..catalog.registry import Model, find
 from ..catalog.settings import settle
 from ..catalog.survivors import Score, reasons, score
 from ..running.instances import build
+from ..running.opinions import require_same
 from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import Progress
@@ -174,7 +175,7 @@ def _entries(model: Model, names: Sequence[str]) -> list[InstanceEntry]:
     ]
     if not clean:
         raise UsageError(
-            f"{model.name} has no instance that is clean: describe one in a manifest.toml beside it"
+            f"{model.name} lists no instance without flaws: add one to a manifest.toml beside it"
         )
     return clean
 
@@ -186,7 +187,7 @@ def _expected(model: Model, entry: InstanceEntry) -> Expected:
     from ...checkers.result import Verdict
 
     settings = settle(model, instance=entry.name)
-    instance = build(model, settings.parameters, settings.flaws)
+    instance = require_same(model, build(model, settings.parameters, settings.flaws))
     chosen = settings.properties
     names = chosen if chosen is not None else tuple(model.properties)
     properties = tuple(name for name in names if not model.is_witness(name))

@@ -31,6 +31,7 @@ from ..catalog.layers import select
 from ..catalog.registry import Model, find
 from ..catalog.settings import Settings, assignments, chosen, stored
 from ..running.instances import build
+from ..running.opinions import require_same
 from ..terminal.options import (
     FlawOption,
     InstanceOption,
@@ -137,6 +138,7 @@ def validate_log(
         objects, wanted = survey(lines, name, log_map, settings.given.parameters)
         wanted = {n: v for n, v in wanted.items() if model is named or n in model.parameters}
         instance = build(model, usual | wanted, settings.flaws, followed=True)
+        require_same(model, instance)
         begin = time.perf_counter()
         events = read_events(objects, name, instance, log_map)
         if not events:

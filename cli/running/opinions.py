@@ -10,17 +10,30 @@ import typer
 
 from ...checkers.errors import InternalDisagreement
 from ...checkers.opinion.second import Asking
-from ...checkers.result import INTERRUPTED, PYTHON, CheckResult, SecondOpinion, Verdict
+from ...checkers.opinion.sharing import may_differ
+from ...checkers.result import (
+    INTERRUPTED,
+    PYTHON,
+    CheckResult,
+    PropertyVerdict,
+    SecondOpinion,
+    Verdict,
+)
 from ...language.base.diagnostics import Code, SpecErrors
 from ...language.base.failures import UsageError
+from ...language.handover import SLOWER
 from ...language.instance import Instance
+from ...traces.trace import stored
 from ..catalog.registry import Model
 from ..catalog.settings import Settings
 from ..terminal.options import parse_confirm
 from ..terminal.stages import doing
-from .engines import EXPLORE, Limits, answer
+from ..terminal.status import say
+from .engines import EXPLORE, PROVE, Limits, answer
 from .instances import runnable, under_python
 
+_BEYOND = 5
+"""Times the budget of a second opinion that CPython gets where compiled code has no room."""
 _UNASKED = 60.0
 """Seconds of the plain engine in place of an engine that does not have to visit all states."""
 
@@ -72,13 +85,41 @@ def decided(
             with doing("asking CPython for a second opinion"):
                 opinion = asking.opinion(result)
     if result is not None and not opinion.difference:
-        return instance, replace(result, second_opinion=opinion)
+        result = replace(result, second_opinion=opinion)
+        seconds = _BEYOND * budget(limits.confirm)
+        if not (engine == EXPLORE and result.at_capacity and seconds):
+            return instance, result
+        limits = replace(limits, time_limit=min(seconds, limits.time_limit or seconds))
+        other, own = decided(PYTHON, model, python(), settings, limits, quiet=quiet)
+        if own.verdict is Verdict.INCONCLUSIVE:
+            return instance, result
+        why = result.reason.partition(";")[0]
+        return other, replace(own, not_compiled=f"not compiled: {why}; {SLOWER}")
     if engine != EXPLORE:
         limits = replace(limits, time_limit=limits.time_limit or _UNASKED)
     other, own = decided(PYTHON, model, python(), settings, limits, quiet=quiet)
     if result is not None and result.verdict is own.verdict is Verdict.ERROR:
         return instance, replace(result, second_opinion=SecondOpinion(opinion.states, failed=True))
+    if engine == PROVE and own.verdict is Verdict.HOLDS:
+        unproved = dict.fromkeys(own.properties, PropertyVerdict.INCONCLUSIVE)
+        reason = "nothing is proved, which needs the spec compiled; it holds in this size"
+        own = replace(own, verdict=Verdict.INCONCLUSIVE, reason=reason, properties=unproved)
     return other, replace(own, second_opinion=opinion)
+
+
+def require_same(model: Model, instance: Instance) -> Instance:
+    """A compiled instance, for a command that needs one. Raises UsageError if CPython differs."""
+    if not (seconds := budget()) or not may_differ(instance):
+        return instance
+    python = partial(under_python, model, stored(instance.parameters), instance.flaws)
+    with Asking(instance, python, (), seconds) as asking:
+        opinion = asking.opinion()
+    if opinion.difference:
+        needs = "this command needs the spec compiled, and compiled code differs from CPython"
+        raise UsageError(f"{needs}: {opinion.difference}")
+    for line in opinion.lines()[1:]:
+        say(line.removesuffix(": see --confirm all"))
+    return instance
 
 
 def trusted(model: Model, settings: Settings) -> tuple[Instance, list[str]]:

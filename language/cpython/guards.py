@@ -111,7 +111,7 @@ def _of_block(
             _of_block(function, one, name, dict(known), changes, depth)
             for one in _branches(statement)
         ]
-        test = getattr(statement, "test", None) or getattr(statement, "subject", statement)
+        test: Any = getattr(statement, "test", None) or getattr(statement, "subject", statement)
         if ways and None not in ways and not _may_change(test, changes):
             return [value for one in ways for value in one or ()]
         if _may_change(statement, changes):

@@ -11,7 +11,7 @@ from ..values.labels import Trap, Trapped
 from .failures import trap_of
 from .program import Program
 from .rules import Function, only_asserts
-from .runner import FAILURES, Runner
+from .runner import Runner
 from .snapshots import (
     Snapshot,
     Thawing,
@@ -123,7 +123,7 @@ class Judge(Runner):
             found: R | Trap = finish(function, function(*lives, *arguments))
         except MemoryError:
             raise
-        except FAILURES as error:
+        except self._failures as error:
             found = trap_of(error, self.files)
         finally:
             self._runs += 1

@@ -47,7 +47,8 @@ def in_order(items: Iterable[Any]) -> list[Any]:
 
 
 @lru_cache(maxsize=4096)
-def _listed(home: Home, items: frozenset[Any]) -> list[Any]:
+def _listed(items: frozenset[Any], identities: frozenset[int]) -> list[Any]:
+    """Equal sets may have other objects, such as True for 1, so their identities count too."""
     return in_order(items)
 
 
@@ -80,7 +81,7 @@ class StateSet(Set[Any]):
             return freeze(item) in self._items
 
     def __iter__(self) -> Iterator[Any]:
-        return iter(_listed(self.home, frozenset(self._items)))
+        return iter(_listed(frozenset(self._items), frozenset(map(id, self._items))))
 
 
 class DerivedSeq(Seq[Any]):

@@ -18,7 +18,6 @@ from .objects import Objects
 from .probes import probing
 from .program import Program
 from .rules import Function, Rule
-from .runner import FAILURES
 from .snapshots import (
     Frozen,
     Snapshot,
@@ -231,7 +230,7 @@ class Machine(Judge):
             raise
         except UnstorableError as error:
             return Trap(TrapKind.LIMIT, "the state", str(error))
-        except FAILURES as error:
+        except self._failures as error:
             return None if run.stopped else trap_of(error, self.files)
         finally:
             self._runs += 1
@@ -259,7 +258,7 @@ class Machine(Judge):
                         rule.function(live, *made(thawing))
                     except Disabled as guard:
                         run.stopped = run.stopped or guard
-                    except FAILURES as error:
+                    except self._failures as error:
                         found = Probed.OPEN if isinstance(error, TypeError) else Probed.FAILS
                     if probing.raised is not None:
                         raise probing.raised

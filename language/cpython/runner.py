@@ -35,7 +35,7 @@ ORDER = "the order of a set"
 """The subject of the trap of code whose result depends on it."""
 
 _FRAMES = 5000  # A snapshot takes a few for each object of a chain.
-FAILURES = Exception, Endless, SystemExit
+_FAILURES = Exception, Endless, SystemExit, GeneratorExit, BaseExceptionGroup
 
 
 class OutsideError(DeclarationError):
@@ -60,6 +60,9 @@ class Runner:
         self.remembering = True
         """False if every call has to run the author's code."""
         self._memo = Memo()
+        own = (one for one in self.reach.classes if issubclass(one, BaseException))
+        cancelled = getattr(sys.modules.get("asyncio"), "CancelledError", Exception)
+        self._failures: tuple[type[BaseException], ...] = (*_FAILURES, *own, cancelled)
         self.files = self.reach.files
         self._run = Script(self.objects)
         self._outside: Outside | None = None

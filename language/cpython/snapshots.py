@@ -371,7 +371,7 @@ def is_written_in_python(value: Any) -> bool:
 
 
 def _spelling(value: Any) -> object:
-    """What tells equal immutable values apart, such as True and 1."""
+    """A key that tells equal immutable values apart, such as True and 1."""
     cls = type(value)
     if cls in _PLAIN or isinstance(value, Enum | Node):
         return None

@@ -8,9 +8,14 @@ import math
 import types
 from collections import OrderedDict, deque
 from collections.abc import Iterable, Mapping
+from datetime import date, time, timedelta
+from decimal import Decimal
 from enum import Enum
+from fractions import Fraction
 from functools import lru_cache
+from pathlib import PurePath
 from typing import Any
+from uuid import UUID
 
 from ..runtime.collections import Bag, Map, Seq, Set
 from ..runtime.frozen import Empty, FrozenSeq, FrozenSet
@@ -21,6 +26,7 @@ from .library import is_frozen
 from .snapshots import attributes_of, is_written_in_python
 
 _DEEPEST = 100
+_OPAQUE = bytes, complex, Decimal, Fraction, UUID, PurePath, date, time, timedelta
 
 
 class _Circle(Exception):
@@ -145,8 +151,20 @@ class Viewer:
             declared = field_names(cls) if dataclasses.is_dataclass(cls) else ()
             names = filter(_is_shown, dict.fromkeys((*declared, *own)))
             return object_view(cls.__name__, {n: self._view(own.get(n)) for n in names})
-        name = getattr(value, "__qualname__", None) or repr(value)
-        return Text(f"<{cls.__name__}>" if " at 0x" in name else name)
+        return opaque(value)
+
+
+def opaque(value: object) -> Text:
+    """The view of an object that has neither elements nor attributes, such as a `Decimal`."""
+    name = getattr(value, "__qualname__", None) or repr(value)
+    return Text(f"<{type(value).__name__}>" if " at 0x" in name else name)
+
+
+def as_viewed(value: Any) -> Any:
+    """An immutable value of other code, with what is opaque in it as views show that."""
+    if type(value) is tuple:
+        return tuple(map(as_viewed, value))
+    return opaque(value) if isinstance(value, _OPAQUE) else value
 
 
 def _is_shown(name: str) -> bool:

@@ -5,7 +5,7 @@ Quint and Apalache write ITF too. Such a trace can be looked at, but not replaye
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 
 from ...language.ir.nodes import Kind
 from ...language.values.core import FrozenBag, FrozenMap, Value
@@ -13,7 +13,8 @@ from ...language.values.labels import Label
 from ..formatting import GenericRecord
 from ..trace import Trace, TraceError, TraceMeta
 from .document import Document, object_at
-from .values import Json, fail, integer, pairs, payload, without_payload
+from .files import is_untyped
+from .values import FLOAT, Json, fail, integer, pairs, payload, without_payload
 
 QUINT_ACTION = "mbt::actionTaken"
 QUINT_PICKS = "mbt::nondetPicks"
@@ -34,21 +35,24 @@ def as_trace(document: Document) -> Trace:
 
 def _as_trace(document: Document) -> Trace:
     names = tuple(n for n in document.variables if n not in (QUINT_ACTION, QUINT_PICKS))
+    decode = _described if is_untyped(document) else untyped
     states = tuple(
-        tuple(untyped(state[name], f"{document.path}: state {index}, {name}") for name in names)
+        tuple(decode(state[name], f"{document.path}: state {index}, {name}") for name in names)
         for index, state in enumerate(document.states)
     )
     labels = tuple(
-        _label(document.state_meta[index], state, f"{document.path}: state {index}")
+        _label(document.state_meta[index], state, f"{document.path}: state {index}", decode)
         for index, state in enumerate(document.states[1:], start=1)
     )
     meta = TraceMeta(model=document.origin)
     if document.header is not None:
-        meta = document.with_end(document.header, lambda item, where: _label(item, {}, where))
+        meta = document.with_end(document.header, lambda item, at: _label(item, {}, at, decode))
     return Trace(names, states, labels, meta, document.loop)
 
 
-def _label(item: Json, state: Mapping[str, Json], where: str) -> Label:
+def _label(
+    item: Json, state: Mapping[str, Json], where: str, decode: Callable[[Json, str], Value]
+) -> Label:
     about = object_at(item, where)
     action = about.get("action", state.get(QUINT_ACTION, _STEP))
     if not isinstance(action, str):
@@ -58,7 +62,7 @@ def _label(item: Json, state: Mapping[str, Json], where: str) -> Label:
     chosen = kinds.get(kind, Kind.INTERNAL) if isinstance(kind, str) else Kind.INTERNAL
     if "parameters" in about:
         given = object_at(about["parameters"], f"{where}, parameters")
-        picks = [(name, untyped(one, where)) for name, one in given.items()]
+        picks = [(name, decode(one, where)) for name, one in given.items()]
     else:
         picks = _picks(state.get(QUINT_PICKS), where)
     choices = about.get("choices", [])
@@ -69,14 +73,23 @@ def _label(item: Json, state: Mapping[str, Json], where: str) -> Label:
 
 
 def _described(item: Json, where: str) -> Value:
-    """Decode a self-describing choice (`ValueCodec.describe`) without its type."""
+    """Decode a self-describing value (`ValueCodec.describe`) without its type."""
     match item:
         case {"node": str(name), "sort": _} | {"member": str(name), "enum": _}:
             return name
-        case {"record": str(tag), "fields": dict(fields)}:
+        case {"str": str(text)} if len(item) == 1:
+            return text
+        case {"float": str(text)} if FLOAT.fullmatch(text):
+            return float(text)
+        case {"ordered": entries}:
+            return FrozenMap(_described_pairs({"#map": entries}, where))
+        case {"record": str(tag), "fields": dict(fields)} | {
+            "object": str(tag),
+            "fields": dict(fields),
+        }:
             return GenericRecord(tag, tuple((n, _described(v, where)) for n, v in fields.items()))
-        case list():
-            return tuple(_described(one, where) for one in item)
+        case list(items) | {"#tup": list(items)}:
+            return tuple(_described(one, where) for one in items)
         case {"#set": list(items)}:
             return frozenset(_described(one, where) for one in items)
         case {"#map": _}:

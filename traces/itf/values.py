@@ -62,7 +62,7 @@ Json = Any
 """A value that `json` can read and write."""
 
 _INTEGER = re.compile(r"-?[0-9]{1,40}")
-_FLOAT = re.compile(r"-?(inf|[0-9]+(\.[0-9]+)?(e[-+][0-9]+)?)")
+FLOAT = re.compile(r"-?(inf|[0-9]+(\.[0-9]+)?(e[-+][0-9]+)?)")
 _SHOWN = 60
 
 
@@ -406,7 +406,7 @@ class ValueCodec:
     def _of_python(self, item: dict[str, Json], where: str) -> Value:
         """A value that only a spec under CPython has."""
         match item:
-            case {"float": str(text)} if _FLOAT.fullmatch(text):
+            case {"float": str(text)} if FLOAT.fullmatch(text):
                 return float(text)
             case {"ordered": entries}:
                 return OrderedItems.of(dict(self._recognised_pairs({"#map": entries}, where)))

@@ -6,7 +6,7 @@ from collections import OrderedDict, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from ...language.cpython.views import ObjectView
+from ...language.cpython.views import ObjectView, as_viewed
 from ...language.values.core import FrozenBag, Value
 from ...language.values.frozen_dicts import OrderedItems
 from ...language.values.mutable_records import original
@@ -31,7 +31,7 @@ class Difference:
 
 def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
     """Yield the differences between `left` and `right`. Only `right` may contain sentinels."""
-    if right is IGNORE or left == right:
+    if right is IGNORE or left == right or left == as_viewed(right):
         return
     match left, right:
         case _, AnyOf(values):
@@ -45,8 +45,9 @@ def differences(left: Value, right: Value, field: str) -> Iterator[Difference]:
             by_key = len(left) > FEW and shared[0] == shared[1] and [*_keys(left, right, field)]
             yield from by_key or [Difference(field, (show(left),), (show(OrderedItems.of(right)),))]
         case Mapping(), Mapping():
-            yield from _keys(left, right, field)
+            yield from _keys(left, {as_viewed(key): right[key] for key in right}, field)
         case frozenset(), frozenset() | set():
+            right = set(map(as_viewed, right))
             ours, theirs = _apart(sorted_values(left - right), sorted_values(right - left))
             if ours or theirs:
                 yield Difference(field, ours, theirs, elements=True)

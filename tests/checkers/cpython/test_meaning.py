@@ -50,7 +50,7 @@ def from_one(step):
     @functools.wraps(step)
     def shifted(self, n): return step(self, n - 1)
     return shifted
-import array, contextlib, contextvars, weakref
+import array, asyncio, contextlib, contextvars, weakref
 class Cluster:
     size = 1
     @functools.cached_property
@@ -84,6 +84,7 @@ def pair(n): return n, Vote(n)
 """
 
 RUNS = {
+    "a step that is cancelled fails": ("step go(): raise asyncio.CancelledError", ("violated", 1)),
     "the cache of an initial value stays empty": (
         """cluster, used = Cluster(), 0
         step go(): self.cluster.size = 3; self.used = self.cluster.quorum
@@ -582,8 +583,10 @@ def test_a_step_that_does_not_end_is_an_error(monkeypatch):
     assert "is still running" in checked(spec("step go():\n    while True: pass")).reason
 
 
-def test_a_spec_without_an_end_names_the_variable_that_grows():
-    result = checked(spec("n = 0\nok = False\nstep go(): self.n += 1"), limits=Limits(depth=30))
+@pytest.mark.parametrize("more", [1, 0.5])
+def test_a_spec_without_an_end_names_the_variable_that_grows(more):
+    body = f"n = 0\nok = False\nstep go(): self.n += {more}"
+    result = checked(spec(body), limits=Limits(depth=30))
     assert (result.verdict.value, result.growing) == ("inconclusive", ("n",))
 
 

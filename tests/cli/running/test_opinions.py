@@ -2,12 +2,15 @@
 
 import json
 import sys
+from decimal import Decimal
 from pathlib import Path
 
 import pytest
 
+from quorate.language.cpython.views import Viewer
 from quorate.tests.checkers.cpython.specs import source
 from quorate.tests.cli.specs import write
+from quorate.traces.replaying.compare import differences
 
 JOB = "@dataclass\nclass Job:\n    tries: int = 0\n"
 SHARED = """
@@ -154,6 +157,70 @@ def same(self): return Same(xs=[0] if self.n == 1 else [0, 0] if self.n else [],
 def test_both_sides_take_the_collections_of_the_library_for_values(check, body):
     assert check(body).out.splitlines()[2].startswith("confirmed by CPython on")
     assert check(body, "--json", "-").json["second_opinion"]["whole"]
+
+
+SNAP = """x: list[int] = []
+y: list[int] = []
+step snap(): self.y = {}
+step put(): require(not self.x); self.x.append(1)
+claim: len(self.y) < 2"""
+
+
+@pytest.mark.parametrize(("stored", "status"), [("self.x", 2), ("list(self.x)", 0)])
+def test_a_command_that_needs_compiled_code_refuses_where_it_differs(
+    check, quorate, stored, status
+):
+    check(SNAP.format(stored), "--confirm", "none")
+    write(Path(), "log.ndjson", '{"event": "snap"}\n')
+    for words in (
+        ["export", "jobs.py", "--to", "tla", "--out", "tla"],
+        ["validate", "log.ndjson", "--model", "jobs.py"],
+    ):
+        ran = quorate(*words, "--set", "nodes=2")
+        assert (ran.status, "leaves one object in x and y" in ran.err) == (status, bool(status))
+
+
+def test_a_search_of_one_size_is_no_proof(check):
+    body = """x: set[Node] = set()
+y: set[Node] = set()
+step snap(a: Node, b: Node): require({}); self.y = self.x
+step put(a: Node): self.x.add(a)
+claim: all(one in self.x for one in self.y)"""
+    ran = check(body.format("True"), "--engine", "prove")
+    assert (ran.status, "nothing is proved" in ran.out) == (3, True)
+    with_three = "any(c != a and c != b for c in self.nodes) and a != b"
+    assert "copies, in other sizes" in check(body.format(with_three), "--engine", "prove").out
+
+
+def test_values_without_a_form_in_traces_are_compared_and_shown(check, quorate):
+    body = """due: dict = {}
+step put(k: Literal["x"]): self.due[Decimal("1.5")] = b"a", k
+claim: not self.due"""
+    trace = check(body, "--json", "-", before="from decimal import Decimal").json["violations"][0]
+    assert "put(x)" in quorate("export", trace["trace"], "--to", "mermaid").out
+    assert quorate("export", trace["trace"], "--to", "tlc", "--model", "jobs.py").status == 2
+    viewed = Viewer({})({Decimal("1.5"): {(b"a", 1)}})
+    assert not list(differences(viewed, {Decimal("1.5"): {(b"a", 1)}}, "due"))
+    assert list(differences(viewed, {Decimal("1.5"): {(b"b", 1)}}, "due"))
+
+
+def test_cpython_goes_on_where_compiled_code_has_no_room(check):
+    body = """path: str = ""
+step down(d: Literal["a", "b"]): require(len(self.path) < 18); self.path += "/" + d
+claim: self.path != "/b" * 9"""
+    found = check(body, "--json", "-").json
+    assert [one["length"] for one in found["violations"]] == [10]
+    assert "string" in found["not_compiled"]
+
+
+def test_an_induction_that_fails_is_not_called_confirmed(check):
+    body = """d: dict[int | None, int | None] = {}
+n: int = 0
+step put(): require(self.n < 2); self.d[None if self.n else 3] = None; self.n += 1
+claim: None not in self.d"""
+    lines = check(body, "--engine", "induction").out
+    assert "up to the failure" not in lines
+    assert "it meets a failure" in lines
 
 
 def test_the_verdict_says_how_far_it_is_confirmed(check):
