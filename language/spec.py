@@ -64,7 +64,7 @@ class Spec:
         shape = self.__shape
         if name in shape.variables:
             value = shape.stored(name, value)
-        elif not isinstance(getattr(type(self), name, None), property):
+        elif not inspect.isdatadescriptor(inspect.getattr_static(type(self), name, None)):
             what = "a parameter" if name in shape.parameters else "not declared"
             raise AttributeError(f"{type(self).__name__}.{name} cannot be set: it is {what}")
         object.__setattr__(self, name, value)

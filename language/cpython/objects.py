@@ -205,7 +205,7 @@ class Objects:
         return [
             name
             for name, one in zip(self._names, snapshot, strict=True)
-            if one is self._unset and not self.program.variables[name].lazy
+            if one is self._unset and not self.program.variables[name].optional
         ]
 
     def state(self, snapshot: Snapshot) -> State:

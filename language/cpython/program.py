@@ -39,7 +39,7 @@ from ..values.labels import Trapped
 from .copies import Copies
 from .declared import ANYTHING, Declared, Keyed, Way, holds_library
 from .hints import Hints
-from .reach import Reach, span_in
+from .reach import Reach, nested, span_in
 from .snapshots import Store, Thawing
 from .views import Viewer
 
@@ -58,6 +58,7 @@ class Variable:
     durability: Durability = Durability.PLAIN
     shown: bool = True
     lazy: property | None = None  # a `cached_property`, which gets its value when it is first read
+    optional: bool = False  # It may lack a value at the start.
 
 
 class Program:
@@ -88,11 +89,16 @@ class Program:
             for name, value in vars(owner).items():
                 if isinstance(value, CachedProperty) and value is value_of(self.spec, name):
                     self.variables[name] = Variable(
-                        name, owner, ANYTHING, MISSING, shown=False, lazy=value
+                        name, owner, ANYTHING, MISSING, shown=False, lazy=value, optional=True
                     )
         for name, owner in self._started():
             if name not in self.parameters and not hasattr(self.spec, name):
                 self.variables.setdefault(name, Variable(name, owner, ANYTHING, MISSING))
+        for name, owner in self._asked_for():
+            if name not in self.parameters and not hasattr(self.spec, name):
+                self.variables.setdefault(
+                    name, Variable(name, owner, ANYTHING, MISSING, optional=True)
+                )
 
     def _require_assumptions(self, attributes: Sequence[Attribute]) -> None:
         state = [a.name for a in attributes if not is_parameter(a) and a.annotation is not MISSING]
@@ -145,6 +151,17 @@ class Program:
                 found = value_of(self.spec, name)
                 if inspect.isfunction(found) and all(found is not one for one, _ in todo):
                     todo.append((found, owner))
+
+    def _asked_for(self) -> Iterator[tuple[str, type]]:
+        """The attributes that some method assigns, and whose names `hasattr` or `getattr` gets."""
+        own = [(f, owner) for owner in spec_classes(self.spec) for f in vars(owner).values()]
+        methods = [(getattr(f, "fget", f), owner) for f, owner in own]
+        methods = [(f, owner) for f, owner in methods if inspect.isfunction(f)]
+        codes = (code for f, _ in methods for code in nested(f.__code__))
+        asking = (code for code in codes if {"hasattr", "getattr"} & {*code.co_names})
+        if names := {one for code in asking for one in code.co_consts if isinstance(one, str)}:
+            for function, owner in methods:
+                yield from ((name, owner) for name, _ in _own_attributes(function) if name in names)
 
     def undeclared(self) -> Iterator[tuple[str, Span]]:
         """The attributes that a step assigns, though neither the class nor its start has them."""

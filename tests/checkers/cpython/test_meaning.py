@@ -51,6 +51,10 @@ def from_one(step):
     def shifted(self, n): return step(self, n - 1)
     return shifted
 import array, asyncio, contextlib, contextvars, weakref
+class Checked:
+    def __set_name__(self, owner, name): self.slot = "_" + name
+    def __get__(self, one, cls): return self if one is None else getattr(one, self.slot)
+    def __set__(self, one, value): setattr(one, self.slot, value)
 class Cluster:
     size = 1
     @functools.cached_property
@@ -84,6 +88,20 @@ def pair(n): return n, Vote(n)
 """
 
 RUNS = {
+    "an attribute may be made when it is first needed": (
+        """def bus(self):
+            if not hasattr(self, "_bus"): self._bus = Bus()
+            return self._bus
+        step go(): self.bus().bump()
+        claim: getattr(self, "_bus", None) is None or self._bus.n < 2""",
+        ("violated", 3),
+    ),
+    "a descriptor stores into a variable": (
+        """tries, _tries = Checked(), 0
+        step go(): self.tries += 1
+        claim: self.tries < 2""",
+        ("violated", 3),
+    ),
     "a step that is cancelled fails": ("step go(): raise asyncio.CancelledError", ("violated", 1)),
     "the cache of an initial value stays empty": (
         """cluster, used = Cluster(), 0
