@@ -15,7 +15,8 @@ def system(tmp_path, monkeypatch):
     """Writes files in place of those of Linux, for a process of 100 MiB with 10 MiB resident."""
     monkeypatch.setattr(memory, "_PROC", tmp_path)
     monkeypatch.setattr(memory, "_GROUPS", tmp_path / "groups")
-    (tmp_path / "status").write_text("Name:\tx\nVmSize:\t 102400 kB\nVmRSS:\t 10240 kB\n")
+    figures = "VmSize:\t 102400 kB\nVmRSS:\t 10240 kB\nVmData:\t 51200 kB\n"
+    (tmp_path / "status").write_text(f"Name:\tx\n{figures}")
 
     def write(groups, limits):
         (tmp_path / "cgroup").write_text(groups)
@@ -49,6 +50,8 @@ def test_a_limit_of_addresses_counts(system, monkeypatch):
         resource, "getrlimit", lambda kind: (limits.get(kind, resource.RLIM_INFINITY), 0)
     )
     assert memory.free_addresses() == memory.free_memory() == 30 * MIB
+    limits[resource.RLIMIT_DATA] = 70 * MIB
+    assert memory.free_addresses() == 20 * MIB
     limits.clear()
     assert memory.free_addresses() is None
 

@@ -12,6 +12,7 @@ import pytest
 from quorate.checkers.conformance import Agreement, conform
 from quorate.language import Node, Nodes, Set, Spec, empty, instantiate, request, require, timeout
 from quorate.traces import Control, Outcome, StepRefused, check_adapter, replay
+from quorate.traces.awaiting.background import Background, watching
 from quorate.traces.conformance import walk
 from quorate.traces.judgement import Mark, of_correct
 from quorate.traces.trace import TraceMeta
@@ -189,6 +190,20 @@ def test_a_thread_that_raises_once_close_releases_it_fails_the_run():
     found = conform(RAFFLE, Closing())
     assert found.agreement is Agreement.DIVERGED
     assert replayed(found.groups[0].trace, Closing()).outcome is Outcome.RAISED
+
+
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
+def test_a_thread_of_a_closed_session_is_not_blamed_on_the_next():
+    released, first, second = threading.Event(), Background(), Background()
+    thread = threading.Thread(target=lambda: released.wait() and fail())
+    with watching():
+        first.enter()
+        thread.start()
+        first.leave()
+        second.enter()
+        released.set()
+        thread.join()
+    assert second.raised() == ""
 
 
 def test_a_dead_task_is_blamed_for_the_call_that_waits_for_it():

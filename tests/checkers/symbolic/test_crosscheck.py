@@ -8,7 +8,7 @@ import pytest
 
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import PropertyVerdict, Verdict
-from quorate.checkers.symbolic import bmc, induction, steps
+from quorate.checkers.symbolic import bmc, crosscheck, induction, steps
 from quorate.checkers.symbolic.expressions import Expressions
 from quorate.checkers.symbolic.queries import OutOfTime
 from quorate.checkers.symbolic.system import Predicate, System
@@ -22,6 +22,7 @@ from quorate.language import (
     instantiate,
     invariant,
     require,
+    witness,
 )
 
 engines = pytest.mark.parametrize("engine", [bmc.search, induction.prove])
@@ -60,6 +61,26 @@ def test_a_result_says_how_far_the_explorer_agrees(engine):
     found = engine(instantiate(Replies), properties=["positive"])
     assert found.verdict is Verdict.HOLDS
     assert found.assumptions == ("the explorer agrees on all 4 states",)
+
+
+@engines
+def test_an_explorer_that_stops_early_does_not_agree_on_all_states(engine, monkeypatch):
+    monkeypatch.setattr(crosscheck, "STATES", 1)
+    (line,) = engine(instantiate(Replies), properties=["positive"]).assumptions
+    assert line.startswith("the explorer agrees on ")
+    assert "all" not in line
+
+
+class Answered(Replies):
+    @witness
+    def any_reply(self) -> bool:
+        return 1 in self.replies
+
+
+def test_a_witness_that_only_the_explorer_finds_is_an_internal_error(monkeypatch):
+    monkeypatch.setattr(System, "predicate", lambda *_: Predicate(False, ()))
+    with pytest.raises(InternalDisagreement, match="decides any_reply"):
+        bmc.search(instantiate(Answered), properties=["any_reply"])
 
 
 @engines
