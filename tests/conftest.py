@@ -11,12 +11,14 @@ import pytest
 from _pytest import runner
 from hypothesis import settings
 
+from quorate.cli.catalog import packages
 from quorate.language import instantiate
+from quorate.language.base.failures import UsageError
 from quorate.language.base.stack import on_large_stack
 from quorate.language.reference import Reference
 from quorate.language.schema.shape import shape_of
 from quorate.language.spec import sizes
-from quorate.tests import long
+from quorate.tests.depth import set_depth
 from quorate.tests.imports import forgetting
 
 # The same examples on every run: a failure in CI is a failure here, and a pass is repeatable.
@@ -85,13 +87,17 @@ def shared_instances(monkeypatch):
     monkeypatch.setattr("quorate.cli.running.instances.instantiate", shared)
 
 
+@pytest.fixture(scope="session")
+def package_index():
+    """For tests that install releases of PySyncObj."""
+    try:
+        packages.versions("pysyncobj")
+    except UsageError as error:
+        pytest.skip(f"the package index is not reached: {error}")
+
+
 def pytest_make_collect_report(collector):
     return on_large_stack(runner.pytest_make_collect_report, collector)
-
-
-@pytest.hookimpl(tryfirst=True)  # before -m selects
-def pytest_collection_modifyitems(config, items):
-    long.mark(config, items)
 
 
 def pytest_collection_finish() -> None:
@@ -105,6 +111,7 @@ def pytest_runtest_protocol(item, nextitem):
 
 
 def pytest_configure(config):
+    set_depth(deep=config.getoption("--deep"))
     gc.set_threshold(200_000)  # until the tests are collected
     if config.getoption("--changed"):
         from quorate.tests.affected import Affected
@@ -113,6 +120,7 @@ def pytest_configure(config):
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--deep", action="store_true", help="all seeds, cases and sizes of each test")
     parser.addoption("--changed", metavar="REF", help="only tests affected by changes since REF")
     parser.addoption("--seconds", type=float, default=50, help="with --changed: start none later")
     parser.addoption("--update", action="store_true", help="record golden files anew")

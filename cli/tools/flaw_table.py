@@ -27,7 +27,7 @@ TABLE = Path(__file__).resolve().parents[2] / "docs" / "flaws.md"
 RELEASES = "releases.txt"
 """Beside a library's traces: lines of trace, release, outcome, step, action and differing fields.
 
-The replays install packages: `pytest -m slow tests/corpus` checks them, `--update` records them.
+The replays install packages: `pytest --deep tests/corpus` checks them, `--update` records them.
 """
 
 

@@ -1,7 +1,7 @@
 """Generates the tables of third-party defects in `docs/robustness.md`.
 
 `python -m quorate.cli.tools.robustness` records the manifests' `[[runs]]` and tabulates their
-`[[defects]]`. It installs nothing: `quorate bisect` finds the versions, and `pytest -m slow`
+`[[defects]]`. It installs nothing: `quorate bisect` finds the versions, and `pytest --deep`
 verifies them.
 """
 

@@ -15,6 +15,7 @@ from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.language.symmetry.order_dependence import dependences
 from quorate.language.values.labels import Trap
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.jumps import SPEC, jumping_source
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_search import reference_search
@@ -28,7 +29,7 @@ def steps(semantics, state) -> list:
     ]
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("QUORATE_SPECS", "6"))))
+@pytest.mark.parametrize("seed", range(int(os.environ.get("QUORATE_SPECS", by_depth(6, 60)))))
 def test_every_step_is_pythons(seed: int) -> None:
     try:
         made = instance_of(jumping_source(random.Random(seed).randrange))

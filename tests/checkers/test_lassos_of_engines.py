@@ -34,12 +34,13 @@ from quorate.language import (
     weak_fairness,
     within,
 )
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import progress_instance, progress_source
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_progress import Answer, Runs
 from quorate.traces.claims.lassos import judge
 
-SEEDS = [0, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (1, *range(3, 40)))]
+SEEDS = by_depth([0, 2], range(40))
 LENGTH = 5
 
 

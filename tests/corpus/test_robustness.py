@@ -18,6 +18,7 @@ from quorate.cli.running.replay import run
 from quorate.cli.tools import robustness
 from quorate.cli.tools.flaw_table import RELEASES
 from quorate.cli.tools.robustness import DOCUMENT, RUNS, render, trace_file
+from quorate.tests.depth import sample
 from quorate.traces.trace import Outcome, TraceError
 
 pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
@@ -70,8 +71,8 @@ def test_the_installed_version_has_what_is_not_fixed_and_nothing_else(
     assert (result.outcome is Outcome.REPRODUCED) == (not defect.fixed), result.lines()
 
 
-@pytest.mark.slow  # it installs versions from the package index
-@pytest.mark.parametrize(("manifest", "defect"), DEFECTS, ids=NAMES)
+@pytest.mark.usefixtures("package_index")
+@pytest.mark.parametrize(("manifest", "defect"), sample(DEFECTS, 1), ids=sample(NAMES, 1))
 def test_a_defect_is_in_the_versions_that_the_document_names(
     manifest: Manifest, defect: DefectEntry
 ) -> None:
@@ -104,19 +105,25 @@ def test_the_recorded_releases_are_those_of_the_manifest(library: str) -> None:
     assert found == [(trace.name, *rest) for trace, *rest in around_fixes(library)]
 
 
-@pytest.mark.slow  # it installs versions from the package index
+def replayed(trace: Path, release: str) -> str:
+    """The line that records what a release does with a trace."""
+    result = run(load_trace(trace), release)
+    assert result.on == "implementation", result.lines()
+    where = str(result.step), result.label.action if result.label else "-"
+    fields = sorted({one.field for one in result.differences})
+    return " ".join([trace.name, release, result.outcome.value, *where, *fields])
+
+
+@pytest.mark.usefixtures("package_index")
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_the_releases_do_what_is_recorded(library: str, request: pytest.FixtureRequest) -> None:
-    text, file = "", CORPUS / library / RELEASES
-    for trace, release, _ in around_fixes(library):
-        result = run(load_trace(trace), release)
-        assert result.on == "implementation", result.lines()
-        where = str(result.step), result.label.action if result.label else "-"
-        fields = sorted({one.field for one in result.differences})
-        text += " ".join([trace.name, release, result.outcome.value, *where, *fields]) + "\n"
+    replays, file = list(around_fixes(library)), CORPUS / library / RELEASES
     if request.config.getoption("--update"):
-        file.write_text(text, encoding="utf-8")
-    assert file.read_text(encoding="utf-8") == text
+        lines = [replayed(trace, release) for trace, release, _ in replays]
+        file.write_text("\n".join(lines) + "\n", encoding="utf-8")
+    recorded = file.read_text(encoding="utf-8").splitlines()
+    for (trace, release, _), line in sample(zip(replays, recorded, strict=True), 1):
+        assert replayed(trace, release) == line
 
 
 @pytest.mark.parametrize(

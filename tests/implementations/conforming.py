@@ -12,6 +12,7 @@ from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.implementations.simulation import simulate
 from quorate.language import Instance
+from quorate.tests.depth import by_depth
 from quorate.traces import check_adapter
 from quorate.traces.trace import stored
 
@@ -32,9 +33,13 @@ def listed(model: str, instance: str) -> str:
     return " ".join(f"{name}={value}".lower() for name, value in entry.parameters.items())
 
 
-def case(name: str, settings: str, *counts: int, flaws: str = "", slow: bool = False) -> Any:
-    model, marks = name.partition("/")[0], [pytest.mark.slow] * slow
-    return pytest.param(model, settings, flaws, *counts, id=name, marks=marks)
+def case(name: str, settings: str, *counts: int, flaws: str = "") -> Any:
+    return pytest.param(name.partition("/")[0], settings, flaws, *counts, id=name)
+
+
+def graphs(*cases: Any, edges: int) -> list[Any]:
+    """Cases that end in their number of edges. A shallow run has those with at most `edges`."""
+    return by_depth([one for one in cases if one.values[-1] <= edges], [*cases])
 
 
 def with_each(model: str, settings: str, walks: int, steps: int, *flaws: str) -> list[Any]:

@@ -14,6 +14,7 @@ from quorate.implementations.sessions import InProcess
 from quorate.implementations.simulation import simulate
 from quorate.implementations.three_phase_commit.messages import FLAWS
 from quorate.language import Instance
+from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
@@ -44,7 +45,8 @@ def test_two_phase_commit_follows_random_walks(model: str, presumption: str) -> 
     [(model, flaw) for model in (TWO_PHASE, BACKUP, FORWARDING) for flaw in find(model).flaws],
 )
 def test_flawed_two_phase_commit_follows_the_flawed_spec(model: str, flaw: str) -> None:
-    check_walks(*pair(model, "participants=2 max_crashes=1", flaw), 12, 25, seed=100)
+    flawed = pair(model, "participants=2 max_crashes=1", flaw)
+    check_walks(*flawed, by_depth(6, 12), 25, seed=100)
 
 
 TWO, THREE = "participants=2 max_crashes=4", "participants=3 max_crashes=4"
@@ -103,7 +105,6 @@ def first_violation(instance: Instance, adapter: Any, seeds: int) -> str | None:
     return None
 
 
-@pytest.mark.parametrize("seeds", [8, pytest.param(100, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(
     ("model", "instance"),
     [
@@ -114,7 +115,8 @@ def first_violation(instance: Instance, adapter: Any, seeds: int) -> str | None:
         (FORWARDING, "two-participants"),
     ],
 )
-def test_sites_agree_and_finish_once_faults_stop(model: str, instance: str, seeds: int) -> None:
+def test_sites_agree_and_finish_once_faults_stop(model: str, instance: str) -> None:
+    seeds = by_depth(8, 100)
     found = first_violation(*made(model, instance), seeds)
     assert found is None, found
 
@@ -123,8 +125,7 @@ def test_sites_agree_and_finish_once_faults_stop(model: str, instance: str, seed
     ("model", "instance"),
     [
         (THREE_PHASE, "total-recovery-one-participant"),
-        pytest.param(FORGETTING, "one-participant", marks=pytest.mark.slow),
-        pytest.param(LATE, "two-messages", marks=pytest.mark.slow),
+        *when_deep((FORGETTING, "one-participant"), (LATE, "two-messages")),
     ],
 )
 def test_the_cores_take_every_step(model: str, instance: str) -> None:
@@ -133,14 +134,16 @@ def test_the_cores_take_every_step(model: str, instance: str) -> None:
     assert found.driven == found.edges > 1000
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "flaw", "small", "large"),
-    [
-        (FORGETTING, "forget_drops_outcome", "one-participant", "presumed-commit"),
-        (FORGETTING, "forget_not_forced", "one-participant", "presumed-commit"),
-        (LATE, "late_report_counts", "two-messages", "two-sites"),
-    ],
+    sample(
+        [
+            (FORGETTING, "forget_drops_outcome", "one-participant", "presumed-commit"),
+            (FORGETTING, "forget_not_forced", "one-participant", "presumed-commit"),
+            (LATE, "late_report_counts", "two-messages", "two-sites"),
+        ],
+        1,
+    ),
 )
 def test_conformance_and_simulation_find_a_planted_flaw(
     model: str, flaw: str, small: str, large: str

@@ -11,6 +11,7 @@ from quorate.cli.running.instances import build
 from quorate.cli.running.replay import load
 from quorate.language import instantiate
 from quorate.models.locks.service import LockService
+from quorate.tests.depth import when_deep
 from quorate.tests.implementations.conforming import check_walks, listed, pair
 from quorate.traces import TraceMeta
 from quorate.traces.conformance import walk
@@ -91,13 +92,7 @@ def test_a_run_with_renumbered_tokens_is_a_run_of_the_lock_service():
     ("model", "entry", "flaws", "claim"),
     [
         ("paxos-progress", "one-proposer-two-acceptors", "accept_gt", "chooses_with_one"),
-        pytest.param(
-            "raft-progress",
-            "stable-majority",
-            "term_bump_keeps_vote",
-            "elects",
-            marks=pytest.mark.slow,
-        ),
+        *when_deep(("raft-progress", "stable-majority", "term_bump_keeps_vote", "elects")),
     ],
 )
 def test_a_flaw_breaks_the_claim_under_the_same_assumptions(model, entry, flaws, claim):

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from quorate.cli.catalog.configuration import Configuration
 from quorate.cli.catalog.registry import manifests
 from quorate.cli.commands.report import contents_of
@@ -15,7 +13,6 @@ from quorate.tests.reports.pages import contents
 MOST = 2_000_000
 
 
-@pytest.mark.slow
 def test_all_protocols_fit_into_two_megabytes(tmp_path: Path) -> None:
     configuration = Configuration((), trace_dir=str(tmp_path))
     page = render(contents(*contents_of(list(manifests().values()), configuration)))

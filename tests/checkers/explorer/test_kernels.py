@@ -7,13 +7,13 @@ import os
 import subprocess
 import sys
 import zlib
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
 from quorate.checkers.explorer.jit import bitcode as carried
 from quorate.checkers.explorer.jit import kernel_code
+from quorate.tests.depth import sample
 
 WIDTHS = carried.FAMILIES
 
@@ -24,14 +24,11 @@ def test_it_is_there_for_the_sources_as_they_are() -> None:
     assert found == wanted, "a kernel was changed: make kernels"
 
 
-@pytest.mark.slow  # the digest in their names, above, notices changed sources
-def test_it_is_what_the_sources_give() -> None:
-    for width in WIDTHS:
-        if carried.made_with(width) != carried.versions():
-            pytest.skip(f"made with {carried.made_with(width)}, and these are {carried.versions()}")
-    with ThreadPoolExecutor() as both:
-        for width, made in zip(WIDTHS, both.map(carried.made, WIDTHS), strict=True):
-            assert made == carried.carried(width), f"{width} differs: make kernels"
+@pytest.mark.parametrize("width", sample(WIDTHS, 1))
+def test_it_is_what_the_sources_give(width: str) -> None:
+    if carried.made_with(width) != carried.versions():
+        pytest.skip(f"made with {carried.made_with(width)}, and these are {carried.versions()}")
+    assert carried.made(width) == carried.carried(width), f"{width} differs: make kernels"
 
 
 def test_it_is_made_with_the_pinned_versions() -> None:

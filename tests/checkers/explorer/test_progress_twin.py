@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterator
 from functools import cache
 from itertools import product
 
@@ -14,6 +14,7 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.result import CheckResult, PropertyVerdict
 from quorate.cli.catalog.registry import find, manifests
 from quorate.language.ir.nodes import Property, PropertyKind
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import nameless_instance, progress_instance
 from quorate.tests.reference_progress import Answer, Judge, Runs
 
@@ -42,19 +43,14 @@ def generated(seed: int) -> tuple[Runs, CheckResult]:
     return Runs(instance), explore(instance, once=True, workers=2 if seed % 9 == 0 else 1)
 
 
-def seeds(every: Iterable[int], fast: Collection[int]) -> pytest.MarkDecorator:
-    marked = [pytest.param(n, marks=() if n in fast else pytest.mark.slow) for n in every]
-    return pytest.mark.parametrize("seed", marked)
-
-
-@seeds(range(128), (*SEEDS, 48))
+@pytest.mark.parametrize("seed", by_depth((*SEEDS, 48), range(128)))
 def test_generated_specs(seed: int) -> None:
     runs, result = generated(seed)
     assert len(result.properties) == len(runs.instance.ir.properties)
     assert list(differences(runs, result)) == []
 
 
-@seeds(range(1, 64, 2), [13])
+@pytest.mark.parametrize("seed", by_depth([13], range(1, 64, 2)))
 def test_generated_specs_with_symmetry(seed: int) -> None:
     runs = Runs(nameless_instance(seed))
     result = explore(runs.instance, symmetry=True, once=True)
@@ -62,7 +58,7 @@ def test_generated_specs_with_symmetry(seed: int) -> None:
     assert list(differences(runs, result)) == []
 
 
-@seeds((n for n in range(32) if n % 4), [19])
+@pytest.mark.parametrize("seed", by_depth([19], [n for n in range(32) if n % 4]))
 def test_symmetry_with_fairness_for_each_node(seed: int) -> None:
     """Claims are checked one by one, since any of them may turn symmetry off for all."""
     runs, _ = generated(seed)
@@ -120,13 +116,13 @@ class EverForAgain(Judge):
 
 @pytest.mark.parametrize("mistake", Judge.__subclasses__())
 def test_a_known_mistake_turns_a_verdict_round(mistake: type[Judge]) -> None:
-    """An explorer with this mistake would fail `test_generated_specs`, even without `slow`."""
+    """An explorer with this mistake would fail `test_generated_specs`, even in a shallow run."""
     found = (line for seed in SEEDS for line in differences(*generated(seed), mistake))
     assert any("holds" in line and "violated" in line for line in found)
 
 
-@pytest.mark.parametrize("most", [300, pytest.param(SMALL, marks=pytest.mark.slow)])
-def test_built_in_instances(most: int) -> None:
+def test_built_in_instances() -> None:
+    most = by_depth(300, SMALL)
     compared = 0
     for model in map(find, manifests()):
         stated = {name for name, info in model.properties.items() if info.kind in KINDS}

@@ -1,4 +1,4 @@
-"""Partial order reduction on generated specs. With `-m slow -s` it prints how many it shrank."""
+"""Partial order reduction on generated specs. With `--deep -s` it prints how many it shrank."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from quorate.checkers.explorer.lowering.marks import starts
 from quorate.checkers.result import Verdict
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
+from quorate.tests.depth import when_deep
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.ir.processes import process_source
 from quorate.tests.generated.ir.specs import random_spec
@@ -76,21 +77,19 @@ def compare_natively(instance, twin, states, seed):
         assert reduced.distinct_states == states
 
 
-def slow(*values):
-    return pytest.param(*values, marks=pytest.mark.slow)
-
-
 @pytest.mark.parametrize(
     ("make", "seeds", "natively", "smaller"),
     [
         (processes, range(40), False, 15),
         (processes, range(40, 46), True, 2),
         (any_ir, range(30), False, 1),
-        slow(processes, range(1000, 4000), False, 2000),
-        slow(processes, range(100, 400), True, 200),
-        slow(any_ir, range(1000, 1600), False, 50),
-        slow(any_ir, range(100, 200), True, 5),
-        slow(any_python, range(150), False, 1),
+        *when_deep(
+            (processes, range(1000, 4000), False, 2000),
+            (processes, range(100, 400), True, 200),
+            (any_ir, range(1000, 1600), False, 50),
+            (any_ir, range(100, 200), True, 5),
+            (any_python, range(150), False, 1),
+        ),
     ],
 )
 def test_the_findings_are_those_of_the_full_search(make, seeds, natively, smaller):

@@ -25,6 +25,7 @@ from quorate.checkers.explorer.tiers import Upgrade
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.language.instance import Instance
 from quorate.tests.checkers.explorer.bfs.test_search import instance
+from quorate.tests.depth import sample
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
@@ -117,7 +118,7 @@ def test_a_switch_at_any_time_changes_nothing(
         assert explored(spec, at, tmp_path, workers=workers, **options)[0] == wanted
 
 
-@pytest.mark.parametrize("start", range(0, 60, 15))
+@pytest.mark.parametrize("start", sample(range(0, 60, 15), 1))
 def test_generated_specs(start: int, tmp_path: Path) -> None:
     switched = 0
     for seed in range(start, start + 15):

@@ -158,7 +158,6 @@ def test_a_mutant_without_a_verdict_survives_and_the_next_is_judged(monkeypatch)
     assert all(not one.noticed and "no verdict" in one.hint for one in found)
 
 
-@pytest.mark.slow
 def test_a_mutant_with_very_many_steps_is_counted_first(monkeypatch) -> None:
     monkeypatch.setattr(judging, "WIDE", 1)
     never = "an update is left out", "self.passed = True"

@@ -24,6 +24,7 @@ from quorate.language.ir.nodes import Property
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.elements import COLLECTIONS, ELEMENTS, elements_instance
 from quorate.tests.generated.ir.specs import random_spec
 
@@ -184,9 +185,7 @@ LARGE = (
     *("zab", "zab-zookeeper"),
 )
 """Models whose formulas take long; the parts of their specs stand in others, too."""
-MODELS = [
-    pytest.param(name, marks=pytest.mark.slow) if name in LARGE else name for name in manifests()
-]
+MODELS = by_depth([name for name in manifests() if name not in LARGE], [*manifests()])
 
 
 @pytest.mark.parametrize("name", MODELS)
@@ -206,11 +205,12 @@ def test_generated_specs_have_the_successors_that_are_computed(seed: int) -> Non
 
 
 PAIRS = [
-    pytest.param(collection, element, marks=pytest.mark.slow if (row - column) % 8 else ())
+    (collection, element)
     for row, collection in enumerate(COLLECTIONS)
     for column, element in enumerate(ELEMENTS)
+    if (row - column) % by_depth(8, 1) == 0
 ]
-"""Every collection and every element is among those that are not slow."""
+"""A shallow run has every collection and every element, though not every pair."""
 
 
 @pytest.mark.parametrize(("collection", "element"), PAIRS)

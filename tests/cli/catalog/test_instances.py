@@ -17,25 +17,12 @@ from quorate.cli.catalog.settings import settle, values
 from quorate.cli.commands import check, listing
 from quorate.cli.running.engines import Limits
 from quorate.cli.terminal.status import Status
+from quorate.tests.depth import by_depth
 from quorate.traces import Trace, TraceMeta
 
 MANIFESTS = list(registry.manifests().values())
 MODELS = [registry.from_manifest(manifest) for manifest in MANIFESTS]
 FAST = [(model, entry) for model in MODELS for entry in model.instances if entry.fast]
-LONGEST = {
-    "multi-paxos-disk-loss/P16-mark-nonvoting-rejoin",
-    "paxos-system/P05-adopt-any",
-    "paxos-system/P05-adopt-lowest",
-    "paxos-system/P09-accept-keeps-maxbal",
-    "paxos-system/P14-report-first-accepted",
-    "pysyncobj/committed-entries-overwritten",
-    "raft-full/snapshot-without-configuration",
-    "raft-membership/R37-config-before-own-term-commit",
-    "raft-membership/R38-config-at-apply-time-without-guard",
-    "raft-progress/split-vote",
-    "raft-reads/R34-lease-ignores-skew",
-}
-"""Searched by `pytest -m slow` and `quorate ci`. Every run replays their counterexamples."""
 LIMITS = Limits(time_limit=120)
 
 
@@ -78,12 +65,20 @@ def test_every_flaw_is_found_by_some_instance() -> None:
     assert known - found <= borne
 
 
-def case(model: Model, entry: InstanceEntry):
-    name = f"{model.name}/{entry.name}"
-    return pytest.param(model, entry, id=name, marks=pytest.mark.slow if name in LONGEST else ())
+def is_small(model: Model, entry: InstanceEntry) -> bool:
+    """`quorate ci` searches the larger ones too, and every run replays their counterexamples."""
+    if entry is model.instances[0]:
+        return True
+    return entry.distinct < 3000 if entry.distinct else (entry.length or 0) < 12
 
 
-@pytest.mark.parametrize(("model", "entry"), [case(*one) for one in FAST])
+@pytest.mark.parametrize(
+    ("model", "entry"),
+    [
+        pytest.param(model, entry, id=f"{model.name}/{entry.name}")
+        for model, entry in by_depth([one for one in FAST if is_small(*one)], FAST)
+    ],
+)
 @pytest.mark.usefixtures("shared_instances")
 def test_a_fast_instance_is_as_expected(
     model: Model, entry: InstanceEntry, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -90,7 +90,6 @@ def test_what_starts_unheard_does_not_hear_an_interrupt() -> None:
     assert signal.SIGINT not in signal.pthread_sigmask(signal.SIG_BLOCK, [])
 
 
-@pytest.mark.slow
 def test_torn_and_half_refused_steps_are_judged_there_as_here(tmp_path):
     model, name = registry.find("two-phase-commit-system"), "two-phase-commit"
     instance = build(model, {"participants": 1, "max_crashes": 1}, ())

@@ -9,6 +9,7 @@ import pytest
 
 from quorate.cli.running.seeds import Cluster, Tried
 from quorate.tests.cli.conftest import Quorate
+from quorate.tests.depth import when_deep
 
 SIMULATE = ("check", "raft", "--engine", "simulate")
 AGAINST = (*SIMULATE, "--against", "raft")
@@ -27,9 +28,11 @@ def test_correct_code_is_inconclusive_with_any_number_of_workers(quorate: Quorat
 @pytest.mark.parametrize(
     ("flaw", "broken", "most"),
     [
-        ("ack_before_fsync", "CommittedOnMajority", 14),
         ("no_uptodate_check", "LeaderCompleteness", 16),
-        pytest.param("next_le_match", "NextAboveMatch", 30, marks=pytest.mark.slow),  # needs a copy
+        *when_deep(
+            ("ack_before_fsync", "CommittedOnMajority", 14),
+            ("next_le_match", "NextAboveMatch", 30),  # needs a copy
+        ),
     ],
 )
 def test_a_flaw_becomes_a_trace_of_the_spec_that_replays(
@@ -193,7 +196,6 @@ def test_an_interrupt_leaves_what_was_judged_by_then(
     assert ran.json["events"] == 40
 
 
-@pytest.mark.slow
 def test_a_failure_is_shrunk_in_a_spec_with_an_enumeration_for_a_parameter(quorate):
     flawed = "two-phase-commit-system", "--flaw", "abort_after_yes", "--set", "presumption=abort"
     ran = quorate("check", *flawed, "--engine", "simulate", "--against", "two-phase-commit")

@@ -41,6 +41,7 @@ from quorate.language import instantiate
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.models.batch.restart import RestartingBatch
+from quorate.tests.depth import by_depth
 from quorate.traces.adapter import StepRefused
 
 TASK = Task(0, 0)
@@ -194,8 +195,8 @@ def simulated(seeds, flaws=(), **parameters):
         yield simulate(instance, adapter, seed=seed, events=200, watch=judge, settle=True)
 
 
-@pytest.mark.parametrize("seeds", [4, pytest.param(60, marks=pytest.mark.slow)])
-def test_simulated_jobs_end(seeds, monkeypatch):
+def test_simulated_jobs_end(monkeypatch):
+    seeds = by_depth(4, 60)
     ended = []
     monkeypatch.setattr(FreeSession, "close", lambda self: ended.append(self))
     for run in simulated(seeds, stages=3, narrow_stage=2):
@@ -205,7 +206,6 @@ def test_simulated_jobs_end(seeds, monkeypatch):
     assert any(one.sites[MASTER].crashes and one.master().lost for one in done)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaw", "violated"),
     [

@@ -19,18 +19,21 @@ from quorate.implementations.batch.messages import (
     Lost,
 )
 from quorate.implementations.contract import LocalError, ProtocolError, Received
+from quorate.tests.depth import when_deep
 
 
 @pytest.mark.parametrize(
     "options",
     [
         "--set max_backups=0",
-        pytest.param("--set max_backups=0 --beyond", marks=pytest.mark.slow),
         "--set max_crashes=0",
-        pytest.param("--set max_backups=0 --set deterministic=false", marks=pytest.mark.slow),
         "--set workers=1 --set max_backups=0 --set deterministic=false",
         "--set workers=1 --set max_backups=0 --set partitions=2 --set narrow_stage=1",
-        pytest.param("--time-limit 600", marks=pytest.mark.slow),
+        *when_deep(
+            "--set max_backups=0 --beyond",
+            "--set max_backups=0 --set deterministic=false",
+            "--time-limit 600",
+        ),
     ],
 )
 def test_every_edge(options, tmp_path, monkeypatch):
@@ -44,8 +47,7 @@ def test_every_edge(options, tmp_path, monkeypatch):
     "options",
     [
         "--set workers=1",
-        pytest.param("--beyond --time-limit 600", marks=pytest.mark.slow),
-        pytest.param("--set max_backups=1 --set max_crashes=0", marks=pytest.mark.slow),
+        *when_deep("--beyond --time-limit 600", "--set max_backups=1 --set max_crashes=0"),
     ],
 )
 def test_every_edge_with_restarts(options, tmp_path, monkeypatch):

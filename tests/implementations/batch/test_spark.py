@@ -16,6 +16,7 @@ from typer.testing import CliRunner
 from quorate.cli.commands.app import app
 from quorate.implementations.batch import processes
 from quorate.implementations.pyspark import run
+from quorate.tests.depth import sample
 
 RECORDED = Path(__file__).with_name("spark-join.ndjson")
 
@@ -75,11 +76,10 @@ def test_only_a_map_that_has_ended_can_be_lost(numbers, status, tmp_path):
     assert validate(tmp_path / "log").exit_code == status
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(
     not (find_spec("pyspark") and shutil.which("java")), reason="needs Java and the extra `spark`"
 )
-@pytest.mark.parametrize(("job", "kill"), [("join", 1), ("wordcount", 2)])
+@pytest.mark.parametrize(("job", "kill"), sample([("join", 1), ("wordcount", 2)], 1))
 def test_a_live_run_is_valid_and_equals_ours(job, kill, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name in "ab":

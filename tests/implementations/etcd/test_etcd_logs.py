@@ -66,7 +66,6 @@ def test_ranks_cannot_hide_the_order_of_tokens(old, new, told, tmp_path):
     assert told in found.output
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed (Debian: etcd-server)")
 def test_a_live_cluster(tmp_path):
     record(shutil.which("etcd"), tmp_path)

@@ -3,6 +3,7 @@
 import pytest
 
 from quorate.implementations.gfs.adapter import GfsSession
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.conforming import (
     check_edges,
     check_walks,
@@ -17,19 +18,22 @@ from quorate.traces.adapter import StepRefused
     ("model", "name", "states", "edges"),
     [
         ("gfs-upkeep", "refill", 426, 2713),
-        pytest.param("gfs-upkeep", "extension", 2173, 13467, marks=pytest.mark.slow),
-        pytest.param("gfs", "repair", 1108, 8791, marks=pytest.mark.slow),
-        pytest.param("gfs", "skew", 7141, 124027, marks=pytest.mark.slow),
+        *when_deep(
+            ("gfs-upkeep", "extension", 2173, 13467),
+            ("gfs", "repair", 1108, 8791),
+            ("gfs", "skew", 7141, 124027),
+        ),
     ],
 )
 def test_every_edge(model, name, states, edges):
     check_edges(*pair(model, listed(model, name)), states, edges)
 
 
-@pytest.mark.slow
 def test_random_walks_with_all_options():
     more = "lease=9 drift=1 max_appends=3 max_crashes=2 max_incarnation=2 keeps_copies=false"
-    check_walks(*pair("gfs-upkeep", f"{listed('gfs-upkeep', 'three-servers')} {more}"), 10, 300)
+    check_walks(
+        *pair("gfs-upkeep", f"{listed('gfs-upkeep', 'three-servers')} {more}"), by_depth(2, 10), 300
+    )
 
 
 @pytest.mark.parametrize("network", ["lossy", "duplicating"])

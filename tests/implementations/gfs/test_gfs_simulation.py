@@ -10,6 +10,7 @@ from quorate.implementations.gfs.adapter import RECORDS, disk_after, filled
 from quorate.implementations.gfs.events import SendData
 from quorate.implementations.gfs.messages import Collect
 from quorate.implementations.simulation import Faults
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.simulation.deployment import (
     Deployment,
     first_failure,
@@ -113,9 +114,9 @@ class Files(Deployment):
         return ""
 
 
-@pytest.mark.parametrize("seeds", [6, pytest.param(100, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("servers", [3, 5])
-def test_acknowledged_records_are_read_and_end_with_three_copies(servers, seeds):
+def test_acknowledged_records_are_read_and_end_with_three_copies(servers):
+    seeds = by_depth(6, 100)
     runs = [Files.run(seed, 4 + servers, FAULTS, upkeep=seed % 2 == 1) for seed in range(seeds)]
     assert {("a", 1), ("b", 1)} <= {one[:2] for run in runs for one in run.done}
     assert any(run.damaged and run.expected for run in runs)

@@ -5,6 +5,7 @@ import pytest
 from quorate.checkers.conformance import Agreement, conform
 from quorate.checkers.simulation import Judge
 from quorate.implementations.simulation import Faults, simulate
+from quorate.tests.depth import when_deep
 from quorate.tests.implementations.conforming import case, check_walks, pair
 
 
@@ -15,10 +16,12 @@ from quorate.tests.implementations.conforming import case, check_walks, pair
         case("lock-service", "clients=2 max_token=1"),
         case("lock-service-progress", "clients=2 max_token=1"),
         case("chubby", "clients=1 max_token=1 max_messages=1 lease=1 drift=0 lock_delay=1"),
-        case(
-            "chubby/contention",
-            "clients=2 max_token=2 max_messages=1 lease=1 drift=0 max_failovers=0 writing=false",
-            slow=True,
+        *when_deep(
+            case(
+                "chubby/contention",
+                "clients=2 max_token=2 max_messages=1 lease=1 drift=0"
+                " max_failovers=0 writing=false",
+            )
         ),
     ],
 )

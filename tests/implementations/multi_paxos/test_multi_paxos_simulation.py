@@ -10,6 +10,7 @@ from quorate.implementations import multi_paxos as core
 from quorate.implementations import sessions
 from quorate.implementations.multi_paxos import Flaw, Options
 from quorate.implementations.storage import MemoryLog
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.simulation.deployment import (
     ROUGH,
     Deployment,
@@ -17,7 +18,7 @@ from quorate.tests.implementations.simulation.deployment import (
     vocabulary,
 )
 
-SEEDS = range(60)
+SEEDS = range(by_depth(30, 60))
 
 
 class MultiPaxos(Deployment):

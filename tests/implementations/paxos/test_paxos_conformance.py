@@ -17,6 +17,7 @@ from quorate.tests.implementations.conforming import (
     case,
     check_edges,
     check_walks,
+    graphs,
     pair,
     with_each,
 )
@@ -33,14 +34,15 @@ DISKS = f"{LOG} slots=1 max_losses=1"
 REJOINS = "mark_nonvoting_rejoin"
 
 # States and edges are those of the explorer, without symmetry; it counts an initial state more.
-GRAPHS = [
+GRAPHS = graphs(
     case("paxos-system/loss", f"{SYSTEM} {CRASH} {LOSS}", 217, 931),
     case("multi-paxos/one-ballot", f"{LOG} ballots=1", 509, 1572),
     case("multi-paxos/old-votes-and-gaps", f"{LOG} acceptors=2", 886, 2157),
-    case("multi-paxos/majorities-differ", f"{LOG} slots=1", 3057, 8356, slow=True),
+    case("multi-paxos/majorities-differ", f"{LOG} slots=1", 3057, 8356),
     case("multi-paxos-disk-loss/correct", f"{DISKS} acceptors=2", 381, 709),
     case("multi-paxos-disk-loss/rejoins", f"{DISKS} ballots=1", 282, 598, flaws=REJOINS),
-]
+    edges=1000,
+)
 
 
 @pytest.mark.parametrize(("model", "settings", "flaws", "states", "edges"), GRAPHS)

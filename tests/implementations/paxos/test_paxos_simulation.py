@@ -9,6 +9,7 @@ from quorate.implementations import paxos as core
 from quorate.implementations import sessions
 from quorate.implementations.paxos import Flaw, Options, Phase
 from quorate.implementations.simulation import NO_FAULTS
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.simulation.deployment import (
     ROUGH,
     Deployment,
@@ -16,7 +17,7 @@ from quorate.tests.implementations.simulation.deployment import (
     vocabulary,
 )
 
-SEEDS = range(60)
+SEEDS = range(by_depth(20, 60))
 INSTANCES = ("i0", "i1")
 
 

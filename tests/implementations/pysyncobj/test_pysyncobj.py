@@ -8,6 +8,7 @@ from quorate.checkers.conformance import conform
 from quorate.checkers.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
+from quorate.tests.depth import sample, when_deep
 from quorate.traces import Setting, check_adapter
 from quorate.traces.replay import follow
 
@@ -25,9 +26,9 @@ LARGE: dict[str, Setting] = {"servers": 3, "max_term": 3, "max_log": 5, "max_mes
     ("more", "edges"),
     [
         ({"max_term": 1, "max_log": 1, "max_crashes": 1}, 332),
-        pytest.param({"max_term": 1, "max_log": 2, "snapshots": True}, 436, marks=pytest.mark.slow),
-        pytest.param(
-            {"max_term": 2, "max_log": 1, "connections_break": True}, 840, marks=pytest.mark.slow
+        *when_deep(
+            ({"max_term": 1, "max_log": 2, "snapshots": True}, 436),
+            ({"max_term": 2, "max_log": 1, "connections_break": True}, 840),
         ),
     ],
 )
@@ -71,17 +72,20 @@ def test_it_does_not_follow_a_spec_with_the_flaw_of_an_earlier_version(
     assert variable in parting({"max_crashes": 2}, (flaw,))
 
 
-@pytest.mark.slow  # it installs a version from the package index
+@pytest.mark.usefixtures("package_index")
 @pytest.mark.parametrize(
     ("flaw", "claim", "more"),
-    [
-        ("commit_not_monotonic", "CommitMonotonic", {"servers": 3}),
-        (
-            "commit_any_term",
-            "CommitsByOwnTerm",
-            {"max_term": 3, "max_log": 4, "batch": 2, "connections_break": True},
-        ),
-    ],
+    sample(
+        [
+            ("commit_not_monotonic", "CommitMonotonic", {"servers": 3}),
+            (
+                "commit_any_term",
+                "CommitsByOwnTerm",
+                {"max_term": 3, "max_log": 4, "batch": 2, "connections_break": True},
+            ),
+        ],
+        1,
+    ),
 )
 def test_0_3_12_fixes_each_mistake_in_the_commit_index(flaw, claim, more) -> None:
     """It leaves the corpus traces of these earlier, at its fix of `match_not_monotonic`."""

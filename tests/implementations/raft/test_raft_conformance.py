@@ -15,10 +15,12 @@ from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.nodes import Const, Fairness, Kind, Property, PropertyKind
 from quorate.language.ir.types import BOOL
 from quorate.language.values.labels import Label
+from quorate.tests.depth import when_deep
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
     check_walks,
+    graphs,
     listed,
     pair,
     with_each,
@@ -44,10 +46,10 @@ COMPACTING = f"{TWO} {SNAPSHOT} {FAULTS} max_messages=2"
 FULL = f"{TWO} {SNAPSHOT} max_log=2 max_executions=2"
 ONE_LOG = listed("raft-sessions", "one-log")
 
-GRAPHS = [
+GRAPHS = graphs(
     case("raft/terms", f"{THREE} max_term=2 max_log=0", 82, 117),
     case("raft/entry", THREE, 604, 1200),
-    case("raft/terms-and-entry", f"{THREE} max_term=2", 3010, 6204, slow=True),
+    case("raft/terms-and-entry", f"{THREE} max_term=2", 3010, 6204),
     case("raft/two-leaders", f"{TWO} max_messages=2", 142, 312, flaws="majority_half"),
     case("raft-votes/split", f"{TWO} max_log=0 max_messages=2 max_crashes=1", 90, 154),
     case("raft-prevote/heartbeats", f"{POLLING} heartbeats=true check_quorum=true", 79, 164),
@@ -57,19 +59,20 @@ GRAPHS = [
     case("raft-sessions/correct", ONE_LOG, 167, 171),
     case("raft-sessions/duplicates", ONE_LOG, 417, 431, flaws="no_client_dedup"),
     case("raft-snapshots/faults", COMPACTING, 216, 568),
-    case("raft-snapshots/sent", listed("raft-snapshots", "a-snapshot"), 3121, 8553, slow=True),
-    case("raft-snapshots/two", f"{COMPACTING} max_log=2 max_compacted=2", 1074, 4002, slow=True),
+    case("raft-snapshots/sent", listed("raft-snapshots", "a-snapshot"), 3121, 8553),
+    case("raft-snapshots/two", f"{COMPACTING} max_log=2 max_compacted=2", 1074, 4002),
     case("raft-membership/single", f"{TWO} {SINGLE} max_messages=2", 192, 364),
     case("raft-membership/joint", f"{TWO} {SINGLE} membership=joint", 95, 130),
     case("raft-membership/at-apply", f"{TWO} {SINGLE} max_applied=2", 207, 358),
     case("raft-membership/joins", f"{TWO} {JOINS} max_messages=2 check_quorum=true", 288, 582),
     case("raft-full/joins", f"{FULL} {JOINS}", 240, 510),
-    case("raft-full/crash", f"{FULL} {PRE_VOTE} max_crashes=1", 830, 1878, slow=True),
-    case("raft-full/read-index", f"{FULL} {PRE_VOTE} {JOINS} {READ_INDEX}", 1442, 3392, slow=True),
-    case("raft-full/lease", f"{FULL} {LEASE} max_log=1", 124, 209, slow=True),
-    case("raft-full/lease-and-change", f"{FULL} {JOINS} {LEASE}", 4400, 13012, slow=True),
-    case("raft-full/joint", f"{FULL} {JOINS} values=3 membership=joint", 1624, 3326, slow=True),
-]
+    case("raft-full/crash", f"{FULL} {PRE_VOTE} max_crashes=1", 830, 1878),
+    case("raft-full/read-index", f"{FULL} {PRE_VOTE} {JOINS} {READ_INDEX}", 1442, 3392),
+    case("raft-full/lease", f"{FULL} {LEASE} max_log=1", 124, 209),
+    case("raft-full/lease-and-change", f"{FULL} {JOINS} {LEASE}", 4400, 13012),
+    case("raft-full/joint", f"{FULL} {JOINS} values=3 membership=joint", 1624, 3326),
+    edges=330,
+)
 
 
 @pytest.mark.parametrize(("model", "settings", "flaws", "states", "edges"), GRAPHS)
@@ -204,17 +207,18 @@ WALKS = [
     case("raft-membership/by-log", f"{CHANGES} {BY_LOG}", 2, 40),
     case("raft-full/lease", f"{EVERYTHING} {LONG_LEASE}", 1, 30),
     case("raft-full/joint", f"{EVERYTHING} {MANY_READS} {JOINT}", 1, 30),
-    case("raft-full/long-read-index", f"{EVERYTHING} {MANY_READS}", 20, 100, slow=True),
-    case("raft-full/long-lease", f"{EVERYTHING} {LONG_LEASE}", 20, 100, slow=True),
-    case("raft-full/long-joint", f"{EVERYTHING} {MANY_READS} {JOINT}", 20, 100, slow=True),
-    case("raft-full/long-stop", f"{EVERYTHING} {MANY_READS} crash_stop=true", 20, 100, slow=True),
-    case(
-        "raft-full/flawed",
-        f"{EVERYTHING} {JOINT}",
-        1,
-        30,
-        flaws="snapshot_without_configuration",
-        slow=True,
+    *when_deep(
+        case("raft-full/long-read-index", f"{EVERYTHING} {MANY_READS}", 20, 100),
+        case("raft-full/long-lease", f"{EVERYTHING} {LONG_LEASE}", 20, 100),
+        case("raft-full/long-joint", f"{EVERYTHING} {MANY_READS} {JOINT}", 20, 100),
+        case("raft-full/long-stop", f"{EVERYTHING} {MANY_READS} crash_stop=true", 20, 100),
+        case(
+            "raft-full/flawed",
+            f"{EVERYTHING} {JOINT}",
+            1,
+            30,
+            flaws="snapshot_without_configuration",
+        ),
     ),
 ]
 

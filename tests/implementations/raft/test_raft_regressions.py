@@ -10,9 +10,9 @@ import pytest
 from quorate.implementations.raft.adapters.membership import MembershipSession
 from quorate.implementations.raft.rules import Rules
 from quorate.implementations.simulation import SETTLES
+from quorate.tests.depth import by_depth, sample
 from quorate.tests.implementations.conforming import divergences, violation
 
-pytestmark = pytest.mark.slow
 AT_APPLY: Any = {"membership": "joint", "max_applied": 3}
 
 
@@ -28,11 +28,12 @@ def candidates_wait(patch: pytest.MonkeyPatch) -> None:
 
 def test_nothing_is_found_without_them() -> None:
     assert divergences("raft-membership", "raft-at-apply") == 0
-    assert violation("raft-membership", seeds=20, **AT_APPLY) is None
+    assert violation("raft-membership", seeds=by_depth(3, 20), **AT_APPLY) is None
 
 
 @pytest.mark.parametrize(
-    ("bug", "violated"), [(records_apart, "one_change_pending"), (candidates_wait, SETTLES)]
+    ("bug", "violated"),
+    sample([(records_apart, "one_change_pending"), (candidates_wait, SETTLES)], 1),
 )
 def test_both_find_the_bug(bug: Any, violated: str, monkeypatch: pytest.MonkeyPatch) -> None:
     bug(monkeypatch)

@@ -1,11 +1,10 @@
 """Chord's peers follow both specs, and repair larger simulated rings."""
 
-import pytest
-
 from quorate.checkers.explorer import explore
 from quorate.language import instantiate
 from quorate.models.sharding.chord import Chord
 from quorate.models.sharding.chord_system import ChordSystem
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.conforming import (
     check_edges,
     check_walks,
@@ -19,19 +18,17 @@ def test_every_edge():
     check_edges(*pair("chord", "ids=4"), 368, 2937)
 
 
-@pytest.mark.slow
 def test_every_edge_with_messages():
     check_edges(*pair("chord-system", listed("chord-system", "three-ids")), 728, 2527, beyond=True)
 
 
-@pytest.mark.parametrize("walks", [3, pytest.param(30, marks=pytest.mark.slow)])
-def test_walks_with_copies_and_wrong_doubts(walks):
+def test_walks_with_copies_and_wrong_doubts():
+    walks = by_depth(3, 30)
     check_walks(*pair("chord-system", "ids=5 duplicating=true impatient=true"), walks, 80)
 
 
-@pytest.mark.slow
 def test_a_larger_ring_becomes_ideal_unless_its_lists_are_short():
-    assert violation("chord-system", seeds=10, ids=10, length=3) is None
+    assert violation("chord-system", seeds=by_depth(2, 10), ids=10, length=3) is None
     found = violation("chord-system", "short_lists", seeds=40, ids=6)
     assert found == "one_live_successor"
 
@@ -44,7 +41,6 @@ class ListsAlone(ChordSystem):
         return Chord.is_principal(self, member)
 
 
-@pytest.mark.slow
 def test_the_assumptions_must_count_answers_under_way():
     instance = instantiate(ListsAlone, {"ids": 5, "max_messages": 1})
     assert explore(instance, properties=["one_live_successor"]).violations[0].kind == "always"

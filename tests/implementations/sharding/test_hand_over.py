@@ -4,6 +4,7 @@ import pytest
 
 from quorate.implementations.contract import LocalError, Received
 from quorate.implementations.sharding import Give, Put, Shard
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.conforming import check_edges, pair, violation
 
 
@@ -12,7 +13,7 @@ def test_every_edge():
 
 
 def test_five_nodes_in_simulation():
-    assert violation("sharding", seeds=3, nodes=5) is None
+    assert violation("sharding", seeds=by_depth(1, 3), nodes=5) is None
 
 
 def test_only_the_heir_serves_the_data():

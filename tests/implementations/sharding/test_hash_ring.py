@@ -6,6 +6,7 @@ from collections import Counter
 import pytest
 
 from quorate.implementations.sharding import Ring
+from quorate.tests.depth import when_deep
 
 
 def changes(copies, most):
@@ -18,7 +19,7 @@ def changes(copies, most):
 
 
 @pytest.mark.parametrize("copies", [1, 3])
-@pytest.mark.parametrize("most", [5, 12, pytest.param(64, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("most", [5, 12, *when_deep(64)])
 def test_the_worst_node_is_within_five_percent(copies, most):
     worst = 0
     for _, _, ring in changes(copies, most):

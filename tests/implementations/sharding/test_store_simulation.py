@@ -19,6 +19,7 @@ from quorate.implementations.sharding import (
     Write,
 )
 from quorate.implementations.simulation import Faults
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.simulation.deployment import (
     Deployment,
     first_failure,
@@ -144,9 +145,9 @@ class Cluster(Deployment):
         return self
 
 
-@pytest.mark.parametrize("seeds", [2, pytest.param(60, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("copies", [1, 2, 3])
-def test_histories_are_linearizable_and_keys_end_on_their_holders(copies, seeds):
+def test_histories_are_linearizable_and_keys_end_on_their_holders(copies):
+    seeds = by_depth(2, 60)
     runs = [Cluster.run(seed, 7, FAULTS, copies=copies).verify() for seed in range(seeds)]
     seen = sum((run.seen for run in runs), Counter())
     assert seen[Done] > 50 * seeds
@@ -155,7 +156,6 @@ def test_histories_are_linearizable_and_keys_end_on_their_holders(copies, seeds)
     assert copies == 1 or (seen[Unknown] and any(run.dead for run in runs))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flaw", ["lookup_during_handover", "offer_before_view"])
 def test_the_simulation_finds_flaws(flaw):
     def run(seed):

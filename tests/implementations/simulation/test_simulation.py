@@ -30,6 +30,7 @@ from quorate.implementations.simulation.steps import text
 from quorate.language import instantiate
 from quorate.language.base.failures import UsageError
 from quorate.language.instance import Instance
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.simulation.seen import Direct, Seen
 from quorate.traces.adapter import IGNORE, Adapter
 from quorate.traces.claims.hidden_values import UNSEEN, seen
@@ -71,7 +72,7 @@ def first_failing(instance: Instance, adapter: Adapter, *, seeds: int, events: i
     ],
 )
 def test_correct_implementations_survive(name: str, seeds: int, events: int) -> None:
-    assert first_failing(*made(name), seeds=seeds, events=events) is None
+    assert first_failing(*made(name), seeds=by_depth(15, seeds), events=events) is None
 
 
 FLAWS = {
@@ -105,19 +106,13 @@ FLAWS = {
 }
 
 
-QUICK = {
-    *("vote_not_persisted", "no_uptodate_check", "ack_before_fsync", "commit_not_monotonic"),
-    *("next_le_match", "ignore_reported", "heuristic_commit", "missing_vote"),
-}
+FLAWED = [(name, flaw) for name in FLAWS for flaw in FLAWS[name]]
+QUICK = {"vote_not_persisted", "ignore_reported", "heuristic_commit", "missing_vote"}
 
 
 @pytest.mark.parametrize(
     ("name", "flaw"),
-    [
-        pytest.param(name, flaw, marks=() if flaw in QUICK else pytest.mark.slow)
-        for name in FLAWS
-        for flaw in FLAWS[name]
-    ],
+    by_depth([one for one in FLAWED if one[1] in QUICK], FLAWED),
 )
 def test_a_flaw_is_found_and_shrunk(name: str, flaw: str) -> None:
     """In some seconds; the others need other sizes, or an exploration."""

@@ -11,6 +11,7 @@ import pytest
 
 from quorate.implementations import sessions
 from quorate.implementations import three_phase_commit as core
+from quorate.tests.depth import when_deep
 from quorate.tests.implementations.simulation.deployment import (
     ROUGH,
     Deployment,
@@ -105,7 +106,7 @@ def run(seed, participants, crash, **settings):
     return Commit.run(seed, 1 + participants, faults, stay_down=seed % 2, **settings)
 
 
-@pytest.mark.parametrize("participants", [1, 2, 3, 4])
+@pytest.mark.parametrize("participants", [1, 3, *when_deep(2, 4)])
 def test_survivors_decide_alone_and_the_others_agree_once_all_are_back(participants):
     crashed = set()
     for seed in range(480):

@@ -18,6 +18,7 @@ from quorate.implementations.two_phase_commit import (
 )
 from quorate.implementations.two_phase_commit.coordinator import CoordinatorPhase
 from quorate.implementations.two_phase_commit.participant import ParticipantPhase
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.simulation.deployment import (
     ROUGH,
     Deployment,
@@ -26,7 +27,7 @@ from quorate.tests.implementations.simulation.deployment import (
 )
 from quorate.traces.adapter import StepRefused
 
-SEEDS = range(100)
+SEEDS = range(by_depth(25, 100))
 CRASH_STOP = {"stay_down": True, "no_votes": 0, "faults": replace(ROUGH, crash=1, within=1)}
 
 

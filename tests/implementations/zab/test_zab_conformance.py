@@ -12,6 +12,7 @@ from quorate.implementations import zab as core
 from quorate.implementations.contract import TimedOut
 from quorate.implementations.zab import messages as m
 from quorate.implementations.zab.adapter import ZabSession
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.conforming import case, check_edges, check_walks, pair, violation
 
 WIDE = "max_joins=60 max_transactions=20 max_crashes=9 capacity=41"
@@ -22,8 +23,8 @@ WIDE = "max_joins=60 max_transactions=20 max_crashes=9 capacity=41"
     [
         case("zab/crash", "servers=2 max_joins=1", 250, 708),
         case("zab-election/two", "servers=2 max_zxid=0", 81, 144),
-        case(
-            "zab-zookeeper/two-epochs", "servers=2 max_crashes=0 diff=true", 1096, 2972, slow=True
+        *when_deep(
+            case("zab-zookeeper/two-epochs", "servers=2 max_crashes=0 diff=true", 1096, 2972)
         ),
     ],
 )
@@ -67,8 +68,7 @@ class Calm:
     ("settings", "walks"),
     [
         ("servers=3 diff=true", 1),
-        pytest.param("servers=3", 10, marks=pytest.mark.slow),
-        pytest.param("servers=5 diff=true", 10, marks=pytest.mark.slow),
+        *when_deep(("servers=3", 10), ("servers=5 diff=true", 10)),
     ],
 )
 def test_long_runs_of_several_epochs(settings, walks):
@@ -124,11 +124,10 @@ class Compacting(ZabSession):
         return {**super().state(), "primaries": seen}
 
 
-@pytest.mark.slow
 def test_snapshots_change_nothing_that_the_spec_sees():
     instance, _ = pair("zab", f"servers=3 {WIDE}")
     Compacting.restored = []
-    check_walks(Calm(instance), sessions.InProcess(Compacting), 10, 250)
+    check_walks(Calm(instance), sessions.InProcess(Compacting), by_depth(2, 10), 250)
     assert Compacting.restored
 
 

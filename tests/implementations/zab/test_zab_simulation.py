@@ -7,6 +7,7 @@ import pytest
 from quorate.implementations import zab as core
 from quorate.implementations.zab.adapters.cluster import Cluster
 from quorate.implementations.zab.disk import last_zxid
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.simulation.deployment import (
     ROUGH,
     Deployment,
@@ -95,17 +96,17 @@ class Compacting(Ensemble):
             self.installed += author != site.name
 
 
-@pytest.mark.parametrize("seeds", [3, pytest.param(60, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(("servers", "diff"), [(3, True), (3, False), (5, True)])
-def test_order_and_progress_with_snapshots(servers, diff, seeds):
+def test_order_and_progress_with_snapshots(servers, diff):
+    seeds = by_depth(3, 60)
     assert sum(Compacting.run(seed, servers, FAULTS, diff=diff).installed for seed in range(seeds))
 
 
-@pytest.mark.parametrize("seeds", [4, pytest.param(100, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(
     ("servers", "diff"), [(1, True), (2, True), (3, True), (3, False), (4, False), (5, True)]
 )
-def test_order_and_progress(servers, diff, seeds):
+def test_order_and_progress(servers, diff):
+    seeds = by_depth(4, 100)
     runs = [Ensemble.run(seed, servers, FAULTS, diff=diff) for seed in range(seeds)]
     assert any(len({one.zxid.epoch for one in run.order.values()}) > 1 for run in runs)
 

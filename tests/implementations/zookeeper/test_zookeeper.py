@@ -156,7 +156,6 @@ def test_the_command_says_what_is_missing(tmp_path, monkeypatch, capsys):
     assert "no.jar is missing" in capsys.readouterr().err
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(bool(missing()), reason=missing())
 def test_a_live_ensemble(tmp_path):
     log = tmp_path / "run.ndjson"

@@ -11,11 +11,12 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.symbolic.bmc import search
 from quorate.language import SpecErrors
 from quorate.language.symmetry.order_dependence import dependences
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.orders import assert_as_every_order, order_body, translated
 from quorate.tests.generated.plain_lists import instance
 
 EACH = "for x in ANY(self.ss):\n "
-QUICK = [
+LOOPS = [
     EACH + "require(x > 1); self.xs[x % 4] = 6 // (x - i)",
     EACH + "require(self.xs[x + 2] > 0); self.out = [1]",
     EACH + "self.rows[0].pop(); require(x > i)",
@@ -23,8 +24,6 @@ QUICK = [
     "p = a = 0\n" + EACH + "a += abs(p - x) == i + 5 and p > 0; p = x\nself.out = [a]",
     "a = 0\n" + EACH + "a |= x; assert a != i + 8\nself.out = [a]",
     "g = {}\n" + EACH + "g.setdefault(x % 2, []).append(x)\nself.out = [sum(g[0][:i])]",
-]
-MORE = [
     "d = {0: 1}\n" + EACH + "d[x] = min(len(d), i)\nself.out = [d[1]]",
     "t = [x % 2 for x in ANY(self.ss) if x > i]; self.out = [t[0], t[-1]]",
     "while self.ss:\n x = POP(self.ss)\n if x > i: self.out.append(x)",
@@ -56,15 +55,12 @@ MORE = [
 ]
 
 
-@pytest.mark.parametrize(
-    "body", [*QUICK, *(pytest.param(one, marks=pytest.mark.slow) for one in MORE)]
-)
+@pytest.mark.parametrize("body", LOOPS)
 def test_a_loop_ends_as_all_its_orders_do(body: str) -> None:
     assert_as_every_order([body])
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(200))
+@pytest.mark.parametrize("seed", range(by_depth(40, 200)))
 def test_no_generated_loop_hides_an_order(seed: int) -> None:
     try:
         assert_as_every_order([order_body(random.Random(seed).randrange)], exact=False)
@@ -78,7 +74,6 @@ def test_a_loop_that_keeps_the_order_or_cannot_be_tried_is_refused(rest: str) ->
         translated([EACH + rest])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "message"),
     [

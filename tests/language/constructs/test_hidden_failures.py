@@ -43,7 +43,6 @@ def test_a_search_over_a_set_fails_if_it_does_in_some_order(body: str) -> None:
     assert set(failing(body.replace("S", "self.ss"))) == set().union(*orders) != orders[0]
 
 
-@pytest.mark.slow
 def test_engines_report_a_failure_that_the_reference_does_not_meet() -> None:
     made = instance(["require(any(6 // (x - 2) for x in self.ss))"])
     for result in (explore(made, once=True), search(made, max_depth=2)):

@@ -26,6 +26,7 @@ from quorate.language import (
     invariant,
     require,
 )
+from quorate.tests.depth import when_deep
 
 Small = Annotated[int, between(0, 3)]
 Signed = Annotated[int, between(-3, 3)]
@@ -245,7 +246,7 @@ class TooMany(Spec):
 
 @pytest.mark.parametrize(
     ("spec", "line"),
-    [(TooLong, "for _ in range"), (TooMany, "t = t | {n * 1000}")],
+    [(TooMany, "t = t | {n * 1000}"), *when_deep((TooLong, "for _ in range"))],
 )
 def test_what_has_no_room_is_refused_on_its_line(spec: type[Spec], line: str) -> None:
     with pytest.raises(SpecErrors) as error:

@@ -56,9 +56,7 @@ def test_steps_on_chains_are_those_of_cpython() -> None:
         assert comparable([*ours.successors(state)]) == comparable([*theirs.successors(state)])
 
 
-@pytest.mark.parametrize(
-    "seed", [0, *(pytest.param(n, marks=pytest.mark.slow) for n in range(1, 60))]
-)
+@pytest.mark.parametrize("seed", range(60))
 def test_generated_steps_on_chains_are_those_of_cpython(seed: int) -> None:
     made = instance(step(random.Random(seed).randrange))
     while True:

@@ -8,6 +8,7 @@ from random import Random
 import pytest
 
 from quorate.language import SpecErrors
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.nestings import nesting_body, raises
 from quorate.tests.generated.plain_lists import assert_as_python, instance
 from quorate.tests.generated.sources import instance_of
@@ -111,8 +112,8 @@ def test_print_computes_its_values(body: str) -> None:
     assert_as_python([body])
 
 
-@pytest.mark.parametrize("count", [20, pytest.param(1500, marks=pytest.mark.slow)])
-def test_a_nested_collection_keeps_its_class(count: int) -> None:
+def test_a_nested_collection_keeps_its_class() -> None:
+    count = by_depth(20, 1500)
     accepted = 0
     for seed in range(count):
         body = nesting_body(Random(seed).randrange)

@@ -17,12 +17,10 @@ MORE = """
     hashed: dict[N, N] = {k: 0 for k in {1, 8}}
     groups: dict[N, set[N]] = {2: {1}, 1: {2, 3}}
 """
-QUICK = [
+DEFINED = [
     "k = min(self.load, key=self.load.get); self.load[k] += i",
     "d = {}\nfor x in self.xs[i:]: d[x] = d.get(x, 0) + 1\nself.out = [*d, *d.values()]",
     "self.out = [len(v) for _, v in sorted(self.groups.items())]",
-]
-DEFINED = [
     "d = {7: 1}\nfor x in self.xs: d[x] = sum(d.values())\nself.out = list(d.values())",
     "self.out = [*Counter(self.xs[i:]).most_common(1)[0]]",
     "c = Counter(self.xs[i:]); self.out = [k for k, _ in c.most_common(2)]",
@@ -60,9 +58,7 @@ def spec(body: str) -> Instance:
     return instance_of("from collections import Counter" + HEAD + MORE + action, 1)
 
 
-@pytest.mark.parametrize(
-    "body", [*QUICK, *(pytest.param(one, marks=pytest.mark.slow) for one in DEFINED)]
-)
+@pytest.mark.parametrize("body", DEFINED)
 def test_a_defined_order_is_pythons(body: str) -> None:
     assert_twin_agrees(spec(body))
 

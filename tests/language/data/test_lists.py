@@ -11,6 +11,7 @@ from quorate.checkers.explorer import explore
 from quorate.checkers.result import Verdict
 from quorate.language import SpecErrors
 from quorate.language.symmetry.order_dependence import dependences
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.plain_lists import (
     CHANGES,
     SHARING,
@@ -42,7 +43,7 @@ def test_locals_and_loops_do_what_plain_python_does(body: str) -> None:
 
 
 def test_generated_sharing_is_followed_or_refused() -> None:
-    followed, tried = 0, int(os.environ.get("QUORATE_SPECS", "12"))
+    followed, tried = 0, int(os.environ.get("QUORATE_SPECS", by_depth(12, 120)))
     for seed in range(tried):
         try:
             made = instance([sharing_body(random.Random(seed).randrange)])

@@ -8,6 +8,7 @@ from types import ModuleType
 import pytest
 
 from quorate.language import SpecErrors
+from quorate.tests.depth import by_depth, sample
 from quorate.tests.generated import record_idioms, special_methods, tagged_tuples
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.language.data.test_value_kinds import (
@@ -19,10 +20,10 @@ from quorate.tests.language.data.test_value_kinds import (
 
 TABLES = record_idioms, special_methods, tagged_tuples
 CASES = [
-    pytest.param(table, declared, body, marks=[pytest.mark.slow] * bool(at % 4))
+    (table, declared, body)
     for table in TABLES
     for declared, bodies in table.ACCEPTED.items()
-    for at, body in enumerate(bodies)
+    for body in bodies
 ]
 
 
@@ -31,17 +32,15 @@ def test_a_step_does_what_plain_python_does(table: ModuleType, declared: str, bo
     assert_kind_agrees(spec(declared, body, classes=table.CLASSES))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("table", "declared", "body"), CASES)
+@pytest.mark.parametrize(("table", "declared", "body"), sample(CASES, 20))
 def test_the_explorer_finds_the_same_state(table: ModuleType, declared: str, body: str) -> None:
     assert_explored(declared, body, table.CLASSES)
 
 
-@pytest.mark.slow
 def test_payloads_of_several_steps_share_one_type() -> None:
     declared, bodies = next(iter(tagged_tuples.ACCEPTED.items()))
     accepted = 0
-    for seed in range(30):
+    for seed in range(by_depth(8, 30)):
         picked = random.Random(seed).sample(bodies, 3)
         try:
             made = spec(declared, *picked, classes=tagged_tuples.CLASSES)
@@ -49,7 +48,7 @@ def test_payloads_of_several_steps_share_one_type() -> None:
             continue
         assert_kind_agrees(made)
         accepted += 1
-    assert accepted >= 8
+    assert accepted >= by_depth(2, 8)
 
 
 @pytest.mark.parametrize(

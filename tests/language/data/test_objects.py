@@ -8,6 +8,7 @@ import random
 import pytest
 
 from quorate.language import SpecErrors
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.objects import assert_twin_agrees, instance, object_body
 
 FOLLOWED = [
@@ -125,10 +126,7 @@ REFUSED = [
 ]
 
 
-@pytest.mark.parametrize(
-    "body",
-    [pytest.param(b, marks=[pytest.mark.slow] * bool(at % 4)) for at, b in enumerate(FOLLOWED)],
-)
+@pytest.mark.parametrize("body", FOLLOWED)
 def test_an_object_is_followed(body: str) -> None:
     assert_twin_agrees(instance([body]))
 
@@ -139,9 +137,8 @@ def test_an_object_that_may_be_elsewhere_is_refused(body: str) -> None:
         instance([body])
 
 
-@pytest.mark.slow
 def test_generated_steps_are_followed_or_refused() -> None:
-    followed, tried = 0, int(os.environ.get("QUORATE_SPECS", "100"))
+    followed, tried = 0, int(os.environ.get("QUORATE_SPECS", by_depth(15, 100)))
     for seed in range(tried):
         try:
             made = instance([object_body(random.Random(seed).randrange)])

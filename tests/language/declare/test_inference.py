@@ -13,6 +13,7 @@ from quorate.language import Instance, SpecErrors
 from quorate.language.inference.hints import written
 from quorate.language.ir.verifier import verify
 from quorate.language.schema.shape import variable_attributes
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.generated.unannotated import variable
 
@@ -185,9 +186,7 @@ def test_a_variable_gets_its_type_and_steps_as_in_cpython(
     require_agreement(made)
 
 
-@pytest.mark.parametrize(
-    "seed", [*range(8), *(pytest.param(n, marks=pytest.mark.slow) for n in range(8, 200))]
-)
+@pytest.mark.parametrize("seed", range(by_depth(40, 200)))
 def test_inference_finds_the_type_that_a_spec_was_generated_from(seed: int) -> None:
     hint, initial, step = variable(random.Random(seed).randrange)
     made = instance(f"x = {initial}", step)

@@ -40,6 +40,7 @@ from quorate.language.base.failures import UsageError
 from quorate.language.evaluation.evaluator import Evaluator
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.tla.module import Checked, Module, write_module
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.reference_search import reference_search
 
@@ -345,7 +346,7 @@ def test_the_syntax_is_right(name: str) -> None:
 def test_a_module_is_the_same_in_every_process(tmp_path: Path) -> None:
     """Python gives texts other hashes, and sets another order, in each."""
     code, made = "from quorate.cli.main import main; main()", set()
-    for seed in "123":
+    for seed in by_depth("12", "123"):
         words = ["-c", code, "export", "raft", "--to", "tla", "--out", str(tmp_path / seed)]
         environment = {**os.environ, "PYTHONHASHSEED": seed}
         subprocess.run([sys.executable, *words], env=environment, capture_output=True, check=True)

@@ -55,7 +55,6 @@ def test_waiters_are_served_if_holders_release(spec, holds):
     assert found.distinct_states == 13_135
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(tlc.tlc_command() is None, reason=tlc.HOW)
 @CASES
 def test_tlc_agrees(spec, holds):

@@ -62,7 +62,6 @@ def test_the_reference_search_finds_the_flaw_as_soon(
     assert reference_search(instance.evaluator(), wanted).violated == {broken: len(trace)}
 
 
-@pytest.mark.slow
 def test_paxos_counts_as_tlc_does() -> None:
     """3,921 distinct, 23,563 generated, depth 17: TLC, for Paxos.tla of tlaplus/Examples.
 

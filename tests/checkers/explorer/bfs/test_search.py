@@ -13,6 +13,7 @@ from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
+from quorate.tests.depth import by_depth
 from quorate.tests.reference_search import reference_search
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
@@ -61,12 +62,13 @@ def test_states_are_counted_by_depth(workers: int) -> None:
 def test_tables_that_grow_lose_nothing() -> None:
     figures = set()
     for wide in (False, True):
+        spec = instance(by_depth(7, 8), wide=wide)
         for workers in (1, 2, 5):
-            result = explore(instance(8, wide=wide), properties=["never_reversed"], workers=workers)
+            result = explore(spec, properties=["never_reversed"], workers=workers)
             assert result.verdict is Verdict.HOLDS
             figures.add((*counts(result), tuple(result.coverage.values())))
     assert len(figures) == 1
-    assert (counts(result)[0] or 0) > 1_000_000
+    assert (counts(result)[0] or 0) > by_depth(250_000, 1_000_000)
 
 
 @pytest.mark.parametrize("workers", [1, 3])

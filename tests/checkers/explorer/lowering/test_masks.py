@@ -11,6 +11,7 @@ from quorate.checkers.explorer.lowering.safety import safe
 from quorate.language.ir.nodes import Apply, Comprehension, Expr, Op, SpecIR, Var
 from quorate.language.ir.text.parser import parse_ir
 from quorate.tests.checkers.explorer.agreement import Agreement, narrow_layouts
+from quorate.tests.depth import sample
 from quorate.tests.generated.ir.selections import HEAD, UNION, random_selections
 
 
@@ -34,7 +35,7 @@ def _masks(predicate: str) -> tuple[list[tuple[tuple[Expr, ...], tuple[int, ...]
     return [(mask.keys, mask.rows) for mask in found], len(left)
 
 
-@pytest.mark.parametrize("start", range(0, 16, 4))
+@pytest.mark.parametrize("start", sample(range(0, 16, 4), 2))
 def test_selections_mean_the_same(start: int) -> None:
     reached = 0
     for seed in range(start, start + 4):

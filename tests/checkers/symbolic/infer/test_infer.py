@@ -34,6 +34,7 @@ from quorate.language import (
     invariant,
     require,
 )
+from quorate.tests.depth import when_deep
 
 Make = Callable[[Mapping[str, Any], Mapping[str, Any]], Instance]
 
@@ -51,7 +52,8 @@ def maker(name: str) -> Make:
 
 
 @pytest.mark.parametrize(
-    ("name", "goal"), [("two-phase-commit", "AC1"), ("lock-service", "OneWriterPerToken")]
+    ("name", "goal"),
+    [("two-phase-commit", "AC1"), *when_deep(("lock-service", "OneWriterPerToken"))],
 )
 def test_an_invariant_is_rediscovered_without_help(name: str, goal: str) -> None:
     found = inferred(name, goal)
@@ -61,7 +63,6 @@ def test_an_invariant_is_rediscovered_without_help(name: str, goal: str) -> None
     assert len(found.found.names) > 1
 
 
-@pytest.mark.slow
 def test_election_safety_of_raft_is_proved_without_help() -> None:
     found = inferred("raft-election", "ElectionSafety", Template(variables=4))
     assert found.result.verdict is Verdict.HOLDS, found.result.reason
@@ -168,7 +169,7 @@ def learnt(name: str, template: Template) -> tuple[Make, Grammar, Truth, list[Cl
     [
         "two-phase-commit",
         "distributed-lock",
-        pytest.param("raft-election", marks=pytest.mark.slow),
+        *when_deep("raft-election"),
     ],
 )
 def test_candidates_are_what_the_reference_finds_true_and_no_shorter_clause_is(name: str) -> None:

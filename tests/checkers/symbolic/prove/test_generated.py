@@ -23,10 +23,11 @@ from quorate.checkers.symbolic.prove.theory import Theory
 from quorate.checkers.symbolic.prove.values import Outside
 from quorate.checkers.symbolic.queries import Answer, Clock
 from quorate.language import Instance, Spec, SpecErrors, instantiate
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.any_size import spec_source
 from quorate.tests.reference_search import reference_search
 
-SEEDS = int(os.environ.get("QUORATE_SPECS", "140"))
+SEEDS = int(os.environ.get("QUORATE_SPECS", by_depth(20, 140)))
 STATES = 60
 """States of an instance that are looked at, about."""
 

@@ -33,6 +33,7 @@ from quorate.language import (
 )
 from quorate.language.base.failures import UsageError
 from quorate.language.ir.nodes import If, Require, Stmt
+from quorate.tests.depth import sample, when_deep
 
 PROVED = (
     "transaction-commit",
@@ -83,7 +84,7 @@ def broken(result: CheckResult) -> set[str]:
     return {one.action for one in result.obligations if one.answer != "proved"}
 
 
-@pytest.mark.parametrize("name", PROVED)
+@pytest.mark.parametrize("name", sample(PROVED, 4))
 def test_what_is_called_inductive_is_proved_for_any_size(name: str) -> None:
     result = proved(named(name))
     assert result.verdict is Verdict.HOLDS, result.reason
@@ -91,23 +92,25 @@ def test_what_is_called_inductive_is_proved_for_any_size(name: str) -> None:
     assert all(length > 0 for length in result.witnesses.values())
 
 
-@pytest.mark.parametrize(("name", "flaw", "step"), FLAWS)
+@pytest.mark.parametrize(("name", "flaw", "step"), sample(FLAWS, 6))
 def test_a_flaw_breaks_the_proof_at_its_action(name: str, flaw: str, step: str) -> None:
     result = proved(named(name), (flaw,))
     assert result.verdict is not Verdict.HOLDS
     assert step in broken(result)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "step", "conjunct"),
-    [
-        ("P04-ignore-reported", "phase_2a", "no-other-is-choosable"),
-        ("P05-adopt-any", "phase_2a", "no-other-is-choosable"),
-        ("P05-adopt-any-two-ballots-is-clean", "phase_2a", "no-other-is-choosable"),
-        ("P06-accept-without-check", "phase_2b", "promises-are-kept"),
-        ("P15-quorum-half", "phase_2b", "Agreement"),
-    ],
+    sample(
+        [
+            ("P04-ignore-reported", "phase_2a", "no-other-is-choosable"),
+            ("P05-adopt-any", "phase_2a", "no-other-is-choosable"),
+            ("P05-adopt-any-two-ballots-is-clean", "phase_2a", "no-other-is-choosable"),
+            ("P06-accept-without-check", "phase_2b", "promises-are-kept"),
+            ("P15-quorum-half", "phase_2b", "Agreement"),
+        ],
+        1,
+    ),
 )
 def test_a_flaw_of_paxos_breaks_the_proof_at_its_action(
     name: str, step: str, conjunct: str
@@ -165,8 +168,7 @@ def unguarded(instance: Instance, place: int, guard: int) -> Instance:
     "name",
     [
         "two-phase-commit",
-        pytest.param("distributed-lock", marks=pytest.mark.slow),
-        pytest.param("ring-leader-election", marks=pytest.mark.slow),
+        *when_deep("distributed-lock", "ring-leader-election"),
     ],
 )
 def test_a_proof_and_a_search_never_contradict_each_other(name: str) -> None:

@@ -25,6 +25,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.base.failures import UsageError
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.generated.sources import instance_of, loaded
 from quorate.tests.reference_progress import Answer, Runs
 
@@ -212,9 +213,7 @@ def test_a_ranking_survives_as_text() -> None:
 
 
 @pytest.mark.usefixtures("_one_size")
-@pytest.mark.parametrize(
-    "name", ["ends", pytest.param("commits_unless_aborted", marks=pytest.mark.slow)]
-)
+@pytest.mark.parametrize("name", ["ends", *when_deep("commits_unless_aborted")])
 def test_two_phase_commit_ends_for_any_number(name: str) -> None:
     model = from_manifest(manifests()["two-phase-commit-ranked"])
     at_hand = build(model, {"rms": 2}, ())
@@ -256,13 +255,12 @@ def generated(seed: int) -> str:
     return source
 
 
-@pytest.mark.slow
 def test_the_twin_refutes_nothing_that_a_random_ranking_proves() -> None:
-    proofs = refutations = 0
-    for source in map(generated, range(30)):
+    proofs, refutations, count = 0, 0, by_depth(2, 30)
+    for source in map(generated, range(count)):
         sound = {name for name, failed in unproved(source).items() if not failed}
         answers = [Runs(instance_of(source, nodes=nodes)).answers() for nodes in (1, 2, 3)]
         wrong = {name for one in answers for name in one if one[name] is Answer.VIOLATED}
         assert not sound & wrong, source
         proofs, refutations = proofs + len(sound), refutations + len(wrong)
-    assert min(proofs, refutations) > 50
+    assert min(proofs, refutations) > by_depth(1, 50)

@@ -11,6 +11,7 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 from quorate.tests.checkers.symbolic.test_system import reached
+from quorate.tests.depth import by_depth
 
 from .finite import Finite
 
@@ -33,8 +34,7 @@ LARGE = ("paxos",)
 
 
 @pytest.fixture(
-    scope="module",
-    params=[pytest.param(n, marks=pytest.mark.slow if n in LARGE else ()) for n in SIZES],
+    scope="module", params=by_depth([one for one in SIZES if one not in LARGE], [*SIZES])
 )
 def finite(request: pytest.FixtureRequest) -> Finite:
     return Finite(request.param, SIZES[request.param])
