@@ -1,9 +1,12 @@
-"""The manifests' figures against the reference search."""
+"""The manifests' figures against the reference search, under CPython and on the compiled spec."""
+
+from collections import Counter
 
 import pytest
 
 from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
+from quorate.cli.running.instances import build, under_python
+from quorate.tests.depth import by_depth
 from quorate.tests.reference_search import reference_search
 
 PAXOS = [name for name, one in registry.manifests().items() if one.path.parent.name == "paxos"]
@@ -29,9 +32,22 @@ def named(*names):
     return lambda entry: entry.name in names
 
 
+def searched(model, parameters, flaws, only=None, max_states=None):
+    """The search of the class under CPython. That of the compiled spec must find the same graph."""
+    compiled, python = build(model, parameters, flaws), under_python(model, parameters, flaws)
+    assert (compiled.compiled, python.compiled) == (True, False)
+    claims = [one for one in compiled.ir.properties if only in (None, one.name)]
+    found, ours = (
+        reference_search(one.evaluator(), claims, max_states) for one in (python, compiled)
+    )
+    assert (ours.states, Counter(ours.edges)) == (found.states, Counter(found.edges))
+    assert (ours.violated, ours.reached, ours.trap) == (found.violated, found.reached, None)
+    return found
+
+
 COUNTED = [
-    *instances(PAXOS, smaller_than(520)),
-    *instances([*COMMIT, "raft-core"], smaller_than(600)),
+    *instances(PAXOS, smaller_than(by_depth(520, 5000))),
+    *instances([*COMMIT, "raft-core"], smaller_than(by_depth(600, 5000))),
     # With its options off, a layer has the figures of plain Raft.
     *(
         pytest.param(registry.find(name), registry.find("raft").instance("two-servers"), id=name)
@@ -55,8 +71,7 @@ VIOLATED = instances(
 
 @pytest.mark.parametrize(("model", "entry"), COUNTED)
 def test_the_reference_search_agrees(model, entry):
-    instance = build(model, entry.parameters, entry.flaws)
-    found = reference_search(instance.evaluator(), instance.ir.properties)
+    found = searched(model, entry.parameters, entry.flaws)
     counts = (found.distinct, found.generated, found.depth)
     assert counts == (entry.distinct, entry.generated, entry.depth)
     assert set(found.reached) >= set(entry.witnesses)
@@ -72,17 +87,14 @@ def test_the_reference_search_agrees(model, entry):
 )
 def test_layers_of_raft_with_two_servers_and_no_symmetry(name, entry, counts):
     model = registry.find(name)
-    instance = build(model, {**model.instance(entry).parameters, "servers": 2}, ())
-    found = reference_search(instance.evaluator(), instance.ir.properties)
+    found = searched(model, {**model.instance(entry).parameters, "servers": 2}, ())
     assert (found.distinct, found.generated, found.depth) == counts
     assert not set(found.violated) & set(model.instance(entry).properties)
 
 
 @pytest.mark.parametrize(("model", "entry"), SHORT)
 def test_the_reference_search_finds_the_flaw_as_soon(model, entry):
-    instance = build(model, entry.parameters, entry.flaws)
-    wanted = [one for one in instance.ir.properties if one.name == entry.violates]
-    found = reference_search(instance.evaluator(), wanted, max_states=600)
+    found = searched(model, entry.parameters, entry.flaws, entry.violates, max_states=600)
     assert found.violated == {entry.violates: entry.length}
 
 

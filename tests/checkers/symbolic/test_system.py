@@ -1,4 +1,4 @@
-"""Formulas mean what CPython computes: successors, traps and predicates of states that are reached.
+"""Formulas have the successors, traps and predicates of CPython, or of the IR's evaluator.
 
 The state is an unknown of the formula and set from outside, so that nothing is simplified away
 which a search with unknown states would meet.
@@ -17,14 +17,14 @@ from quorate.checkers.symbolic.bits import Bit
 from quorate.checkers.symbolic.system import Snapshot, Step, System
 from quorate.cli.catalog.registry import from_manifest, manifests
 from quorate.cli.catalog.settings import settle
-from quorate.cli.running.instances import build
+from quorate.cli.running.instances import build, under_python
 from quorate.language import Instance, Set, Spec, action, at_most, between, empty, instantiate
 from quorate.language.base.failures import UsageError
 from quorate.language.ir.nodes import Property
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, sample
 from quorate.tests.generated.elements import COLLECTIONS, ELEMENTS, elements_instance
 from quorate.tests.generated.ir.specs import random_spec
 
@@ -52,6 +52,8 @@ class Formulas:
     def __init__(self, instance: Instance) -> None:
         self.instance = instance
         self.equations: dict[tuple[int, State], z3.BoolRef] = {}
+        self.compiled: dict[State, State] = {}
+        """For a state of CPython, the equal one whose values are of the IR's classes."""
         self.system = System.of(instance)
         self.before = self.system.snapshot("before")
         self.after = self.system.snapshot("after")
@@ -70,7 +72,7 @@ class Formulas:
             solver.add(bits.term(snapshot.fits))
             key = id(snapshot), state
             if key not in self.equations:
-                known = self.system.known(state).variables
+                known = self.system.known(self.compiled.get(state, state)).variables
                 self.equations[key] = bits.term(self.system.is_state(known, snapshot))
             solver.add(self.equations[key])
         return solver
@@ -119,7 +121,7 @@ class Formulas:
 
 
 def assert_same_steps(formulas: Formulas, semantics: Semantics, state: State) -> None:
-    """The formulas' next states, labels and traps are the evaluator's."""
+    """The formulas' next states, labels and traps are those of a semantics."""
     steps = list(semantics.successors(state))
     for step in formulas.steps:
         assert step.action is not None
@@ -128,7 +130,7 @@ def assert_same_steps(formulas: Formulas, semantics: Semantics, state: State) ->
         theirs: dict[State, set[Label]] = {}
         for transition in steps:
             if transition.label.action == name and not isinstance(transition.target, Trap):
-                theirs.setdefault(transition.target, set()).add(transition.label)
+                theirs.setdefault(tuple(transition.target), set()).add(transition.label)
         assert ours.keys() == theirs.keys(), name
         for target, label in ours.items():
             assert label in theirs[target], name
@@ -164,7 +166,7 @@ def assert_agreement(instance: Instance, count: int, limit: int) -> None:
         assert_same_predicates(formulas, semantics, state)
 
 
-def assert_same_start(instance: Instance) -> None:
+def assert_same_start(instance: Instance, semantics: Semantics | None = None) -> None:
     system = System.of(instance)
     start, state = system.start(), system.snapshot("state")
     solver = z3.SolverFor("QF_FD")
@@ -175,8 +177,24 @@ def assert_same_start(instance: Instance) -> None:
         found.add(system.read_state(state.variables, solver.model()))
         last = system.read_state(state.variables, solver.model())
         solver.add(bits.term(bits.negation(system.is_state(system.known(last).variables, state))))
-    expected = instance.evaluator().initial_states()
-    assert found == {s for s in expected if not isinstance(s, Trap)}
+    expected = (semantics or instance.evaluator()).initial_states()
+    assert found == {tuple(s) for s in expected if not isinstance(s, Trap)}
+
+
+def walked(formulas: Formulas, python: Semantics, steps: int) -> list[State]:
+    """The states of random runs under CPython, in each of which the IR has the same successors."""
+    chance, found, ir = random.Random(1), dict[State, None](), formulas.instance.evaluator()
+    formulas.compiled |= {one: one for one in ir.initial_states()}
+    options = starts = list(python.initial_states())
+    for _ in range(steps):
+        state = chance.choice(options)
+        found[state] = None
+        targets = [step.target for step in python.successors(state)]
+        compiled = {step.target: step.target for step in ir.successors(formulas.compiled[state])}
+        assert compiled.keys() == set(map(tuple, targets))
+        formulas.compiled |= compiled
+        options = [one for one in targets if one not in found and python.allowed(one)] or starts
+    return list(found)
 
 
 LARGE = (
@@ -192,9 +210,15 @@ MODELS = by_depth([name for name in manifests() if name not in LARGE], [*manifes
 def test_every_model_has_the_successors_that_cpython_computes(name: str) -> None:
     model = from_manifest(manifests()[name])
     settings = settle(model, instance=model.instances[0].name)
-    instance = build(model, settings.parameters, settings.flaws)
-    assert_same_start(instance)
-    assert_agreement(instance, count=1, limit=200)
+    given = model, settings.parameters, settings.flaws
+    instance, python = build(*given), under_python(*given)
+    assert not python.compiled
+    semantics, formulas = python.evaluator(), Formulas(instance)
+    assert_same_start(instance, semantics)
+    states = walked(formulas, semantics, by_depth(12, 40))
+    for state in sample(reversed(states), 2):
+        assert_same_steps(formulas, semantics, state)
+        assert_same_predicates(formulas, semantics, state)
 
 
 @pytest.mark.parametrize("seed", range(SPECS))
