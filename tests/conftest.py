@@ -74,17 +74,28 @@ _INSTANCES = {}
 
 
 @pytest.fixture
-def shared_instances(monkeypatch):
-    """Translate each instance once. Only for tests that change neither specs nor the language."""
+def shared_instances():
+    """Translate each built-in instance once. Only for tests that leave the language as it is."""
 
     def shared(spec, parameters, flaws, properties, **options):
+        if not spec.__module__.startswith("quorate.models."):
+            return instantiate(spec, parameters, flaws, properties, **options)
         bound = shape_of(spec, parameters | dict.fromkeys(flaws, True)).parameters  # with defaults
         key = spec, repr(sizes(bound)), flaws, *properties.items(), *options.items()
         if key not in _INSTANCES:
             _INSTANCES[key] = instantiate(spec, parameters, flaws, properties, **options)
         return _INSTANCES[key]
 
-    monkeypatch.setattr("quorate.cli.running.instances.instantiate", shared)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("quorate.cli.running.instances.instantiate", shared)
+        yield
+
+
+@pytest.fixture(autouse=True)
+def instances_by_folder(request):
+    """Tests of the language and the commands may be about translation, and ask for sharing."""
+    if request.path.relative_to(Path(__file__).parent).parts[0] not in ("language", "cli"):
+        request.getfixturevalue("shared_instances")
 
 
 @pytest.fixture(scope="session")

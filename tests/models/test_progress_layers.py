@@ -29,7 +29,6 @@ def highest_round(session):
     ("name", "highest"),
     [("raft-progress/split-vote", highest_term), ("paxos-progress/duel", highest_round)],
 )
-@pytest.mark.usefixtures("shared_instances")
 def test_the_numbers_of_the_code_rise_beyond_the_bounds_of_the_spec(name, highest):
     loaded = load(CORPUS / f"{name}.itf.json")
     trace = loaded.trace
