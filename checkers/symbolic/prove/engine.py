@@ -286,8 +286,23 @@ class _Proof:
         if claims and not self.evidence.violations:
             self._say("looking for a small counterexample")
             self.examples.look(list(claims))
-        for claim in self.examples.shown:
+        for claim in (*self.examples.shown, *filter(self._refuted, claims)):
             self.answers[claims[claim]] = Answer.SAT
+
+    def _refuted(self, claim: Claim) -> bool:
+        """True if a run of the instance at hand refutes a condition, whatever Z3 had time for.
+
+        All conjuncts hold before the last step of a shortest run that breaks one. A run does not
+        say which part of a property it breaks.
+        """
+        name = claim.item.item.name
+        traces = [(one, one.trace) for one in self.evidence.violations if one.trace is not None]
+        return sum(one.item.name == name for one in self.claims.items) == 1 and any(
+            (one.kind, one.property) == ("always", name)
+            and len(trace) == min(len(other) for _, other in traces)
+            and [label.action for label in trace.labels[-1:]] == [claim.action]
+            for one, trace in traces
+        )
 
     def _show_states(self) -> None:
         """Find a state for each failed property that has no counterexample in an instance."""

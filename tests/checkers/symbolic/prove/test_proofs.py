@@ -101,16 +101,15 @@ def test_a_flaw_breaks_the_proof_at_its_action(name: str, flaw: str, step: str) 
 
 @pytest.mark.parametrize(
     ("name", "step", "conjunct"),
-    sample(
-        [
+    [
+        ("P06-accept-without-check", "phase_2b", "promises-are-kept"),
+        *when_deep(
             ("P04-ignore-reported", "phase_2a", "no-other-is-choosable"),
             ("P05-adopt-any", "phase_2a", "no-other-is-choosable"),
             ("P05-adopt-any-two-ballots-is-clean", "phase_2a", "no-other-is-choosable"),
-            ("P06-accept-without-check", "phase_2b", "promises-are-kept"),
             ("P15-quorum-half", "phase_2b", "Agreement"),
-        ],
-        1,
-    ),
+        ),
+    ],
 )
 def test_a_flaw_of_paxos_breaks_the_proof_at_its_action(
     name: str, step: str, conjunct: str
@@ -119,8 +118,9 @@ def test_a_flaw_of_paxos_breaks_the_proof_at_its_action(
     model = named("paxos")
     entry = model.instance(name)
     result = proved(model, entry.flaws, entry.parameters)
-    violated = entry.expected == "violated"
-    assert result.verdict is (Verdict.VIOLATED if violated else Verdict.INCONCLUSIVE)
+    assert result.verdict is Verdict.VIOLATED
+    (trace, *_) = (one.trace for one in result.violations)
+    assert (trace.meta.parameters == entry.parameters) is (entry.expected == "violated")
     failed = {(one.action, one.property) for one in result.obligations if one.answer == "failed"}
     assert (step, conjunct) in failed
     assert {action for action, _ in failed} == {step}
