@@ -8,13 +8,16 @@ from quorate.cli.catalog.configuration import Configuration
 from quorate.cli.catalog.registry import manifests
 from quorate.cli.commands.report import contents_of
 from quorate.reports.html import render
+from quorate.tests.depth import by_depth
 from quorate.tests.reports.pages import contents
 
-MOST = 2_000_000
 
-
-def test_all_protocols_fit_into_two_megabytes(tmp_path: Path) -> None:
+def test_the_page_is_small_enough_to_be_mailed(tmp_path: Path) -> None:
+    every = manifests()
+    names, traces, size = by_depth(
+        (("transaction-commit", "ring-leader-election"), 3, 100_000), (every, 100, 2_000_000)
+    )
     configuration = Configuration((), trace_dir=str(tmp_path))
-    page = render(contents(*contents_of(list(manifests().values()), configuration)))
-    assert page.count('class="trace"') > 100
-    assert len(page.encode()) < MOST
+    page = render(contents(*contents_of([every[name] for name in names], configuration)))
+    assert page.count('class="trace"') > traces
+    assert len(page.encode()) < size

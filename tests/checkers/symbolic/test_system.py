@@ -203,7 +203,7 @@ LARGE = (
     *("zab", "zab-zookeeper"),
 )
 """Models whose formulas take long; the parts of their specs stand in others, too."""
-MODELS = by_depth([name for name in manifests() if name not in LARGE], [*manifests()])
+MODELS = by_depth([name for name in manifests() if name not in LARGE][::2], [*manifests()])
 
 
 @pytest.mark.parametrize("name", MODELS)

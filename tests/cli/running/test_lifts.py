@@ -18,7 +18,7 @@ from quorate.cli.judging.scripted_runs import follow
 from quorate.cli.running import replay
 from quorate.cli.tools import flaw_table
 from quorate.tests.cli.specs import write
-from quorate.tests.depth import sample
+from quorate.tests.depth import when_deep
 from quorate.traces import itf
 
 FILES = {
@@ -303,7 +303,7 @@ def test_a_wrong_manifest_is_refused(quorate, more, told):
     assert told in quorate("list", "specs/room.py").err
 
 
-@pytest.mark.parametrize("code", sample(["two-phase-commit", "paxos"], 1))
+@pytest.mark.parametrize("code", ["paxos", *when_deep("two-phase-commit")])
 def test_the_code_conforms_to_the_built_in_targets(quorate, code):
     ran = quorate("conform", f"{code}-mapped", "--against", code, "--workers", 1)
     assert ran.status == 0, ran.out

@@ -28,7 +28,7 @@ def test_walks_with_copies_and_wrong_doubts():
 
 
 def test_a_larger_ring_becomes_ideal_unless_its_lists_are_short():
-    assert violation("chord-system", seeds=by_depth(2, 10), ids=10, length=3) is None
+    assert violation("chord-system", seeds=10, ids=10, length=3) is None
     found = violation("chord-system", "short_lists", seeds=40, ids=6)
     assert found == "one_live_successor"
 
