@@ -7,6 +7,7 @@ intercepted while `watching`, on every event loop, and credited to the session t
 from __future__ import annotations
 
 import asyncio
+import logging
 import sys
 import threading
 import traceback
@@ -33,6 +34,7 @@ class Background:
 
     def __init__(self) -> None:
         self._futures: list[Any] = []
+        self._promises: list[Any] = []
         self._jobs: list[Future[Any]] = []
         self._timers: list[Any] = []
         self._threads: list[threading.Thread] = []
@@ -57,7 +59,7 @@ class Background:
         if self.is_empty:
             return
         _left.update([*self._futures, *self._threads])
-        for future in self._futures:
+        for future in (*self._futures, *self._promises):
             if future._log_traceback:
                 future.exception()  # it was reported, so asyncio need not print it
         tasks = (one for one in self._futures if isinstance(one, asyncio.Task))
@@ -79,6 +81,8 @@ class Background:
             for one in self._futures
             if one._log_traceback
         ]
+        _prune(self._promises, lambda one: not one.done() or one._log_traceback)
+        failed += [("task", one._exception) for one in self._promises if one._log_traceback]
         _prune(
             self._jobs,
             lambda one: not one.done() or (one._exception is not None and one not in _read),
@@ -132,6 +136,7 @@ def watching() -> Iterator[None]:
     loop, gathered = asyncio.BaseEventLoop, vars(asyncio.tasks)["_GatheringFuture"]
     hooks: list[tuple[Any, str, Callable[..., Any]]] = [
         (loop, "create_task", _on_future),
+        (loop, "create_future", _on_promise),
         (asyncio.futures, "_chain_future", _on_chain),
         (gathered, "__init__", _on_gather),
         (loop, "call_at", _on_timer),
@@ -139,6 +144,7 @@ def watching() -> Iterator[None]:
         (ThreadPoolExecutor, "submit", _on_job),
         (Future, "result", _on_read),
         (Future, "exception", _on_read),
+        (logging.getLogger("concurrent.futures"), "exception", _on_callback_error),
         (threading.Thread, "start", _on_thread),
         (threading, "excepthook", _on_thread_error),
     ]
@@ -183,6 +189,13 @@ def _on_future(owner: Background, call: Callable[[], Any], *_: Any) -> Any:
     return future
 
 
+def _on_promise(owner: Background, call: Callable[[], Any], *_: Any) -> Any:
+    """`shield` and its like read the exception of a task, and pass it to a plain future."""
+    future = call()
+    owner._promises.append(future)
+    return future
+
+
 def _on_gather(owner: Background, call: Callable[[], None], future: Any, *_: Any) -> None:
     """`gather` reads the exceptions of its tasks, and passes the first to a future of its own."""
     call()
@@ -213,6 +226,12 @@ def _on_read(owner: Background, call: Callable[[], Any], job: Any, *_: Any) -> A
     finally:
         if job._exception is not None:
             _read.add(job)
+
+
+def _on_callback_error(owner: Background, *_: Any) -> None:
+    """A pool only logs what a callback of one of its jobs raises."""
+    if (error := sys.exception()) is not None:
+        owner._errors.append(("callback", error))
 
 
 def _on_thread(owner: Background, call: Callable[[], None], thread: threading.Thread) -> None:

@@ -76,6 +76,11 @@ def soon(*arguments):
     return asyncio.get_running_loop().call_later(*arguments)
 
 
+def finished_job():
+    with ThreadPoolExecutor(1) as pool:
+        return pool.submit(int)
+
+
 def run_thread(target):
     thread = threading.Thread(target=target)
     thread.start()
@@ -105,10 +110,12 @@ RAISING = {
     "task": lambda: asyncio.create_task(failing()),
     "task after the last step": lambda: asyncio.create_task(failing(0.01)),
     "gather": lambda: asyncio.gather(failing(), asyncio.sleep(0)),
+    "shield": lambda: asyncio.shield(failing()),
     "executor": lambda: asyncio.get_running_loop().run_in_executor(None, fail),
     "callback": lambda: soon(0, fail),
     "thread": lambda: run_thread(fail),
     "pool": lambda: ThreadPoolExecutor(1).submit(fail),
+    "callback of a job": lambda: finished_job().add_done_callback(lambda _: fail()),
     "wrapped job": lambda: asyncio.wrap_future(ThreadPoolExecutor(1).submit(fail)),
     "task from a thread": lambda: asyncio.run_coroutine_threadsafe(
         failing(), asyncio.get_running_loop()
