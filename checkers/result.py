@@ -132,6 +132,9 @@ class SecondOpinion:
         return [told, f"a store into {', '.join(self.unconfirmed)} {doubt}{where}"]
 
 
+MAY_LIE_BEYOND = "a `within` leaves out steps on the way from there: the goal may lie beyond it"
+"""The note on a state from which a goal is out of reach inside the bounds."""
+
 INTERRUPTED = "interrupted"
 """The reason given when the user stops a run."""
 

@@ -165,8 +165,7 @@ class _Check:
 
     def _add(self, finding: Finding, repeated: int | None = None) -> None:
         """Note a violation. `repeated` counts the steps in the loop of a lasso."""
-        name, kind, path, trap, label = finding
-        note = ""
+        name, kind, path, trap, label, note = finding
         if trap is not None:
             asserted = trap.kind is TrapKind.ASSERT
             fails = "fails" if asserted else "cannot be evaluated"
@@ -190,7 +189,7 @@ class _Check:
             trace = Trace(self._machine.program.names, states, tuple(labels), meta, loop)
         if all(one.property != name for one in self._violations):
             self._violations.append(
-                Violation(name, kind, trace, note or (trace.claim if trace else ""))
+                Violation(name, kind, trace, trace.claim if trace and not trap else note)
             )
         if kind != "bounds":
             self._verdicts[name] = PropertyVerdict.VIOLATED

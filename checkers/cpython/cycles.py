@@ -13,6 +13,7 @@ from ...language.base.kinds import Kind, PropertyKind
 from ...language.cpython.rules import Claim, Fair, Function
 from ...language.cpython.snapshots import Snapshot
 from ...language.values.labels import Label, Trap, Trapped
+from ..result import MAY_LIE_BEYOND
 from .search import Finding, Path, Search
 
 Duty = tuple[Fair, Hashable]
@@ -74,14 +75,22 @@ def _in_reach(search: Search, claim: Claim) -> Answer:
         for target, label in edges.steps:
             if label.action in claim.by:
                 sources[target].append(at)
-    able = _where(search, claim, claim.function, ())
-    todo = list(able)
-    while todo:
-        found = set(sources[todo.pop()]) - able
-        able |= found
-        todo += found
-    stuck = _where(search, claim, claim.when, ()) - able
-    return Answer(Finding(claim.name, claim.kind.value, Path(min(stuck))) if stuck else None)
+
+    def leading_to(ends: set[int]) -> set[int]:
+        todo = list(ends)
+        while todo:
+            found = set(sources[todo.pop()]) - ends
+            ends |= found
+            todo += found
+        return ends
+
+    able = leading_to(_where(search, claim, claim.function, ()))
+    if not (stuck := _where(search, claim, claim.when, ()) - able):
+        return Answer()
+    edges_at = enumerate(search.edges or ())
+    cut = {at for at, one in edges_at if any(step.label.action in claim.by for step in one.cut)}
+    note = MAY_LIE_BEYOND if min(stuck) in leading_to(cut) else ""
+    return Answer(Finding(claim.name, claim.kind.value, Path(min(stuck)), note=note))
 
 
 class _Progress:

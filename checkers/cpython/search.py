@@ -59,6 +59,7 @@ class Finding(NamedTuple):
     path: Path | None
     trap: Trap | None = None
     label: Label | None = None
+    note: str = ""
 
 
 @dataclass

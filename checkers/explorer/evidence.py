@@ -7,6 +7,7 @@ transition each time whose target the next representative stands for.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from ...language.evaluation.evaluator import Evaluator
 from ...language.ir.nodes import Property
@@ -15,7 +16,7 @@ from ...language.values.core import State
 from ...language.values.labels import Trap
 from ...traces.trace import Trace
 from ..confirmation import Confirmation, Matches, Run
-from ..result import Violation
+from ..result import MAY_LIE_BEYOND, Violation
 from .bfs.workers import Words
 from .compiled import Compiled
 
@@ -76,9 +77,10 @@ class Witness:
         if not confirmed.reference.demands(item.name, run.last):
             raise confirmed.disagreement(f"{item.name} has to stay in reach", run.last)
         seen = {run.last}
-        todo = [run.last]
+        todo, cut = [run.last], False
         while todo and len(seen) < _REACH:
             state = todo.pop()
+            cut = cut or any(one.action in item.by for one in confirmed.evaluator.cut(state))
             if confirmed.holds(item.name, state):
                 raise confirmed.disagreement(f"{item.name} is out of reach", run.last)
             for step in confirmed.steps(state):
@@ -87,7 +89,8 @@ class Witness:
                 if step.target not in seen:
                     seen.add(step.target)
                     todo.append(step.target)
-        return confirmed.trace(run, item.name, item.kind.value)
+        trace = confirmed.trace(run, item.name, item.kind.value)
+        return replace(trace, meta=replace(trace.meta, note=MAY_LIE_BEYOND)) if cut else trace
 
     def lasso(self, states: Sequence[Words], loop: int, item: Property) -> Violation:
         """A lasso of real states, not representatives, that refutes a claim of progress."""

@@ -696,3 +696,13 @@ def test_a_spec_that_is_stepped_by_hand_stores_copies_of_a_set():
         made = generated(nodes=2)
         made.go()
     assert made.d == {0: set(), 1: {1}}
+
+
+@pytest.mark.parametrize(("by", "verdict"), [("('up', 'down')", "holds"), ("('up',)", "violated")])
+def test_a_goal_stays_in_reach_by_the_named_actions_alone(by, verdict):
+    body = f"""n = 0
+        step up(): self.n = 1
+        step down(): self.n = 0
+        @always_possible(by={by})
+        def home(self): return self.n == 0"""
+    assert checked(spec(body)).verdict.value == verdict

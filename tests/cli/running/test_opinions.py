@@ -2,14 +2,21 @@
 
 import json
 import sys
+from dataclasses import replace
 from decimal import Decimal
 from pathlib import Path
 
 import pytest
 
+from quorate.checkers.explorer import explore
+from quorate.checkers.opinion import comparison
+from quorate.checkers.opinion.second import Asking
+from quorate.language import instantiate
 from quorate.language.cpython.views import Viewer
+from quorate.language.handover import under_cpython
 from quorate.tests.checkers.cpython.specs import source
 from quorate.tests.cli.specs import write
+from quorate.tests.generated.sources import loaded
 from quorate.traces.replaying.compare import differences
 
 JOB = "@dataclass\nclass Job:\n    tries: int = 0\n"
@@ -310,3 +317,51 @@ def test_a_sequence_from_a_set_keeps_its_hash_when_it_grows(check):
 def test_initial_values_that_share_an_object_are_a_doubt(check):
     body = "a: list[int] = []\nb: list[int] = a\nclaim: self.a == self.b"
     assert "a store into a, b may share" in check(body, "--confirm", "none").out
+
+
+@pytest.mark.parametrize("engine", ["explore", "python"])
+@pytest.mark.parametrize("guard", ["within", "require"])
+def test_a_goal_that_a_bound_may_hide_is_called_so(check, engine, guard):
+    body = f"""n: int = 0
+step go(): {guard}(self.n < 3); self.n += 1
+@always_possible()
+def even(self): return self.n % 2 == 0"""
+    ran = check(body, "--engine", engine)
+    assert (ran.status, "may lie beyond" in ran.out) == (1, guard == "within")
+
+
+AS_TUPLE = "xs: list[int] = [1]\nstep go(): self.xs = (1,)\n"
+
+
+@pytest.mark.parametrize(
+    ("more", "words"),
+    [
+        ("@step_property\ndef kept(self, after): return after.xs == [1]", "kept is"),
+        (
+            "def asks(self): return self.xs != [1]\n@leads_to(when=asks)\ndef told(self): return True",
+            "told is",
+        ),
+        ("step cut(): within(self.xs == [1]); require(False)", "cut ends at a `within` only"),
+    ],
+    ids=["step", "when", "within"],
+)
+def test_every_part_of_a_spec_is_compared(check, more, words):
+    assert words in check(AS_TUPLE + more, "--json", "-").json["second_opinion"]["difference"]
+
+
+def test_random_runs_find_a_difference_below_the_first_levels(check, monkeypatch):
+    monkeypatch.setattr(comparison, "_BY_LEVELS", -1)
+    found = check(AS_TUPLE + "claim: self.xs == [1]", "--json", "-").json["second_opinion"]
+    assert (found["runs"], bool(found["difference"])) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("claim", "states", "words"),
+    [("True", 3, "reaches 3 states"), ("not self.n", 2, "a claim fails")],
+)
+def test_a_wrong_result_of_the_native_search_is_noticed(claim, states, words):
+    with loaded(source(f"n: int = 0\nstep go(): self.n = 1\nclaim: {claim}")) as spec:
+        instance = instantiate(spec, {"nodes": 2})
+        wrong = replace(explore(instance, properties=[]), distinct_states=states)
+        with Asking(instance, lambda: under_cpython(spec, {"nodes": 2}), None, 60) as asking:
+            assert words in asking.opinion(wrong).difference
