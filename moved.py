@@ -11,12 +11,13 @@ from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import CodeType, ModuleType
 from typing import Any
 
-# All below `quorate`. A line has one of four forms:
+# All below `quorate`. A line has one of five forms:
 #   old.module = new.module          the module has moved as a whole
 #   old.* = new.* one other=renamed  so have these modules of a package
 #   old.module > one.module other    names that it no longer has are in these modules;
 #                                    `other:A,B` limits `import *` to A and B
 #   old.module:Name = module:Name    a single name has moved or changed
+#   module:Spec < other.module       claims about this spec that were its methods are there
 TABLE = """
 checkers.explorer.* = checkers.explorer.bfs.* expansion memory paths search workers
 checkers.explorer.* = checkers.explorer.jit.* apart=background cache carried=bitcode codegen fingerprint functions machine=kernel_code native
@@ -325,14 +326,36 @@ language.schema.shape > language.declare.binding language.declare.members
 language.tla.bodies:touched = language.ir.walk:state_written
 language.values > language.values.core
 language.values.core > language.values.universe
+models.atomic_commit.three_phase_progress:ThreePhaseCommitProgress < invariants.commit_termination
+models.atomic_commit.three_phase_quorum:QuorumThreePhaseCommit < invariants.commit_termination
+models.atomic_commit.two_phase_progress:TwoPhaseCommitProgress < invariants.commit_termination
+models.atomic_commit.two_phase_ranked:RankedTwoPhaseCommit < invariants.commit_termination
+models.batch.restart:RestartingBatch < invariants.batch
+models.batch.spark_jobs:SparkJobs < invariants.batch
+models.batch.spec:Batch < invariants.batch
 models.consensus.spec = models.paxos.consensus
+models.counters.gossip:GossipCounter < invariants.counters
+models.counters.shared:SharedCounter < invariants.counters
 models.distributed_lock.spec = models.locks.distributed
 models.gfs.spec > models.gfs.messages
+models.gfs.spec:Gfs < invariants.gfs
+models.gfs.upkeep:Upkeep < invariants.gfs
+models.leader_election.bully:Bully < invariants.elections
+models.leader_election.chang_roberts:ChangRoberts < invariants.elections
+models.leader_election.ring_progress:RingProgress < invariants.elections
 models.lock_service.spec = models.locks.service
+models.locks.distributed_progress:DistributedLockProgress < invariants.progress
+models.locks.service_progress:LockServiceProgress < invariants.progress
 models.multi_paxos.spec = models.paxos.multi
 models.multi_paxos_disk_loss.spec = models.paxos.multi_disk_loss
 models.multi_paxos_system.spec = models.paxos.multi_system
+models.paxos.multi:MultiPaxos < invariants.multi_paxos
+models.paxos.progress:PaxosProgress < invariants.progress
 models.paxos_system.spec = models.paxos.system
+models.raft.membership:RaftMembership < invariants.raft_options
+models.raft.progress:RaftProgress < invariants.progress
+models.raft.sessions:RaftSessions < invariants.raft_options
+models.raft.snapshots:RaftSnapshots < invariants.raft_options
 models.raft_core.spec = models.raft.calibration
 models.raft_election.spec = models.raft.election
 models.raft_full.spec = models.raft.full
@@ -343,6 +366,10 @@ models.raft_sessions.spec = models.raft.sessions
 models.raft_snapshots.spec = models.raft.snapshots
 models.raft_votes.spec = models.raft.election_proof
 models.ring_leader_election.spec = models.leader_election.ring
+models.sharding.chord:Chord < invariants.sharding
+models.sharding.chord_system:ChordSystem < invariants.sharding
+models.sharding.spec:Sharding < invariants.sharding
+models.sharding.store:ShardedStore < invariants.sharding
 models.three_phase_commit_late.spec = models.atomic_commit.three_phase_late
 models.three_phase_commit_quorum.sites > models.atomic_commit.three_phase_sites
 models.three_phase_commit_quorum.sites:QuorumCommit = models.atomic_commit.three_phase_quorum_flaws:SkeenQuorumCommit
@@ -355,6 +382,7 @@ models.two_phase_commit_forgetting.spec = models.atomic_commit.two_phase_forgett
 models.two_phase_commit_forwarding.spec = models.atomic_commit.two_phase_forwarding
 models.two_phase_commit_system.spec = models.atomic_commit.two_phase_system
 models.voting.spec = models.paxos.voting
+models.zab.election:Election < invariants.elections
 reports.findings:Finding = reports.findings:ReportedFinding
 reports.judged:Place = reports.judged:SourceLine
 traces.* = traces.* raised=exceptions reading=judgement show=formatting
@@ -384,7 +412,10 @@ _SPLIT = [
     if sign == ">"
     for one in new
 ]
-_CHANGED = {f"quorate.{old.partition(':')[0]}" for old, *_ in _ROWS}
+_CLAIMS = [
+    (*f"quorate.{old}".split(":"), f"quorate.{new[0]}") for old, sign, *new in _ROWS if sign == "<"
+]
+_CHANGED = {f"quorate.{old.partition(':')[0]}" for old, *_ in _ROWS} | {new for *_, new in _CLAIMS}
 _PARENTS = {name.rsplit(".", up)[0] for name in _CHANGED for up in range(1, name.count("."))}
 
 
@@ -418,12 +449,24 @@ def _add_old_names(module: ModuleType) -> None:
     vars(module)["__getattr__"] = find
 
 
+def _add_old_claims(loaded: str) -> None:
+    """Make claims methods of their spec again, once both modules are there. Either comes first."""
+    words = importlib.import_module("quorate.language.declare.declarations")
+    for old, name, new in _CLAIMS:
+        if loaded in (old, new) and (spec := vars(sys.modules.get(old, sys)).get(name)):
+            for key, claim in vars(importlib.import_module(new)).items():
+                if words.mark_of(claim) and words.subject_of(claim) == name:
+                    setattr(spec, words.given_name(claim) or key, claim)
+
+
 class _Changed(SourceFileLoader):
     """Loads a module that has lost names."""
 
     def exec_module(self, module: ModuleType) -> None:
         super().exec_module(module)
         _add_old_names(module)
+        if any(module.__name__ in row for row in _CLAIMS):
+            _add_old_claims(module.__name__)
 
 
 class _Gone(Loader):

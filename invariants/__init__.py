@@ -1,3 +1,3 @@
-"""Named properties, with their sources, for any spec that has the methods they call."""
+"""The promises of the protocols to their users, each for any spec that has what it reads."""
 
 from .. import moved  # noqa: F401 - keeps old import paths working

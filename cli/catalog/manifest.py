@@ -442,7 +442,10 @@ class _ModelEntry:
     flawed: str = ""
     """`module:Class` of a subclass with the known mistakes; the module is beside the manifest."""
     invariants: tuple[str, ...] = ()
-    """Modules whose property functions are all claimed, under their `@named` name or their own."""
+    """Modules whose property functions are all claimed, under their `@named` name or their own.
+
+    `module:Class` claims those whose first parameter has that type, besides the inherited ones.
+    """
     without: tuple[str, ...] = ()
     """Exceptions to `invariants`: a property, or the type of the first parameter of several."""
     own_bounds: bool = False

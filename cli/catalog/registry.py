@@ -23,7 +23,7 @@ from typing import Any
 
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
-from ...language.declare.declarations import ParameterDeclaration, given_name, mark_of
+from ...language.declare.declarations import ParameterDeclaration, given_name, mark_of, subject_of
 from ...language.declare.flaws import manifest_beside, with_flaws
 from ...language.declare.members import node_class_of
 from ...language.declare.temporal import refined_claims
@@ -398,9 +398,10 @@ def owners(model: Model, has: Callable[[Model], bool]) -> list[str]:
 def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     """Combine a spec and its manifest, checking that every name in the manifest exists."""
     _known_flaws(manifest, spec)
-    # A manifest that lists none leaves it to those of the specs that this one extends.
-    lists = manifest.properties or manifest.invariants or manifest.without
-    outside = _outside(manifest) if lists else _inherited(spec)
+    # A manifest that lists none, or only its own promises, has those of the specs that it extends.
+    whole = [place for place in manifest.invariants if ":" not in place]
+    lists = manifest.properties or whole or manifest.without
+    outside = {**({} if lists else _inherited(spec)), **_outside(manifest)}
     model = Model(name, spec, manifest, outside)
     for key, names in (("asked_for", manifest.asked_for), ("inductive", manifest.inductive)):
         for named in names:
@@ -467,7 +468,7 @@ def _inherited(spec: type[Spec]) -> dict[str, Callable[..., Any]]:
             model = _described(base.__qualname__, base, manifest)
             usual = [name for name in model.usual or () if not model.is_witness(name)]
             found |= {name: model.outside[name] for name in usual if name in model.outside}
-    return {name: function for name, function in found.items() if not hasattr(spec, name)}
+    return {name: one for name, one in found.items() if getattr(spec, name, one) is one}
 
 
 def _spec_class(module: Any, name: str) -> type[Spec]:
@@ -499,15 +500,17 @@ def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
     where = f"{manifest.path}: [model]"
     every: dict[str, Callable[..., Any]] = {}
     for place in manifest.invariants:
-        module = loading.load_module(_beside(manifest, place, "quorate.invariants."))
+        source, subject = place.rsplit(":", 1) if ":" in place else (place, "")
+        module = loading.load_module(_beside(manifest, source, "quorate.invariants."))
         functions = [one for one in vars(module).items() if _property(*one) is not None]
+        functions = [one for one in functions if subject in ("", subject_of(one[1]))]
         if not functions:
             raise ManifestError(f"{where} invariants: {place!r} has no properties")
         for key, function in functions:
             name = given_name(function) or key
             if every.setdefault(name, function) is not function:
                 raise ManifestError(f"{where} invariants: two properties are called {name!r}")
-    words = {name: {name, _subject(function)} for name, function in every.items()}
+    words = {name: {name, subject_of(function)} for name, function in every.items()}
     for word in manifest.without:
         if not any(word in known for known in words.values()):
             hint = "" if every else "`without` lists exceptions to the modules in `invariants`"
@@ -518,12 +521,6 @@ def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
         module = loading.load_module(_beside(manifest, place, "quorate.invariants."))
         found[entry.name] = loading.member(module, name, "property")
     return found
-
-
-def _subject(function: Callable[..., Any]) -> str:
-    """Return the name of the type that a property function is about."""
-    annotation = next(iter(function.__annotations__.values()), function)
-    return str(getattr(annotation, "__name__", annotation))
 
 
 def _beside(manifest: Manifest, place: str, prefix: str) -> str:

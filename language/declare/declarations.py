@@ -421,3 +421,9 @@ def property_mark(function: Callable[..., Any]) -> Mark:
     if mark is None or mark.role != "property":
         raise TypeError(f"{getattr(function, '__name__', function)!r} is not a property")
     return mark
+
+
+def subject_of(function: Callable[..., Any]) -> str:
+    """Return the name of the type that a property function is about."""
+    annotation = next(iter(function.__annotations__.values()), function)
+    return str(getattr(annotation, "__name__", annotation))

@@ -122,6 +122,8 @@ class LateQuorumCommit(QuorumCommit, BoundedNetwork[Packet]):
         """The report answers the latest election of its receiver."""
         return message.election == self.last_elected[message.to]
 
+    # Lemmas
+
     @invariant
     def attempts_follow_elections(self) -> bool:
         """A quorum has stored the number of an election before anything is attempted under it."""

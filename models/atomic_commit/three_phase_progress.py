@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import deliver, eventually_always, heal, restart, timeout, weak_fairness, witness
+from ...language import deliver, heal, restart, timeout, weak_fairness, witness
 from .three_phase_system import Role, ThreePhaseCommitSystem
 
 
@@ -14,17 +14,7 @@ class ThreePhaseCommitProgress(ThreePhaseCommitSystem):
     partitions_heal = weak_fairness(heal, each=True)
     sites_return = weak_fairness(restart, each=True)
 
-    @eventually_always(faults_stop=True)
-    def all_decide(self) -> bool:
-        """Every participant decides, if all sites come back (AC5)."""
-        return all(self.decided(participant) for participant in self.participants)
-
-    @eventually_always(
-        faults_stop=True, assuming=("messages_arrive", "sites_act", "partitions_heal")
-    )
-    def survivors_decide(self) -> bool:
-        """Every participant that has not failed decides, even if no site comes back."""
-        return all(self.decided(p) or self.failed(p) for p in self.participants)
+    # The promises are in invariants/commit_termination.py.
 
     @witness
     def backup_prepares(self) -> bool:

@@ -8,13 +8,11 @@ from ...language import (
     Map,
     Node,
     Set,
-    always_possible,
     between,
     crash,
     deliver,
     each,
     empty,
-    invariant,
     is_quorum,
     partition,
     require,
@@ -201,34 +199,13 @@ class QuorumThreePhaseCommit(QuorumCommit, FifoNetwork[Message], CrashRestart):
         if self.connected(sender, to):
             self.send(sender, to, message)
 
-    # Properties
-
-    @invariant
-    def quorum_never_blocks(self) -> bool:
-        """No leader of a quorum blocks.
-
-        A blocked leader follows itself, with no election or message pending.
-        """
-        return not any(
-            self.follows(s, s) and self.in_quorum(s) and self.left_alone(s) for s in self.sites
-        )
+    # The promises are in invariants/commit_termination.py.
 
     def left_alone(self, site: Node) -> bool:
         """No election or message is pending for the site."""
         return not self.changed[site] and not any(
             self.connected(site, s)
             and (self.role[s] is not Role.FOLLOWING or len(self.channels[s][site]) > 0)
-            for s in self.sites
-        )
-
-    @always_possible(repairs=False)
-    def quorum_decides(self) -> bool:
-        """The sites of a quorum that is connected decide, without waiting for any repair.
-
-        Those that have not heard of the transaction cannot.
-        """
-        return all(
-            self.decided(s) or self.state[s] is State.INITIAL or not self.in_quorum(s)
             for s in self.sites
         )
 

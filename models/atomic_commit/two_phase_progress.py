@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import deliver, eventually_always, heal, timeout, weak_fairness, witness
+from ...language import deliver, heal, timeout, weak_fairness, witness
 from .two_phase_system import State, TwoPhaseCommitSystem
 
 
@@ -17,17 +17,7 @@ class TwoPhaseCommitProgress(TwoPhaseCommitSystem):
     participants_return = weak_fairness("restart_node", heal, each=True)
     coordinator_returns = weak_fairness("restart_coordinator")
 
-    @eventually_always(faults_stop=True)
-    def all_decide(self) -> bool:
-        """Every participant decides, if all sites come back (AC5)."""
-        return all(self.has_decided(participant) for participant in self.participants)
-
-    @eventually_always(
-        faults_stop=True, assuming=("messages_arrive", "sites_act", "participants_return")
-    )
-    def survivors_decide(self) -> bool:
-        """Every running participant decides, even if the coordinator stays down."""
-        return all(self.has_decided(p) or self.failed(p) for p in self.participants)
+    # The promises are in invariants/commit_termination.py.
 
     @witness
     def left_uncertain(self) -> bool:

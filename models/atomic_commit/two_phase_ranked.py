@@ -6,8 +6,6 @@ from ...language import (
     Node,
     Set,
     deliver,
-    eventually,
-    eventually_always,
     invariant,
     weak_fairness,
 )
@@ -28,22 +26,7 @@ class RankedTwoPhaseCommit(TwoPhaseCommit):
     manager_commits = weak_fairness("tm_commit")
     manager_times_out = weak_fairness("tm_abort")
 
-    @eventually_always(
-        assuming=("messages_arrive", "manager_times_out"), ranking=("deciding", "undecided")
-    )
-    def ends(self) -> bool:
-        """In the end, every resource manager has committed or aborted."""
-        return not self.undecided()
-
-    @eventually(
-        assuming=("messages_arrive", "everybody_votes", "manager_commits"),
-        ranking=("deciding", "working", "unheard", "undecided"),
-    )
-    def commits_unless_aborted(self) -> bool:
-        """All commit or somebody aborts, even if the transaction manager never times out."""
-        return all(self.committed(rm) for rm in self.rms) or any(
-            self.aborted(rm) for rm in self.rms
-        )
+    # Lemmas. The promises are in invariants/commit_termination.py.
 
     @invariant
     def prepared_have_voted(self) -> bool:

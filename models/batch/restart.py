@@ -6,7 +6,7 @@ is down stays in `network`: the code gets that by asking again.
 
 from __future__ import annotations
 
-from ...language import Node, crash, eventually, require, restart, weak_fairness, witness
+from ...language import Node, crash, require, restart, weak_fairness, witness
 from .messages import Commit, Message, Run, Task
 from .spec import Batch
 
@@ -45,10 +45,7 @@ class RestartingBatch(Batch):
 
     master_returns = weak_fairness(restart_master)
 
-    @eventually(faults_stop=True)
-    def terminates(self) -> bool:
-        """The job ends once the master stays up, unless all workers die."""
-        return self.is_done() or not any(self.up[one] for one in self.workers)
+    # The promises are in invariants/batch.py.
 
     @witness
     def commit_unheard(self) -> bool:

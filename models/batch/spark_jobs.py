@@ -25,7 +25,6 @@ from ...language import (
     parameter,
     record,
     require,
-    step_property,
     within,
     witness,
 )
@@ -201,6 +200,8 @@ class SparkJobs(Spec):
         """The task that an attempt executes."""
         return Task(attempt.task_set.stage, attempt.partition)
 
+    # Lemmas. The promises are in invariants/batch.py.
+
     @invariant
     def outputs_can_be_fetched(self) -> bool:
         """Without a shuffle service, the driver counts on no output of a lost executor."""
@@ -209,11 +210,6 @@ class SparkJobs(Spec):
             for stage in range(self.stages)
             for one in self.outputs[stage]
         )
-
-    @step_property
-    def results_stay(self, after: SparkJobs) -> bool:
-        """No fault withdraws a result."""
-        return self.results <= after.results
 
     @witness
     def input_lost_under_a_task(self) -> bool:

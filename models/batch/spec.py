@@ -20,8 +20,6 @@ from ...language import (
     between,
     deliver,
     empty,
-    eventually,
-    invariant,
     parameter,
     request,
     require,
@@ -235,28 +233,7 @@ class Batch(UnorderedNetwork[Message], CrashRestart):
         """Messages between live processes arrive exactly once."""
         return not self.lossy and not self.duplicating
 
-    @invariant
-    def output_is_whole(self) -> bool:
-        """A final file has exactly the splits of the sequential run, from its first moment."""
-        return all(
-            {one.task for one in file.data} == self.sequential(task)
-            for task, file in self.output.items()
-        )
-
-    @invariant
-    def one_execution(self) -> bool:
-        """All final files stem from the same execution of each map task."""
-        splits = {one for file in self.output.values() for one in file.data}
-        return len(splits) == len({one.task for one in splits})
-
-    @invariant
-    def committed_once(self) -> bool:
-        """A completed result is the file of the attempt that the master recorded, for ever."""
-        return all(
-            task in self.output and self.output[task].writer == attempt
-            for task, attempt in self.completed.items()
-            if task.stage == self.stages - 1
-        )
+    # Lemmas. The promises are in invariants/batch.py.
 
     @step_property
     def first_completion_wins(self, after: Batch) -> bool:
@@ -267,11 +244,6 @@ class Batch(UnorderedNetwork[Message], CrashRestart):
         )
 
     work_goes_on = weak_fairness(assign, deliver, notice)
-
-    @eventually
-    def terminates(self) -> bool:
-        """The job ends, unless all workers die."""
-        return self.is_done() or not any(self.up[one] for one in self.workers)
 
     @witness
     def backup_wins(self) -> bool:

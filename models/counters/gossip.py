@@ -13,8 +13,6 @@ from ...language import (
     deliver,
     durable,
     each,
-    eventually_always,
-    invariant,
     parameter,
     record,
     request,
@@ -133,21 +131,17 @@ class GossipCounter(BoundedNetwork[Gossip], CrashRestart, Incarnations):
             for life in range(self.max_incarnation + 1)
         )
 
-    @invariant
-    def true_count(self) -> bool:
-        """Together the replicas count each update once, unless it was lost with a disk."""
-        p, n = self.known(self.p), self.known(self.n)
-        if self.disks_lost > 0:
-            return p <= self.increments and n <= self.decrements
-        return p == self.increments and n == self.decrements
-
-    @step_property
-    def every_update_counts(self, after: GossipCounter) -> bool:
-        """No merge will swallow a new update, even after the loss of a disk."""
-        return after.disks_lost > self.disks_lost or (
-            after.known(after.p) - self.known(self.p) >= after.increments - self.increments
-            and after.known(after.n) - self.known(self.n) >= after.decrements - self.decrements
+    def has_converged(self) -> bool:
+        """All replicas have one payload, and its value counts all they knew."""
+        return all(
+            self.p[a] == self.p[b]
+            and self.n[a] == self.n[b]
+            and self.value(a) == self.known(self.p) - self.known(self.n)
+            for a in self.replicas
+            for b in self.replicas
         )
+
+    # Lemmas. The promises are in invariants/counters.py.
 
     @step_property
     def monotonic(self, after: GossipCounter) -> bool:
@@ -160,17 +154,6 @@ class GossipCounter(BoundedNetwork[Gossip], CrashRestart, Incarnations):
             for life in range(self.max_incarnation + 1)
         )
 
-    @eventually_always(faults_stop=True)
-    def convergence(self) -> bool:
-        """Once updates end, all replicas have one payload, and its value counts all they knew."""
-        return all(
-            self.p[a] == self.p[b]
-            and self.n[a] == self.n[b]
-            and self.value(a) == self.known(self.p) - self.known(self.n)
-            for a in self.replicas
-            for b in self.replicas
-        )
-
     @witness
     def diverged(self) -> bool:
         """Two replicas answer the query differently."""
@@ -180,4 +163,4 @@ class GossipCounter(BoundedNetwork[Gossip], CrashRestart, Incarnations):
     def all_counted(self) -> bool:
         """All updates were made, and every replica knows them."""
         updates = self.known(self.p) + self.known(self.n)
-        return updates == self.max_increments + self.max_decrements and self.convergence()
+        return updates == self.max_increments + self.max_decrements and self.has_converged()

@@ -13,8 +13,6 @@ from ...language import (
     deliver,
     durable,
     each,
-    invariant,
-    leads_to,
     parameter,
     record,
     request,
@@ -167,31 +165,12 @@ class SharedCounter(UnorderedNetwork[Read | Value | Write | Written], CrashResta
     sites_run = weak_fairness(retry, restart, each=True)
     messages_arrive = weak_fairness(deliver, each=True)
 
-    @invariant
-    def no_lost_update(self) -> bool:
-        """The value counts every finished increment."""
-        return self.value >= sum(self.finished.values())
-
-    @invariant
-    def at_most_once(self) -> bool:
-        """The value counts no more increments than have begun."""
-        return self.value <= sum(self.begun.values())
-
-    @invariant
-    def distinct_results(self) -> bool:
-        """The last increments of two clients have returned different values."""
-        done = {c for c in self.clients if self.finished[c] > 0}
-        return all(a == b or self.result[a] != self.result[b] for a in done for b in done)
+    # Lemmas. The promises are in invariants/counters.py.
 
     @step_property
     def stays_finished(self, after: SharedCounter) -> bool:
         """A late answer reopens no increment."""
         return all(after.finished[c] >= self.finished[c] for c in self.clients)
-
-    @leads_to(when=busy, faults_stop=True)
-    def finishes(self, client: Node) -> bool:
-        """Every increment finishes, given that the others make only so many."""
-        return not self.busy(client)
 
     @witness
     def all_counted(self) -> bool:

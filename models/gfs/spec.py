@@ -25,7 +25,6 @@ from ...language import (
     durable,
     each,
     empty,
-    eventually_always,
     invariant,
     leads_to,
     parameter,
@@ -377,31 +376,7 @@ class Gfs(BoundedNetwork[m.Message], CrashRestart[Node], Leases[Node]):
         """The replica is neither damaged nor stale."""
         return self.intact[server] and self.version[server] >= self.log.version
 
-    @invariant
-    def unique_primary(self) -> bool:
-        """At most one server trusts in a lease."""
-        return len({s for s in self.servers if self.trusted[s] > 0}) <= 1
-
-    @invariant
-    def primary_order(self) -> bool:
-        """All replicas that have a record have it at the same offset."""
-        return all(
-            x != y or x == m.PADDING or i == j
-            for a in self.servers
-            for b in self.servers
-            for i, x in enumerate(self.data[a])
-            for j, y in enumerate(self.data[b])
-        )
-
-    @invariant
-    def durability(self) -> bool:
-        """An acknowledged record is on every replica that is neither damaged nor stale."""
-        return all(self.is_complete(s) for s in self.servers if self.is_good(s))
-
-    @invariant
-    def no_stale_read(self) -> bool:
-        """A read returns all records that were acknowledged before the master was asked."""
-        return not self.read_stale
+    # Lemmas. The promises are in invariants/gfs.py.
 
     @invariant
     def backup_suffices(self) -> bool:
@@ -452,13 +427,9 @@ class Gfs(BoundedNetwork[m.Message], CrashRestart[Node], Leases[Node]):
         """The master has begun a round."""
         return self.stage is not Stage.IDLE
 
+    # Lemmas
+
     @leads_to(when=in_round, faults_stop=True)
     def rounds_end(self) -> bool:
         """No round waits for ever."""
         return not self.in_round()
-
-    @eventually_always(faults_stop=True)
-    def fully_replicated(self) -> bool:
-        """In the end all servers have a good replica, unless none is left to copy."""
-        good = {s for s in self.servers if self.is_good(s)}
-        return not good or good == self.servers

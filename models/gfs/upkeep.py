@@ -194,7 +194,7 @@ class Upkeep(Gfs, Incarnations[Node]):
         for server in self.servers:
             self.heard[server] = 0
 
-    # Properties
+    # Lemmas. The promises are in invariants/gfs.py.
 
     @invariant
     def trust_is_promised(self) -> bool:
@@ -205,15 +205,6 @@ class Upkeep(Gfs, Incarnations[Node]):
     def no_data_without_file(self) -> bool:
         """A deleted replica has no records, and is not served."""
         return all(self.stored[s] or not (self.data[s] or self.intact[s]) for s in self.servers)
-
-    @step_property
-    def only_garbage_is_deleted(self, after: Upkeep) -> bool:
-        """A running server deletes only a replica that is stale by both logs."""
-        return all(
-            self.version[s] < min(self.log.version, self.backup.version)
-            for s in self.servers
-            if self.stored[s] and after.up[s] and not after.stored[s]
-        )
 
     @invariant
     def backup_suffices(self) -> bool:

@@ -12,8 +12,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    eventually_always,
-    invariant,
     require,
     start,
     step_property,
@@ -201,27 +199,7 @@ class Bully(
         """The nodes that work under a coordinator, or as one."""
         return {n for n in self.nodes if self.status[n] is Status.NORMAL}
 
-    @invariant
-    def unique_leader(self) -> bool:
-        """At most one node acts as coordinator. Needs a detector that does not err."""
-        return sum(self.coordinator[n] == n for n in self.nodes) <= 1
-
-    @invariant
-    def agreement(self) -> bool:
-        """All normal nodes name the same coordinator. Needs a detector that does not err."""
-        return len({self.coordinator[n] for n in self.normal()}) <= 1
-
-    @invariant
-    def one_leader_per_epoch(self) -> bool:
-        """Normal nodes of one election agree on coordinator and members, and are members."""
-        return all(
-            self.coordinator[a] == self.coordinator[b]
-            and self.members[a] == self.members[b]
-            and a in self.members[b]
-            for a in self.normal()
-            for b in self.normal()
-            if self.favourite(a) == self.favourite(b) and self.epoch[a] == self.epoch[b]
-        )
+    # Lemmas. The promises are in invariants/elections.py.
 
     @step_property
     def latest_ack_counts(self, after: Bully) -> bool:
@@ -230,19 +208,6 @@ class Bully(
             after.halted[a][b] is None or (after.halted[a][b] or 0) >= (self.halted[a][b] or 0)
             for a in self.nodes
             for b in self.nodes
-        )
-
-    @eventually_always(faults_stop=True)
-    def highest_leads(self) -> bool:
-        """All running nodes are normal under the highest of them, and in its latest epoch."""
-        running = {n for n in self.nodes if self.up[n]}
-        return (
-            all(
-                self.coordinator[n] == max(running)
-                and self.epoch[n] == self.incarnation[max(running)]
-                for n in running & self.normal()
-            )
-            and running <= self.normal()
         )
 
     @witness

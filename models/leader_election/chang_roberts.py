@@ -11,8 +11,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    eventually,
-    eventually_always,
     invariant,
     parameter,
     record,
@@ -117,26 +115,12 @@ class ChangRoberts(UnorderedNetwork[Token | Elected], CrashRestart):
     processes_run = weak_fairness(wake, resend, "restart_node", each=True)
     messages_arrive = weak_fairness(deliver, each=True)
 
-    @invariant
-    def leader_is_highest(self) -> bool:
-        """Only the highest initiator is ever named as leader."""
-        highest = max(self.initiators, default=None)
-        return all(self.leader[p] is None or self.leader[p] == highest for p in self.processes)
+    # Lemmas. The promises are in invariants/elections.py.
 
     @invariant
     def others_have_yielded(self) -> bool:
         """Without crashes, the winner is the only candidate left."""
         return self.crashes > 0 or not self.elected() or sum(self.standing.values()) == 1
-
-    @eventually(faults_stop=True)
-    def termination(self) -> bool:
-        """If there is an initiator, somebody wins."""
-        return not self.initiators or self.elected()
-
-    @eventually_always(faults_stop=True)
-    def all_learn(self) -> bool:
-        """If there is an initiator and the winner announces itself, all know the leader."""
-        return not (self.initiators and self.announces) or self.announced()
 
     @witness
     def elected(self) -> bool:

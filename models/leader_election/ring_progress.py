@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import deliver, eventually, weak_fairness
+from ...language import deliver, weak_fairness
 from .ring import RingLeaderElection
 
 
@@ -13,7 +13,4 @@ class RingProgress(RingLeaderElection):
     all_start = weak_fairness("start_election", per="process")
     messages_arrive = weak_fairness(deliver)
 
-    @eventually
-    def termination(self) -> bool:
-        """Some process becomes the leader."""
-        return len(self.leaders) > 0
+    # The promises are in invariants/elections.py.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...language import always_eventually, weak_fairness
+from ...language import weak_fairness
 from .distributed import DistributedLock
 
 
@@ -11,7 +11,4 @@ class DistributedLockProgress(DistributedLock):
 
     transfers_arrive = weak_fairness("accept")
 
-    @always_eventually
-    def held_again(self) -> bool:
-        """A lock that was handed on is held again."""
-        return any(self.held[node] for node in self.nodes)
+    # The promises are in invariants/progress.py.

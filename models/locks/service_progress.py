@@ -11,7 +11,6 @@ from ...language import (
     at_most,
     durable,
     empty,
-    leads_to,
     parameter,
     request,
     require,
@@ -74,10 +73,7 @@ class LockServiceProgress(LockService):
         """The current lease is the client's."""
         return any(lease.to == client for lease in self.leases)
 
-    @leads_to(when="waits")
-    def served(self, client: Client) -> bool:
-        """Every client that waits is granted the lock."""
-        return self.has_lease(client)
+    # The promises are in invariants/progress.py.
 
     @witness
     def contended(self) -> bool:

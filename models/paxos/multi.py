@@ -12,19 +12,16 @@ from ...language import (
     Set,
     Spec,
     action,
-    always_possible,
     at_most,
     between,
     deliver,
     each,
     empty,
-    invariant,
     is_quorum,
     parameter,
     record,
     request,
     require,
-    step_property,
     witness,
 )
 from .voting import Acceptor, Ballot, BallotOrNone
@@ -207,50 +204,7 @@ class MultiPaxos(Spec):
         """The acceptor has voted as asked."""
         return Accepted(acceptor, accept.ballot, accept.slot) in self.accepted
 
-    # Properties
-
-    @invariant
-    def agreement(self) -> bool:
-        """In every slot, only a single command is chosen."""
-        return all(
-            one.slot != other.slot
-            or one.value == other.value
-            or not (self.is_chosen(one) and self.is_chosen(other))
-            for one in self.accepts
-            for other in self.accepts
-        )
-
-    @invariant
-    def same_prefix(self) -> bool:
-        """Of any two replicas, one has executed a prefix of the other's commands."""
-        return all(
-            self.executed[replica][place] == self.executed[other][place]
-            for replica in self.replicas
-            for other in self.replicas
-            for place in range(min(len(self.executed[replica]), len(self.executed[other])))
-        )
-
-    @invariant
-    def executed_in_order(self) -> bool:
-        """No slot is executed before all lower slots are."""
-        return all(len(self.executed[r]) == self.last_slot[r] for r in self.replicas)
-
-    @step_property
-    def stays_executed(self, after: MultiPaxos) -> bool:
-        """A replica's sequence of executed commands only grows."""
-        return all(
-            len(self.executed[r]) <= len(after.executed[r])
-            and all(
-                self.executed[r][place] == after.executed[r][place]
-                for place in range(len(self.executed[r]))
-            )
-            for r in self.replicas
-        )
-
-    @always_possible()
-    def can_execute(self) -> bool:
-        """All replicas can still execute all slots."""
-        return all(self.last_slot[replica] == self.slots for replica in self.replicas)
+    # The promises are in invariants/multi_paxos.py.
 
     @witness
     def gap_filled(self) -> bool:

@@ -9,7 +9,6 @@ from ...language import (
     action,
     assume,
     deliver,
-    eventually,
     request,
     require,
     timeout,
@@ -156,15 +155,7 @@ class PaxosProgress(PaxosSystem):
         """A proposer is distinguished, and enough processes are up."""
         return self.distinguished is not None and self.enough_are_up()
 
-    @eventually(faults_stop=True, once="enough_are_up")
-    def chooses(self) -> bool:
-        """A value is chosen, however many proposers try."""
-        return self.has_choice()
-
-    @eventually(faults_stop=True, once="one_leads")
-    def chooses_with_one(self) -> bool:
-        """A value is chosen once only one proposer tries (2.4)."""
-        return self.has_choice()
+    # The promises are in invariants/progress.py.
 
     @witness
     def leader_is_outbid(self) -> bool:

@@ -311,6 +311,8 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         """The acceptors whose latest vote, as far as the learner knows, is this one."""
         return {a for a in self.acceptors if self.heard[learner][a] == vote}
 
+    # Lemmas
+
     @step_property
     def votes_as_asked(self, after: PaxosSystem) -> bool:
         """P1a, the other half: an accept request gets a vote unless a higher number is promised.

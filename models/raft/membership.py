@@ -11,7 +11,6 @@ from ...language import (
     Seq,
     Set,
     action,
-    always_possible,
     assume,
     at_most,
     between,
@@ -346,27 +345,7 @@ class RaftMembership(Raft):
         """A removed leader steps down only once C_new is committed (4.2.2)."""
         return self.is_settled(server, self.commit_index[server])
 
-    # Properties of this option
-
-    @always_possible(
-        by=(
-            "send_entries",
-            "receive_append_entries",
-            "receive_append_entries_reply",
-            "receive_request_vote",
-            "receive_request_vote_reply",
-        )
-    )
-    def change_can_end(self) -> bool:
-        """A leader can commit the configurations in its log, unless a newer term begins (4.2.2).
-
-        It covers any server elected in its current term, and assumes that leaders do not crash.
-        """
-        return all(
-            server not in self.elected[self.current_term[server]]
-            or self.is_settled(server, self.commit_index[server])
-            for server in self.servers
-        )
+    # Lemmas. The promises are in invariants/raft_options.py.
 
     @invariant
     def overtaken(self) -> bool:
@@ -401,13 +380,6 @@ class RaftMembership(Raft):
             )
             <= 1
             for server in self.servers
-        )
-
-    @invariant
-    def removed_not_needed(self) -> bool:
-        """Once a removal is committed, the remaining servers can elect one of them (4.1)."""
-        return self.membership is Membership.NONE or all(
-            self.can_elect(self.servers - self.removed(server)) for server in self.servers
         )
 
     def removed(self, server: Node) -> Set[Node]:

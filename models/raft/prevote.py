@@ -206,7 +206,7 @@ class RaftPreVote(Raft):
             if copy == Copy.GONE:
                 self.polls.discard(message)
 
-    # Properties of this option
+    # Lemmas
 
     @step_property
     def leader_grants_none(self, after: RaftPreVote) -> bool:

@@ -8,12 +8,10 @@ from ...language import (
     Node,
     Set,
     action,
-    always_eventually,
     assume,
     between,
     deliver,
     empty,
-    eventually_always,
     parameter,
     partition,
     require,
@@ -178,23 +176,7 @@ class RaftProgress(RaftPreVote):
         group = {s for s in self.servers if not self.is_gone(s) and self.current_term[s] == term}
         return self.leads(server) and server in group and self.is_majority(group)
 
-    @always_eventually(
-        faults_stop=True,
-        once="majority_is_well",
-        assuming=("messages_arrive", "leaders_act", "timers_run"),
-    )
-    def elects(self) -> bool:
-        """Whenever no leader governs, one is elected."""
-        return self.leader_governs()
-
-    @eventually_always(
-        faults_stop=True,
-        once="majority_is_well",
-        assuming=("messages_arrive", "leaders_act", "each_is_first"),
-    )
-    def leader_stays(self) -> bool:
-        """In the end one leader governs for ever: between two of them, none does."""
-        return self.leader_governs()
+    # The promises are in invariants/progress.py.
 
     @witness
     def leader_governs(self) -> bool:

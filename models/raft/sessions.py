@@ -10,7 +10,6 @@ from ...language import (
     assume,
     between,
     each,
-    invariant,
     parameter,
     request,
     require,
@@ -94,12 +93,7 @@ class RaftSessions(Raft):
         """The session records the command as executed by an entry before this position."""
         return self.executed[server][value] > 0
 
-    # Properties of this option
-
-    @invariant
-    def executed_once(self) -> bool:
-        """No state machine executes a command twice (6.3)."""
-        return all(self.executed[s][v] <= 1 for s in self.servers for v in self.values)
+    # The promises are in invariants/raft_options.py.
 
     @witness
     def committed_twice(self) -> bool:

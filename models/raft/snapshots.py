@@ -242,7 +242,7 @@ class RaftSnapshots(Raft):
             if copy == Copy.GONE:
                 self.transfers.discard(message)
 
-    # Properties of this option
+    # Lemmas. The promises are in invariants/raft_options.py.
 
     @invariant
     def snapshot_is_committed(self) -> bool:
@@ -275,27 +275,6 @@ class RaftSnapshots(Raft):
             or not isinstance(message, AppendEntries)
             or message.prev_log_index >= self.snapshot_index[message.sender]
             for message in after.network
-        )
-
-    @always_possible(
-        by=(
-            "send_entries",
-            "receive_request_vote",
-            "receive_request_vote_reply",
-            "receive_append_entries",
-            "receive_append_entries_reply",
-            "receive_install_snapshot",
-            "receive_install_snapshot_reply",
-            "restart_node",
-        )
-    )
-    def followers_catch_up(self) -> bool:
-        """A leader can always bring every follower up to date, even after compaction (7)."""
-        return all(
-            self.next_index[leader][s] > len(self.log[leader])
-            for leader in self.servers
-            if self.leads(leader)
-            for s in self.servers - {leader}
         )
 
     @always_possible(by=("receive_request_vote", "receive_request_vote_reply"))

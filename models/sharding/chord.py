@@ -169,6 +169,8 @@ class Chord(Spec):
             is_between(row[i], other, row[i + 1]) for i in range(self.entries() - 1)
         )
 
+    # Lemmas. The promises are in invariants/sharding.py.
+
     @invariant
     def one_live_successor(self) -> bool:
         """Each member lists a member. So there is a ring, and each appendage leads to one."""
@@ -179,18 +181,6 @@ class Chord(Spec):
         """More than `length` members are skipped by no list."""
         count = sum(1 for p in self.members if self.is_principal(p))
         return not self.members or count > self.length
-
-    @invariant
-    def at_most_one_ring(self) -> bool:
-        """All ring members reach one another."""
-        ring = {n for n in self.members if self.reaches(n, n)}
-        return all(self.reaches(a, b) for a in ring for b in ring)
-
-    @invariant
-    def ordered_ring(self) -> bool:
-        """No ring member passes over another."""
-        ring = {n for n in self.members if self.reaches(n, n)}
-        return not any(is_between(a, b, self.best(a)) for a in ring for b in ring)
 
     @witness
     def dead_candidate(self) -> bool:
@@ -207,16 +197,6 @@ class Chord(Spec):
         return any(not self.reaches(n, n) for n in self.members)
 
     members_repair = weak_fairness(stabilize, rectify, each=True)
-
-    @eventually_always(faults_stop=True)
-    def ideal(self) -> bool:
-        """All pointers are right."""
-        return all(
-            self.successors[n][0] == self.next_member(n)
-            and self.successors[n][1:] == self.successors[self.next_member(n)][:-1]
-            and self.predecessor[self.next_member(n)] == n
-            for n in self.members
-        )
 
     @eventually_always(faults_stop=True)
     def candidates_run_out(self) -> bool:

@@ -17,7 +17,6 @@ from ...language import (
     drop,
     each,
     empty,
-    leads_to,
     parameter,
     record,
     request,
@@ -201,10 +200,7 @@ class ChordSystem(Chord, BoundedNetwork[Query | Answer | Notify]):
         """The node looks for its place."""
         return self.contact[node] is not None
 
-    @leads_to(when=is_joining, faults_stop=True)
-    def joins_end(self, node: Id) -> bool:
-        """A newcomer finds its place, or gives up on a dead contact."""
-        return not self.is_joining(node)
+    # The promises are in invariants/sharding.py.
 
     @witness
     def stale_answer(self) -> bool:

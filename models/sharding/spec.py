@@ -12,12 +12,10 @@ from ...language import (
     Map,
     Node,
     OrderedNodes,
-    always_eventually,
     between,
     deliver,
     durable,
     each,
-    invariant,
     parameter,
     record,
     request,
@@ -135,15 +133,7 @@ class Sharding(UnorderedNetwork[Transfer | Taken], CrashRestart[Node]):
         """Epochs tell a transfer from its late copies."""
         return message.epoch > self.epoch[message.to]
 
-    @invariant
-    def one_owner(self) -> bool:
-        """At most one node owns the range."""
-        return sum(1 for n in self.nodes if self.owns[n]) <= 1
-
-    @invariant
-    def reads_are_fresh(self) -> bool:
-        """A node that serves has the latest acknowledged write."""
-        return all(self.data[n] == self.writes for n in self.nodes if self.serves[n])
+    # The promises are in invariants/sharding.py.
 
     @witness
     def write_travels(self) -> bool:
@@ -156,10 +146,3 @@ class Sharding(UnorderedNetwork[Transfer | Taken], CrashRestart[Node]):
     messages_arrive = weak_fairness(deliver, each=True)
     nodes_retry = weak_fairness(give_again, per="node")
     nodes_restart = weak_fairness("restart_node", per="node")
-
-    @always_eventually(faults_stop=True)
-    def settles(self) -> bool:
-        """The range has an owner, and all old copies are released."""
-        return any(self.owns[n] for n in self.nodes) and all(
-            self.heir[n] is None for n in self.nodes
-        )

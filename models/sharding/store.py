@@ -15,14 +15,12 @@ from ...language import (
     OrderedNodes,
     Seq,
     Set,
-    always_eventually,
     assume,
     at_most,
     deliver,
     durable,
     each,
     empty,
-    invariant,
     parameter,
     request,
     require,
@@ -332,24 +330,7 @@ class ShardedStore(HashRing, Views[View], UnorderedNetwork[Message], CrashRestar
         fetching = self.source[node][arc] is not None
         return fetching or bool(self.waiting[node][arc]) or self.is_leaving(node, arc)
 
-    # Properties
-
-    @invariant
-    def distinct_replicas(self) -> bool:
-        """Each arc is placed on `copies` distinct members, or on all. Section 4.3."""
-        view = self.views[-1]
-        wanted = min(self.copies, len(view.members))
-        return all(len(set(group.holders) & view.members) == wanted for group in view.groups)
-
-    @invariant
-    def minimal_movement(self) -> bool:
-        """An arc moves only to the node that joins, or from the node that leaves. Section 4.2."""
-        old, new = self.views[max(len(self.views) - 2, 0)], self.views[-1]
-        for arc in range(self.arcs):
-            before, after = set(old.groups[arc].holders), set(new.groups[arc].holders)
-            if (after - before) & old.members and (before - after) & new.members:
-                return False
-        return True
+    # The promises are in invariants/sharding.py.
 
     def can_serve(self, node: Node, arc: Arc) -> bool:
         """The node owns the arc, and none of its backups has left the epoch."""
@@ -358,40 +339,10 @@ class ShardedStore(HashRing, Views[View], UnorderedNetwork[Message], CrashRestar
             self.group(n, arc).epoch <= group.epoch for n in group.holders
         )
 
-    @invariant
-    def one_owner(self) -> bool:
-        """At most one node can complete new requests for an arc."""
-        return all(
-            sum(1 for n in self.nodes if self.can_serve(n, arc)) <= 1 for arc in range(self.arcs)
-        )
-
-    @invariant
-    def reads_are_fresh(self) -> bool:
-        """A read returns nothing older than a write that was acknowledged or read before it."""
-        return not self.stale
-
-    @invariant
-    def no_lost_write(self) -> bool:
-        """All copies from the last epoch that served, or a later one, have its latest write."""
-        return all(
-            self.copy[n][arc].data >= self.latest[arc]
-            for arc in range(self.arcs)
-            for n in self.nodes
-            if self.copy[n][arc].epoch >= self.served[arc]
-        )
-
     def is_held(self, arc: Arc, view: View, since: int) -> bool:
         """An arc's group in a view, and the copies of all its holders, are at least this recent."""
         group = view.groups[arc]
         return group.epoch >= since and all(self.copy[n][arc].epoch >= since for n in group.holders)
-
-    @invariant
-    def fully_replicated(self) -> bool:
-        """All holders of some recent view have an arc's latest write, even during a hand-over."""
-        return all(
-            any(self.is_held(arc, view, self.served[arc]) for view in self.views)
-            for arc in range(self.arcs)
-        )
 
     @witness
     def write_travels(self) -> bool:
@@ -442,17 +393,4 @@ class ShardedStore(HashRing, Views[View], UnorderedNetwork[Message], CrashRestar
         """The members are up, and so is one holder of each earlier group."""
         return all(self.up[n] for n in self.views[-1].members) and all(
             any(self.up[n] for n in group.holders) for view in self.views for group in view.groups
-        )
-
-    @always_eventually(faults_stop=True, once=viable)
-    def settles(self) -> bool:
-        """The last view's holders have their arcs, no client waits, and old copies are gone."""
-        return all(
-            self.is_held(arc, self.views[-1], self.group(n, arc).epoch)
-            and self.known[n] == len(self.views) - 1
-            and self.asked[n][arc] is None
-            and not self.is_busy(n, arc)
-            for arc in range(self.arcs)
-            for n in self.nodes
-            if self.up[n]
         )

@@ -13,8 +13,6 @@ from ...language import (
     deliver,
     each,
     empty,
-    eventually_always,
-    invariant,
     is_quorum,
     parameter,
     record,
@@ -161,20 +159,7 @@ class Election(BoundedNetwork[Notification | Leading]):
             return False
         return (one.epoch, one.zxid) >= (other.epoch, other.zxid)
 
-    @invariant
-    def leader_is_up_to_date(self) -> bool:
-        """An elected server has the latest history of some quorum."""
-        return all(
-            is_quorum({one for one in self.servers if self.covers(leader, one)}, self.servers)
-            for leader in self.servers
-            if leader in self.elected.values()
-        )
-
-    @eventually_always(faults_stop=True)
-    def election_settles(self) -> bool:
-        """A quorum does not look for a leader for ever."""
-        looking = {server for server in self.servers if self.vote[server] is not None}
-        return not is_quorum(looking, self.servers)
+    # The promises are in invariants/elections.py.
 
     @witness
     def lowest_id_is_elected(self) -> bool:

@@ -65,6 +65,7 @@ HANDLER = re.compile(
     r"quorate\.language\.compiler\.(build\.(?!visitor)|primitives\.|extensions\.(library\.)?)\w+"
 )
 TANGLED = {"language.compiler"}  # Its modules form no circle, but its folders do.
+CLAIM = re.compile(r" *@(invariant|step_property|always_\w+|eventually\w*|leads_to)\b")
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 
 # In pieces, so that this file does not contain what it looks for.
@@ -298,6 +299,21 @@ def folders(root: Path) -> list[str]:
         for folder, count in sorted(counts.items())
         if count > MAX_MODULES
     ]
+
+
+def claims(root: Path) -> list[str]:
+    """Claims of a spec's class that are neither witnesses nor under the heading `# Lemmas`."""
+    found = []
+    for path in python_files(root):
+        if path.relative_to(root).parts[0] != "models":
+            continue
+        heading = ""
+        for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
+            heading = line if line.startswith(("    #", "class ", "def ")) else heading
+            if CLAIM.match(line) and not heading.startswith("    # Lemmas"):
+                advice = "a promise belongs in invariants/, and a lemma under `# Lemmas`"
+                found.append(f"{path.relative_to(root)}:{number}: {advice}")
+    return found
 
 
 def docstrings(root: Path) -> list[str]:

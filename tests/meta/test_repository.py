@@ -19,6 +19,7 @@ RULES: list[Rule] = [
     repository.circles,
     repository.one_way,
     repository.folders,
+    repository.claims,
     repository.docstrings,
     repository.sizes,
     repository.packages,
@@ -83,6 +84,8 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.circles, "cli/__init__.py", "def f():\n  from . import main\n", "cli.main"),
         (repository.handlers, "language/compiler/build/x.py", "from . import y\n", "build.y"),
         (repository.handlers, "language/x.py", "from .compiler.extensions import y\n", "hook"),
+        (repository.claims, "models/x.py", "class S:\n    @invariant\n    def f(): 1", "x.py:2"),
+        (repository.claims, "models/x.py", "    # Lemmas\n    # Steps\n    @eventually", "x.py:3"),
         (repository.docstrings, "cli/x.py", '"""What it is."""', "x.py:1"),
         (
             repository.layering,

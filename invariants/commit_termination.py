@@ -1,0 +1,94 @@
+"""Promises of commit protocols that their participants decide."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ..language import always_possible, eventually, eventually_always, invariant, named
+from ..models.atomic_commit.three_phase_sites import State
+
+if TYPE_CHECKING:
+    from ..models.atomic_commit.three_phase_progress import ThreePhaseCommitProgress
+    from ..models.atomic_commit.three_phase_quorum import QuorumThreePhaseCommit
+    from ..models.atomic_commit.two_phase_progress import TwoPhaseCommitProgress
+    from ..models.atomic_commit.two_phase_ranked import RankedTwoPhaseCommit
+
+
+# TwoPhaseCommitProgress
+
+
+@eventually_always(faults_stop=True)
+def all_decide(spec: TwoPhaseCommitProgress) -> bool:
+    """Every participant decides, if all sites come back (AC5)."""
+    return all(spec.has_decided(participant) for participant in spec.participants)
+
+
+@eventually_always(
+    faults_stop=True, assuming=("messages_arrive", "sites_act", "participants_return")
+)
+def survivors_decide(spec: TwoPhaseCommitProgress) -> bool:
+    """Every running participant decides, even if the coordinator stays down."""
+    return all(spec.has_decided(p) or spec.failed(p) for p in spec.participants)
+
+
+# RankedTwoPhaseCommit
+
+
+@eventually_always(
+    assuming=("messages_arrive", "manager_times_out"), ranking=("deciding", "undecided")
+)
+def ends(spec: RankedTwoPhaseCommit) -> bool:
+    """In the end, every resource manager has committed or aborted."""
+    return not spec.undecided()
+
+
+@eventually(
+    assuming=("messages_arrive", "everybody_votes", "manager_commits"),
+    ranking=("deciding", "working", "unheard", "undecided"),
+)
+def commits_unless_aborted(spec: RankedTwoPhaseCommit) -> bool:
+    """All commit or somebody aborts, even if the transaction manager never times out."""
+    return all(spec.committed(rm) for rm in spec.rms) or any(spec.aborted(rm) for rm in spec.rms)
+
+
+# ThreePhaseCommitProgress
+
+
+@named("all_decide")
+@eventually_always(faults_stop=True)
+def all_decide_in_three_phases(spec: ThreePhaseCommitProgress) -> bool:
+    """Every participant decides, if all sites come back (AC5)."""
+    return all(spec.decided(participant) for participant in spec.participants)
+
+
+@named("survivors_decide")
+@eventually_always(faults_stop=True, assuming=("messages_arrive", "sites_act", "partitions_heal"))
+def survivors_decide_in_three_phases(spec: ThreePhaseCommitProgress) -> bool:
+    """Every participant that has not failed decides, even if no site comes back."""
+    return all(spec.decided(p) or spec.failed(p) for p in spec.participants)
+
+
+# QuorumThreePhaseCommit
+
+
+@invariant
+def quorum_never_blocks(spec: QuorumThreePhaseCommit) -> bool:
+    """No leader of a quorum blocks.
+
+    A blocked leader follows itself, with no election or message pending.
+    """
+    return not any(
+        spec.follows(s, s) and spec.in_quorum(s) and spec.left_alone(s) for s in spec.sites
+    )
+
+
+@always_possible(repairs=False)
+def quorum_decides(spec: QuorumThreePhaseCommit) -> bool:
+    """The sites of a quorum that is connected decide, without waiting for any repair.
+
+    Those that have not heard of the transaction cannot.
+    """
+    return all(
+        spec.decided(s) or spec.state[s] is State.INITIAL or not spec.in_quorum(s)
+        for s in spec.sites
+    )

@@ -1,0 +1,58 @@
+"""Promises of Multi-Paxos: the replicas execute one sequence of commands."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ..language import always_possible, invariant, step_property
+
+if TYPE_CHECKING:
+    from ..models.paxos.multi import MultiPaxos
+
+
+@invariant
+def agreement(spec: MultiPaxos) -> bool:
+    """In every slot, only a single command is chosen."""
+    return all(
+        one.slot != other.slot
+        or one.value == other.value
+        or not (spec.is_chosen(one) and spec.is_chosen(other))
+        for one in spec.accepts
+        for other in spec.accepts
+    )
+
+
+@invariant
+def same_prefix(spec: MultiPaxos) -> bool:
+    """Of any two replicas, one has executed a prefix of the other's commands."""
+    return all(
+        spec.executed[replica][place] == spec.executed[other][place]
+        for replica in spec.replicas
+        for other in spec.replicas
+        for place in range(min(len(spec.executed[replica]), len(spec.executed[other])))
+    )
+
+
+@invariant
+def executed_in_order(spec: MultiPaxos) -> bool:
+    """No slot is executed before all lower slots are."""
+    return all(len(spec.executed[r]) == spec.last_slot[r] for r in spec.replicas)
+
+
+@step_property
+def stays_executed(spec: MultiPaxos, after: MultiPaxos) -> bool:
+    """A replica's sequence of executed commands only grows."""
+    return all(
+        len(spec.executed[r]) <= len(after.executed[r])
+        and all(
+            spec.executed[r][place] == after.executed[r][place]
+            for place in range(len(spec.executed[r]))
+        )
+        for r in spec.replicas
+    )
+
+
+@always_possible()
+def can_execute(spec: MultiPaxos) -> bool:
+    """All replicas can still execute all slots."""
+    return all(spec.last_slot[replica] == spec.slots for replica in spec.replicas)

@@ -1,0 +1,79 @@
+"""Promises that the options of Raft add to those of `raft.py`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ..language import always_possible, invariant
+from ..models.raft.membership import Membership
+
+if TYPE_CHECKING:
+    from ..models.raft.membership import RaftMembership
+    from ..models.raft.sessions import RaftSessions
+    from ..models.raft.snapshots import RaftSnapshots
+
+
+# RaftMembership
+
+
+@always_possible(
+    by=(
+        "send_entries",
+        "receive_append_entries",
+        "receive_append_entries_reply",
+        "receive_request_vote",
+        "receive_request_vote_reply",
+    )
+)
+def change_can_end(spec: RaftMembership) -> bool:
+    """A leader can commit the configurations in its log, unless a newer term begins (4.2.2).
+
+    It covers any server elected in its current term, and assumes that leaders do not crash.
+    """
+    return all(
+        server not in spec.elected[spec.current_term[server]]
+        or spec.is_settled(server, spec.commit_index[server])
+        for server in spec.servers
+    )
+
+
+@invariant
+def removed_not_needed(spec: RaftMembership) -> bool:
+    """Once a removal is committed, the remaining servers can elect one of them (4.1)."""
+    return spec.membership is Membership.NONE or all(
+        spec.can_elect(spec.servers - spec.removed(server)) for server in spec.servers
+    )
+
+
+# RaftSessions
+
+
+@invariant
+def executed_once(spec: RaftSessions) -> bool:
+    """No state machine executes a command twice (6.3)."""
+    return all(spec.executed[s][v] <= 1 for s in spec.servers for v in spec.values)
+
+
+# RaftSnapshots
+
+
+@always_possible(
+    by=(
+        "send_entries",
+        "receive_request_vote",
+        "receive_request_vote_reply",
+        "receive_append_entries",
+        "receive_append_entries_reply",
+        "receive_install_snapshot",
+        "receive_install_snapshot_reply",
+        "restart_node",
+    )
+)
+def followers_catch_up(spec: RaftSnapshots) -> bool:
+    """A leader can always bring every follower up to date, even after compaction (7)."""
+    return all(
+        spec.next_index[leader][s] > len(spec.log[leader])
+        for leader in spec.servers
+        if spec.leads(leader)
+        for s in spec.servers - {leader}
+    )
