@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import importlib
-import pkgutil
 import sys
 from collections.abc import Iterator, Sequence
-from importlib.abc import Loader
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from operator import attrgetter
 from types import CodeType, ModuleType
 from typing import Any
 
@@ -436,7 +435,8 @@ def _add_old_names(module: ModuleType) -> None:
         if name == "__all__":
             return _exported(module)
         if (key := f"{module.__name__}:{name}") in _MOVED:
-            return pkgutil.resolve_name(_MOVED[key])
+            home, _, path = _MOVED[key].partition(":")
+            return attrgetter(path)(importlib.import_module(home))
         # `from package import module` asks for an attribute first.
         if not name.startswith("__") and not PathFinder.find_spec(name, folders):
             for old, new, _ in _SPLIT:
@@ -469,8 +469,11 @@ class _Changed(SourceFileLoader):
             _add_old_claims(module.__name__)
 
 
-class _Gone(Loader):
+class _Gone:
     """Loads a module that no longer has a file."""
+
+    def create_module(self, spec: ModuleSpec) -> None:
+        return None
 
     def exec_module(self, module: ModuleType) -> None:
         if module.__name__ in _MOVED:
@@ -494,7 +497,8 @@ class _Finder:
         found = PathFinder.find_spec(name, path)
         if found is None or found.origin is None:
             gone = name.count(".") > 1  # an editable install finds the top folders its own way
-            return ModuleSpec(name, _Gone(), is_package=name in _PARENTS) if gone else None
+            loader: Any = _Gone()  # Importing its base class would take several milliseconds.
+            return ModuleSpec(name, loader, is_package=name in _PARENTS) if gone else None
         if name in _CHANGED and isinstance(found.loader, SourceFileLoader):
             found.loader = _Changed(name, found.origin)
         return found

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Mapping
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 
-from .cpython.program import Program, parameter_names, program_of
 from .declare.computed import defer
 from .declare.declarations import start
 from .declare.members import CONSTRUCTOR
 from .declare.parts import mix_in
 from .runtime.collections import Nodes
 from .values.core import Node, State
+
+if TYPE_CHECKING:
+    from .cpython.program import Program
 
 
 class Spec:
@@ -24,7 +26,8 @@ class Spec:
     """
 
     __quorate_spec__ = True
-    __shape: Program
+    if TYPE_CHECKING:
+        __shape: Program
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
@@ -41,6 +44,8 @@ class Spec:
         mix_in(cls)
 
     def __init__(self, **values: Any) -> None:
+        from .cpython.program import parameter_names, program_of
+
         names = parameter_names(cast(Any, type(self)))
         state = {name: value for name, value in values.items() if name not in names}
         program = program_of(

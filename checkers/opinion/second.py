@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from types import TracebackType
-from typing import Self
+from typing import TYPE_CHECKING, Self
 
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
@@ -14,8 +14,10 @@ from ...language.outline import Outline
 from ...traces.trace import stored
 from ..processes import Aside, Overdue, ProcessDied
 from ..result import CheckResult, SecondOpinion, Verdict
-from .comparison import Comparison
 from .sharing import may_differ
+
+if TYPE_CHECKING:
+    from .comparison import Comparison
 
 _GRACE = 5.0
 """Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
@@ -51,6 +53,8 @@ class Asking:
             self._aside.close()
 
     def _begun(self, work: Callable[[Comparison], SecondOpinion]) -> Aside[SecondOpinion]:
+        from .comparison import Comparison
+
         def compared() -> SecondOpinion:
             try:
                 outline = self._python().ir

@@ -12,8 +12,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, overload
 
-from ..ir.nodes import TrapKind
-from ..ir.types import Sort
+from ..base.kinds import Sort, TrapKind
 from ..values.core import FrozenBag, FrozenMap, Node, Value, order_key
 from .frozen import Empty, FrozenSeq, FrozenSet, Live, freeze, trap
 from .methods import ListMethods, SetMethods

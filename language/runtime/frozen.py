@@ -9,7 +9,7 @@ from collections import OrderedDict, deque
 from collections.abc import Iterable, Iterator
 from typing import Any, ClassVar, NoReturn, Self, SupportsIndex, TypeVar, cast
 
-from ..ir.nodes import TrapKind
+from ..base.kinds import TrapKind
 from ..values.core import (
     FrozenMap,
     PlusInfinity,

@@ -1,0 +1,31 @@
+"""A spec, and a check, import only what they use."""
+
+import subprocess
+import sys
+
+
+def imported(*words):
+    command = [sys.executable, "-X", "importtime", *words]
+    lines = subprocess.run(command, capture_output=True, text=True, check=True).stderr.splitlines()
+    return {line.rpartition("| ")[2].strip() for line in lines if line.startswith("import time")}
+
+
+def test_a_spec_needs_no_engine():
+    found = imported("-c", "import quorate.models.raft.spec")
+    parts = {name.split(".")[2] for name in found if name.startswith("quorate.language.")}
+    assert parts == {"base", "declare", "ir", "runtime", "spec", "values"}
+    assert "quorate.language.ir.nodes" not in found
+
+
+def test_a_check_needs_no_other_engine_and_no_replay():
+    words = "check", "two-phase-commit", "--confirm", "none"
+    found = imported("-c", "from quorate.cli.main import main; main()", *words)
+    assert "quorate.checkers.explorer.check" in found
+    others = {"asyncio", "hypothesis", "networkx", "numba", "z3"}
+    others |= {"quorate.traces.replay", "quorate.checkers.opinion.comparison"}
+    assert found & others == set()
+
+
+def test_the_function_replay_stays_when_its_module_is_imported():
+    script = "import quorate.traces.replay; from quorate.traces import *; assert callable(replay)"
+    subprocess.run([sys.executable, "-c", script], check=True)
