@@ -58,7 +58,7 @@ cli.* = cli.running.* conform engines instances lifts opinions present replay re
 cli.* = cli.terminal.* doing=stages interrupts options outputs progress status suggest
 cli.* = cli.tools.* corpus demo flaw_table mutation_table robustness
 cli.apart > checkers.processes
-cli.commands > cli.commands.app cli.commands.check cli.terminal.options
+cli.commands > cli.commands.table cli.commands.check cli.terminal.options
 cli.commands.check > cli.catalog.settings cli.running.check cli.running.result_json cli.running.results
 cli.commands.check:Report = cli.running.results:CheckReport
 cli.commands.validate:Report = cli.commands.validate:ValidationReport
@@ -151,6 +151,7 @@ language.* = language.schema.* adopt=checking annotations chains=recursive_recor
 language.* = language.schema.* proposals=bound_proposals shape union_annotations
 language.* = language.values.* boxes domains enums frozen_dicts labels mutable=mutable_records rows=tuples
 language.adapters > language.syntax.forms
+language.cpython.machine > language.cpython.runner
 language.evaluation.evaluator > language.ir.analysis.guarded_parameters
 language.frontend.addresses > language.compiler.extensions.addresses.encoding
 language.frontend.aliases > language.compiler.analysis.aliases
@@ -300,6 +301,7 @@ language.frontend.volatile > language.compiler.changes.places
 language.frontend.windows > language.compiler.extensions.iterators.positional
 language.frontend.worklists > language.compiler.extensions.worklists
 language.frontend.wrappers > language.syntax.wrappers
+language.inference.variables > language.declare.members
 language.instrumented > language.syntax.forms
 language.interchangeable = language.symmetry.errors
 language.interpreter > language.declare.declarations language.reference
@@ -435,8 +437,8 @@ def _add_old_names(module: ModuleType) -> None:
         if name == "__all__":
             return _exported(module)
         if (key := f"{module.__name__}:{name}") in _MOVED:
-            home, _, path = _MOVED[key].partition(":")
-            return attrgetter(path)(importlib.import_module(home))
+            source, _, path = _MOVED[key].partition(":")
+            return attrgetter(path)(importlib.import_module(source))
         # `from package import module` asks for an attribute first.
         if not name.startswith("__") and not PathFinder.find_spec(name, folders):
             for old, new, _ in _SPLIT:

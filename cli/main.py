@@ -27,7 +27,7 @@ def main() -> None:
         limited = free_addresses() is not None
         with _native_code(limited=limited):
             from ..language.base.stack import on_large_stack
-            from .commands.app import run
+            from .commands.table import run
 
             on_large_stack(run)
     except Exception as error:  # noqa: BLE001 - `status` failed to load, or to report an error

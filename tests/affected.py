@@ -43,7 +43,9 @@ def influences(changed=()):
     graph = networkx.DiGraph([(ANY_MODEL, ROOT / "tests/corpus/test_flaw_table.py")])
     for path, text in sources.items():
         graph.add_edges_from(
-            (files[one.target], path) for one in imports_of(ROOT, path) if one.target in files
+            (files[one.target], path)
+            for one in imports_of(ROOT, path)
+            if one.target in files and not one.typing
         )
         named = re.findall(r'["/]([\w-]+\.md)"', text)
         graph.add_edges_from((pages[one], path) for one in named if one in pages)

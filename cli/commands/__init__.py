@@ -1,1 +1,1 @@
-"""One module for each command, listed in `app.py`. Each declares its options."""
+"""One module for each command, listed in `table.py`. Each declares its options."""

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner
 
-from quorate.cli.commands.app import app
+from quorate.cli.commands.table import app
 from quorate.cli.terminal import progress
 from quorate.tests.cli.specs import LOCK, write
 from quorate.tests.imports import forgetting

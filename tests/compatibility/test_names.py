@@ -3,10 +3,14 @@
 import importlib
 import inspect
 import pickle
+import subprocess
+import sys
 from pathlib import Path
 
+import typer
+
 from quorate.cli.catalog import registry
-from quorate.language import Spec
+from quorate.language import Node, Spec
 from quorate.language.declare.flaws import with_flaws
 
 
@@ -34,6 +38,23 @@ def test_every_old_name_works():
         module = importlib.import_module(f"quorate.{place}")
         lost |= {f"{place} {entry}" for entry in entries if not works(module, entry)}
     assert not lost - retired, "\n".join(sorted(lost - retired))
+
+
+def test_every_old_module_can_be_imported():
+    for package, *modules in listed("modules.txt"):
+        for module in modules:
+            importlib.import_module(f"quorate.{package}.{module}")
+
+
+def test_a_module_that_became_a_package_has_its_names():
+    assert pickle.loads(b"cquorate.language.values\nNode\n.") is Node
+    assert isinstance(importlib.import_module("quorate.cli.commands").app, typer.Typer)
+
+
+def test_a_program_runs_under_its_old_name():
+    command = [sys.executable, "-m", "quorate.cli.corpus", "no-such-model"]
+    ran = subprocess.run(command, capture_output=True, text=True)
+    assert (ran.returncode, "no model 'no-such-model'" in ran.stderr) == (2, True)
 
 
 def test_an_old_path_leads_to_the_same_object():

@@ -10,7 +10,7 @@ import pytest
 
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.layers import select
-from quorate.cli.commands.app import load_command
+from quorate.cli.commands.table import load_command
 from quorate.cli.running.engines import ENGINES
 from quorate.cli.running.instances import build
 from quorate.cli.running.lifts import lift_of

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from quorate.cli.commands.app import app
+from quorate.cli.commands.table import app
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.documents import block
 from quorate.tests.cli.specs import write

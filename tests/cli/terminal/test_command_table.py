@@ -18,7 +18,7 @@ from quorate.cli.commands import (
     report,
     validate,
 )
-from quorate.cli.commands.app import load_command
+from quorate.cli.commands.table import load_command
 from quorate.tests.cli.conftest import Quorate
 
 MODULES = (

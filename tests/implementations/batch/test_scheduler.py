@@ -6,7 +6,7 @@ import random
 import pytest
 from typer.testing import CliRunner
 
-from quorate.cli.commands.app import app
+from quorate.cli.commands.table import app
 from quorate.implementations.batch import Lineage, Master, Stage, Task, processes
 from quorate.implementations.batch.jobs import JOBS
 from quorate.implementations.batch.messages import (

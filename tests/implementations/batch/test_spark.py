@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from quorate.cli.commands.app import app
+from quorate.cli.commands.table import app
 from quorate.implementations.batch import processes
 from quorate.implementations.pyspark import run
 from quorate.tests.depth import sample

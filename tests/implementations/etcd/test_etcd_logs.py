@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from quorate.cli.commands.app import app
+from quorate.cli.commands.table import app
 from quorate.implementations.etcd.__main__ import record
 
 LOGS = Path(__file__).parent / "logs"
