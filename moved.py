@@ -18,6 +18,7 @@ from typing import Any
 #   old.module:Name = module:Name    a single name has moved or changed
 #   module:Spec < other.module       claims about this spec that were its methods are there
 TABLE = """
+checkers.conformance.* = checkers.conformance.* crew=workers ground=graph watching=timeouts
 checkers.explorer.* = checkers.explorer.bfs.* expansion memory paths search workers
 checkers.explorer.* = checkers.explorer.jit.* apart=background cache carried=bitcode codegen fingerprint functions machine=kernel_code native
 checkers.explorer.* = checkers.explorer.queries.* graph labelled meaning=structure reached rivals=variants visited
@@ -34,16 +35,19 @@ checkers.explorer.lowering.rewriting:free_names = language.ir.walk:locals_read
 checkers.explorer.lowering.rewriting:parts = language.ir.walk:children
 checkers.explorer.lowering.statements:changed_variables = language.ir.walk:state_written
 checkers.explorer.possible = checkers.explorer.cycles.possible
-checkers.mutation.places:Place = checkers.mutation.places:MutationSite
+checkers.mutation.* = checkers.mutation.* course=checks places=sites planting=import_hook
 checkers.mutation.sharing > checkers.processes
+checkers.mutation.sites:Place = checkers.mutation.sites:MutationSite
 checkers.mutation.trials:Code = checkers.mutation.trials:MutationTarget
 checkers.room = checkers.capacity
 checkers.simulation.code:Code = checkers.simulation.code:PredicateWriter
 checkers.simulation.plain:below = language.ir.walk:children
 checkers.simulation.plain:locals_of = language.ir.walk:locals_read
 checkers.simulation.plain:parts = language.ir.walk:parts_of
+checkers.stateful.* = checkers.stateful.* atlas=coverage notes=instrumentation
 checkers.stateful.code:Code = checkers.stateful.code:NativeCalls
 checkers.stateful.stepper:Finding = checkers.stateful.stepper:Observation
+checkers.symbolic.prove.* = checkers.symbolic.prove.* meanings=compare opinion=crosscheck questions=queries
 checkers.validation.kinds > checkers.validation.expressions
 checkers.validation.kinds:always_fits = language.ir.types:is_subtype
 checkers.validation.kinds:bound = language.ir.walk:locals_bound
@@ -132,6 +136,8 @@ implementations.raft.handlers.snapshots:compact = implementations.raft.rules:Rul
 implementations.raft.handlers.snapshots:on_install_snapshot = implementations.raft.rules:Rules.on_install_snapshot
 implementations.raft.handlers.transfer:begin = implementations.raft.rules:Rules.transfer_leadership
 implementations.raft.handlers.transfer:refuse_while_transferring = implementations.raft.rules:Rules.refuse_while_transferring
+implementations.sessions.* = implementations.sessions.* taking=results tearing=torn_steps
+implementations.simulation.* = implementations.simulation.* asking=workload shown=projection
 implementations.three_phase_commit.messages > implementations.three_phase_commit:CommitError,RemoteError
 implementations.three_phase_commit.quorum:plain_rule = implementations.three_phase_commit.flaws:plain_rule
 implementations.three_phase_commit.quorum_messages:QuorumPersist = implementations.three_phase_commit:Persist

@@ -14,7 +14,7 @@ import argparse
 from collections.abc import Sequence
 from statistics import median
 
-from ..checkers.stateful import atlas
+from ..checkers.stateful import coverage
 from ..checkers.stateful.search import Budget, search
 from ..cli.catalog.manifest import InstanceEntry
 from ..cli.catalog.registry import Model, find
@@ -33,7 +33,7 @@ def main(words: Sequence[str] | None = None) -> None:
     parser.add_argument("models", nargs="*", metavar="MODEL", default=MODELS)
     options = parser.parse_args(words)
     if options.from_start:
-        atlas.SHARE = 0.0
+        coverage.SHARE = 0.0
     print(f"{'':60}{'found':>7}{'runs':>8}{'seconds':>9}{'length':>9}{'explorer':>10}")
     for name in options.models:
         name, _, text = name.partition("/")

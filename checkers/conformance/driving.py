@@ -17,7 +17,7 @@ from ...traces.replaying.compare import Difference, state_differences
 from ...traces.replaying.coverage import Compared
 from ...traces.replaying.run import SHORT_WAIT, Here, Run, Stopped, is_passive
 from ...traces.trace import Outcome, Setting
-from .ground import Ground
+from .graph import Ground
 from .moves import Mask
 
 

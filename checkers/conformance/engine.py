@@ -22,14 +22,14 @@ from ..explorer.bfs.search import Reason
 from ..explorer.queries.graph import Graph, graph_of
 from ..opinion.graph import python_graph
 from ..result import BEYOND_CONSTRAINT
-from .crew import Wire, together
 from .driving import Drive, Driven, Failure, Walk
 from .findings import Findings
-from .ground import Ground
+from .graph import Ground
 from .moves import Mask, pairs, single
 from .planning import Tree, least, plan
 from .result import Conformance, Cover
-from .watching import Ended, watched
+from .timeouts import Ended, watched
+from .workers import Wire, together
 
 _STUCK = 3  # hanging calls after which the check gives up
 _FEW = 50  # moves that are not worth a process

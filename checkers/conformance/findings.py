@@ -12,7 +12,7 @@ from ...language.values.labels import Label
 from ...traces.shrinking import fewer
 from ...traces.trace import Outcome, Setting, Trace, TraceMeta
 from .driving import Failure, Walk
-from .ground import Ground
+from .graph import Ground
 from .planning import Tree
 from .result import Divergence, Group
 

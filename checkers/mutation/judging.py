@@ -16,7 +16,7 @@ from ..explorer import explore
 from ..explorer.queries.variants import Ground
 from ..processes import Overdue, Pool
 from ..result import CheckResult, Verdict
-from .places import MutationSite, place_of
+from .sites import MutationSite, place_of
 from .specs import Mistake, mistakes
 
 MORE = 8

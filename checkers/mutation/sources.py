@@ -12,7 +12,7 @@ from ...language.base.diagnostics import read_source
 from ...language.base.files import lines_of
 from ...language.ir.nodes import Span
 from ...language.syntax.source import SourceFile
-from .places import MutationSite, place_of
+from .sites import MutationSite, place_of
 
 _OTHER: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.Lt: ast.LtE,

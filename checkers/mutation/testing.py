@@ -15,7 +15,7 @@ from tempfile import TemporaryDirectory
 from types import CodeType
 
 from .. import lifeline
-from . import planting
+from . import import_hook
 
 TESTS = "tests in "
 """Prefix of a detecting check's name when it is a test file."""
@@ -53,10 +53,10 @@ class Suite:
         if not self.paths:
             return ""
         with TemporaryDirectory(dir=scratch) as folder:
-            planting.write(Path(folder, "module"), name, code)
+            import_hook.write(Path(folder, "module"), name, code)
             # Keep a mutant's failures out of the user's Hypothesis database.
             settings = {
-                planting.PLANTED: str(Path(folder, "module")),
+                import_hook.PLANTED: str(Path(folder, "module")),
                 "HYPOTHESIS_STORAGE_DIRECTORY": folder,
             }
             try:
@@ -73,7 +73,7 @@ def _run(
     paths: Sequence[str], seconds: float | None, settings: dict[str, str]
 ) -> subprocess.CompletedProcess[str]:
     """Run pytest, then kill every process that it left behind."""
-    plugin = ("-p", planting.__name__) if settings else ()
+    plugin = ("-p", import_hook.__name__) if settings else ()
     words = lifeline.command(*_PYTEST, *plugin, *paths)
     with subprocess.Popen(
         words,

@@ -25,9 +25,9 @@ from typing import Any
 
 from ...language.base.diagnostics import read_source
 from ..processes import Overdue, Pool, ProcessDied, shared
-from .course import Part, select, turns
+from .checks import Part, select, turns
+from .import_hook import Mistaken
 from .judging import Judged
-from .planting import Mistaken
 from .sources import source_mutants
 from .testing import Suite
 

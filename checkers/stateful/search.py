@@ -28,8 +28,8 @@ from ..result import (
     Violation,
     of_random_runs,
 )
-from .atlas import Atlas
 from .code import Valueless
+from .coverage import Atlas
 from .fair_runs import FairRuns
 from .findings import ENGINE, Against, Findings
 from .stepper import BOUNDS, WITNESSES, Observation, Stepper

@@ -1,7 +1,7 @@
 """Steps and checks a compiled spec, one state at a time.
 
-Successors carry notes about the step that produced them (`notes.py`). The notes are cleared when a
-run moves to a state, so equal states are equal integers.
+Successors carry notes about the step that produced them (`instrumentation.py`). These are cleared
+when a run moves to a state, so equal states are equal integers.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from ..explorer.jit.native import compile_quickly
 from ..explorer.states.codec import Codec
 from ..explorer.states.layout import LayoutError, Part
 from .code import NativeCalls
-from .notes import Branch, noted
+from .instrumentation import Branch, noted
 from .projection import projection
 
 WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)

@@ -14,7 +14,7 @@ from ...traces.claims.lassos import unjudged
 from ...traces.display.code import as_code
 from ...traces.trace import Outcome, Trace
 from ..result import Reach, Violation
-from .atlas import Atlas
+from .coverage import Atlas
 from .findings import CONFORMANCE, Against, Findings
 from .search import LENGTH, judged
 from .stepper import Stepper

@@ -3,7 +3,7 @@
 Translating a large spec can take longer than searching a small instance. The digest covers
 everything translation reads: the source of functions and the values in modules, closures and
 classes. Translation also calls project functions, such as `limit()` in an annotation. There is no
-digest if one of them can read external state (`outside.py`), or if a value has no reliable
+digest if one of them can read external state (`purity.py`), or if a value has no reliable
 representation.
 """
 

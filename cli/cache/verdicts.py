@@ -4,7 +4,7 @@ An entry survives renaming and moving code (`checkers/explorer/queries/structure
 displays names or lines, as counterexamples, bound errors and symmetry notes do. Unexpected and
 inconclusive results are never cached.
 
-A second kind of entry maps a source digest (`identity.py`) to the structure, so an unchanged spec
+A second kind of entry maps a source digest (`digests.py`) to the structure, so an unchanged spec
 is not even translated. Damaged entries and those of another engine version are ignored.
 """
 

@@ -10,7 +10,7 @@ from functools import cache, partial
 from pathlib import Path
 from types import ModuleType
 
-from ...checkers.mutation.course import Part, Recorded, Stretch
+from ...checkers.mutation.checks import Part, Recorded, Stretch
 from ...checkers.mutation.trials import MutationTarget, implementation_modules, spec_modules
 from ...language.base.failures import UsageError
 from ..catalog.built_in import CORPUS

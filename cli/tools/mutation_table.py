@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.mutation.judging import Judged
-from ...checkers.mutation.places import MutationSite
+from ...checkers.mutation.sites import MutationSite
 from ...checkers.mutation.testing import TESTS
 from ...language.base.failures import UsageError
 from ..catalog.registry import find, manifests

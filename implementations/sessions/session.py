@@ -22,9 +22,9 @@ from ..storage import Log, MemoryLog
 from .clocks import Clocks
 from .meanings import Meanings
 from .networks import GONE, Envelope, Given, Network, PutsBack, UnorderedNetwork
+from .results import detached, effects_of, require_run
 from .site import Site
-from .taking import detached, effects_of, require_run
-from .tearing import Sent, Wrote, tears
+from .torn_steps import Sent, Wrote, tears
 from .vocabulary import Vocabulary
 from .wire import Translation
 

@@ -32,7 +32,7 @@ from ...language.values.frozen_dicts import CLASSES
 from ...language.values.tuples import Row
 from ...traces.adapter import IGNORE, AnyOf
 from ...traces.trace import Setting
-from .taking import is_fixed
+from .results import is_fixed
 
 Wire: TypeAlias = Callable[..., Value] | tuple[type, ...] | None
 """The translation of one message class to the spec.

@@ -8,8 +8,8 @@ translated to the spec's terms by `observe`.
 from .faults import NO_FAULTS, Faults
 from .hosted import RAISES, SETTLES, session_of, settles
 from .observing import observe
+from .projection import Watch
 from .replaying import Failure, Shrinking
-from .shown import Watch
 from .steps import Step
 from .world import Run, simulate
 

@@ -14,7 +14,7 @@ from ...traces.adapter import Adapter, StepRefused, foreign
 from ...traces.exceptions import told
 from ...traces.trace import Setting, stored
 from ..sessions import CoreSession, InProcess, Site
-from ..sessions.taking import detached, effects_of
+from ..sessions.results import detached, effects_of
 from .steps import Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
 
 if TYPE_CHECKING:

@@ -12,10 +12,10 @@ from ...language.values.universe import Universe
 from ...traces.adapter import Adapter
 from ...traces.shrinking import fewer
 from ..sessions import Need
-from .asking import runs
 from .hosted import RAISES, Letter, host, session_of
-from .shown import Shown, Watch
+from .projection import Shown, Watch
 from .steps import Ask, Crash, Deliver, Restart, RunOut, Step, Tick
+from .workload import runs
 
 Resized = Callable[[Mapping[str, int]], Instance]
 """The instance with other sizes of its node sets."""

@@ -18,13 +18,13 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...traces.adapter import Adapter
 from ...traces.exceptions import told
-from ..sessions.taking import require_run
-from .asking import Asking, struck
+from ..sessions.results import require_run
 from .faults import ALL_FAULTS, NO_FAULTS, Faults
 from .hosted import RAISES, SETTLES, Letter, host, settles
 from .links import Links
-from .shown import Change, Shown, Watch
+from .projection import Change, Shown, Watch
 from .steps import WORDS, Ask, Crash, Cut, Deliver, Restart, RunOut, Step, Tick
+from .workload import Asking, struck
 
 SHORTEST = 100
 """The shortest default duration of a timer; the longest is twice that."""

@@ -4,7 +4,7 @@ A renaming of interchangeable nodes turns each state into another one. Every ope
 gives the renamed value for renamed values, so a spec treats both states alike, unless it takes the
 elements of a set one after the other. `dependences` finds the places where that may show:
 
-1. loops whose rounds do not commute (`rounds.py`);
+1. loops whose rounds do not commute (`ir/analysis/commutativity.py`);
 2. `any` and `all` that may stop before an element for which their condition has no value: with the
    nodes in another order, the run would end there.
 

@@ -1,1 +1,1 @@
-"""The kernels, in Numba. Imported only to compile them: see `machine.py`."""
+"""The kernels, in Numba. Imported only to compile them: see `jit/kernel_code.py`."""

@@ -1,7 +1,7 @@
 """From the kernels in Python to LLVM bitcode, through Numba.
 
 Only this module and those it imports need Numba. They run when a kernel was changed: its bitcode
-comes with the package (`carried.py`), and is made into machine code by llvmlite alone.
+comes with the package (`jit/bitcode.py`), and is made into machine code by llvmlite alone.
 """
 
 from __future__ import annotations

@@ -42,13 +42,13 @@ from ..conjuncts import Conjunct, conjuncts, place_of
 from ..interrupts import held
 from ..queries import Answer, Clock, OutOfTime
 from .asserted import passes, returns
+from .crosscheck import Raised, second_opinion, shown
 from .evidence import Evidence, evidence
 from .examples import Examples
 from .lifting import Build, lifted
 from .obligations import Claim, Claims
-from .opinion import Raised, second_opinion, shown
 from .progress import Progress, provable
-from .questions import PATIENT, QUICK, Question, Questions
+from .queries import PATIENT, QUICK, Question, Questions
 from .structures import counterexample
 from .theory import Theory
 from .values import Outside

@@ -23,10 +23,10 @@ from ..conjuncts import Conjunct, conjuncts
 from ..queries import Answer, Clock, OutOfTime
 from ..steps import Broken, Steps, unproved
 from ..unrolling import Unrolling
+from .crosscheck import exceptions
 from .evidence import explored
 from .lifting import Build
 from .obligations import Claim
-from .opinion import exceptions
 
 SECONDS = 30.0
 """For all instances together."""

@@ -42,10 +42,10 @@ from .. import bits
 from ..bits import Bit
 from ..interrupts import hear
 from . import integers
+from .compare import Meanings
 from .lifting import LIMIT, Ordered, Unsteady
 from .logic import exists, forall
 from .loops import Effect, effects
-from .meanings import Meanings
 from .unknowns import MOST
 from .values import (
     Case,

@@ -14,7 +14,7 @@ from ...result import Obligation, PropertyVerdict, Violation
 from ..queries import Answer, Clock
 from .evidence import explored
 from .obligations import Claim, Claims
-from .questions import Question
+from .queries import Question
 from .ranking import Ranking
 
 

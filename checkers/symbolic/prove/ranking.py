@@ -40,7 +40,7 @@ from .expressions import Expressions, Frame
 from .lifting import Ordered
 from .logic import exists
 from .obligations import Claim, Claims
-from .questions import PATIENT, QUICK, Question
+from .queries import PATIENT, QUICK, Question
 from .theory import Move, World
 from .values import Meaning, Outside, SetOf, as_bit, describe
 

@@ -32,10 +32,10 @@ from ....language.ir.walk import conjuncts
 from .. import bits
 from ..bits import Bit
 from .asserted import passes, returns
+from .compare import Meanings
 from .expressions import Expressions, Frame, checked, united
 from .lifting import Ordered
 from .loops import on_locals
-from .meanings import Meanings
 from .values import Loose, MapOf, Meaning, Number, Optional, Outside, SetOf, as_set
 
 

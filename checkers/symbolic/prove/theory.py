@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from ....language.ir.nodes import Action, Expr, Parameter, Span, Variable
 from .. import bits
 from ..bits import Bit
+from .compare import Meanings
 from .expressions import Expressions, Frame
 from .lifting import Lifted, declared, extents
 from .logic import Logic
-from .meanings import Meanings
 from .statements import Body, LeftOut, Statements
 from .values import Meaning, Outside
 

@@ -14,7 +14,7 @@ from quorate.checkers.explorer.bfs.expansion import Expansion
 from quorate.checkers.explorer.queries.variants import Ground
 from quorate.checkers.mutation import judging
 from quorate.checkers.mutation.judging import NOTHING, Expected, Judged, survey
-from quorate.checkers.mutation.places import place_of
+from quorate.checkers.mutation.sites import place_of
 from quorate.checkers.mutation.sources import source_mutants
 from quorate.checkers.mutation.specs import mistakes
 from quorate.checkers.result import Verdict

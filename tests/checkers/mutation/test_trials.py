@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.mutation.course import RUNS, Part, Stretch, select, turns
+from quorate.checkers.mutation.checks import RUNS, Part, Stretch, select, turns
 from quorate.checkers.mutation.judging import Judged
 from quorate.checkers.mutation.sources import source_mutants
 from quorate.checkers.mutation.testing import Suite
@@ -221,7 +221,7 @@ def test_code_that_blocks_on_forbidden_steps_is_mutated_without_them(
     box, released = importlib.import_module("ballot_box"), threading.Event()
     del box.Box.fork
     box.StepRefused = lambda reason: released.wait() and ValueError(reason)
-    monkeypatch.setattr("quorate.checkers.mutation.course.STEP", 0.1)
+    monkeypatch.setattr("quorate.checkers.mutation.checks.STEP", 0.1)
     (stretch,) = code.course
     try:
         stretch.require()

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from quorate.checkers.stateful.code import Valueless
-from quorate.checkers.stateful.notes import Branch, noted
+from quorate.checkers.stateful.instrumentation import Branch, noted
 from quorate.checkers.stateful.projection import projection
 from quorate.checkers.stateful.stepper import Stepper
 from quorate.language import Instance, instantiate

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.mutation.judging import Judged
-from quorate.checkers.mutation.places import MutationSite
-from quorate.checkers.mutation.places import functions as functions_of
+from quorate.checkers.mutation.sites import MutationSite
+from quorate.checkers.mutation.sites import functions as functions_of
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.manifest import Manifest, ManifestError, SurvivorEntry, load
 from quorate.cli.catalog.survivors import score

@@ -9,11 +9,11 @@ import pytest
 
 from quorate.checkers.conformance import Agreement, conform
 from quorate.implementations.sessions import Need
-from quorate.implementations.sessions.tearing import Sent, Wrote, tears
+from quorate.implementations.sessions.torn_steps import Sent, Wrote, tears
 from quorate.implementations.simulation import NO_FAULTS, RAISES, Faults, simulate
-from quorate.implementations.simulation.asking import struck
 from quorate.implementations.simulation.replaying import Replay
 from quorate.implementations.simulation.steps import Ask, Deliver, Restart
+from quorate.implementations.simulation.workload import struck
 from quorate.implementations.storage import MemoryLog
 from quorate.language import instantiate
 from quorate.language.ir.nodes import Kind

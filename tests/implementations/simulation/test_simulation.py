@@ -24,8 +24,8 @@ from quorate.implementations.simulation import (
     Shrinking,
     simulate,
 )
+from quorate.implementations.simulation.projection import Shown
 from quorate.implementations.simulation.replaying import Replay
-from quorate.implementations.simulation.shown import Shown
 from quorate.implementations.simulation.steps import text
 from quorate.language import instantiate
 from quorate.language.base.failures import UsageError

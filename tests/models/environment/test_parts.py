@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.checkers.mutation.places import place_of
+from quorate.checkers.mutation.sites import place_of
 from quorate.checkers.mutation.specs import mistakes
 from quorate.language import (
     Node,

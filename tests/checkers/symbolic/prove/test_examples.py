@@ -11,7 +11,7 @@ import pytest
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.symbolic.prove import examples
 from quorate.checkers.symbolic.prove.engine import prove
-from quorate.checkers.symbolic.prove.questions import QUICK, Form, Questions
+from quorate.checkers.symbolic.prove.queries import QUICK, Form, Questions
 from quorate.checkers.symbolic.queries import Answer
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build

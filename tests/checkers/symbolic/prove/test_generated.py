@@ -18,7 +18,7 @@ import pytest
 from quorate.checkers.symbolic.conjuncts import Conjunct, conjuncts
 from quorate.checkers.symbolic.prove.lifting import Lifted, NotGeneric, lifted
 from quorate.checkers.symbolic.prove.obligations import Claims
-from quorate.checkers.symbolic.prove.questions import Question, Questions
+from quorate.checkers.symbolic.prove.queries import Question, Questions
 from quorate.checkers.symbolic.prove.theory import Theory
 from quorate.checkers.symbolic.prove.values import Outside
 from quorate.checkers.symbolic.queries import Answer, Clock

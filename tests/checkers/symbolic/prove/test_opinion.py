@@ -9,9 +9,9 @@ import pytest
 
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import CheckResult, Verdict
-from quorate.checkers.symbolic.prove import opinion
+from quorate.checkers.symbolic.prove import crosscheck
 from quorate.checkers.symbolic.prove.engine import prove
-from quorate.checkers.symbolic.prove.questions import Questions
+from quorate.checkers.symbolic.prove.queries import Questions
 from quorate.checkers.symbolic.queries import Answer
 from quorate.language import (
     Instance,
@@ -74,7 +74,7 @@ def test_a_proof_names_the_other_sizes_that_were_explored() -> None:
 
 
 def test_a_search_that_was_cut_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(opinion, "STATES", 10)
+    monkeypatch.setattr(crosscheck, "STATES", 10)
     result = proved("known")
     assert [bool(one.cut) for one in result.other_sizes] == [False, True, True]
     assert any("guests=4, and there are more: the limit" in line for line in result.assumptions)

@@ -10,11 +10,11 @@ from typing import Any
 import pytest
 
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
-from quorate.checkers.symbolic.prove import opinion
+from quorate.checkers.symbolic.prove import crosscheck
 from quorate.checkers.symbolic.prove.engine import prove
 from quorate.checkers.symbolic.prove.lifting import lifted
 from quorate.checkers.symbolic.prove.obligations import Claims
-from quorate.checkers.symbolic.prove.questions import Questions
+from quorate.checkers.symbolic.prove.queries import Questions
 from quorate.checkers.symbolic.prove.ranking import NEVER_GROWS, PERSISTS, SHRINKS, STAYS, Ranking
 from quorate.checkers.symbolic.prove.theory import Theory
 from quorate.checkers.symbolic.queries import Clock
@@ -175,7 +175,7 @@ def test_a_false_claim_fails_one_condition_and_a_true_one_none(name: str) -> Non
 
 @pytest.fixture
 def _one_size(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(opinion, "MOST", 1)
+    monkeypatch.setattr(crosscheck, "MOST", 1)
 
 
 @pytest.mark.usefixtures("_one_size")

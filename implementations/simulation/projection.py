@@ -15,7 +15,7 @@ from ...traces.adapter import IGNORE
 from ...traces.claims.hidden_values import UNSEEN, UnseenError, seen
 from ...traces.exceptions import told
 from ..sessions import Translation, Written
-from ..sessions.taking import is_fixed
+from ..sessions.results import is_fixed
 from .hosted import Hosted
 
 P = ParamSpec("P")

@@ -19,10 +19,10 @@ from ...traces.replay import follow
 from ...traces.replaying.run import Here, Run, Stopped
 from ...traces.trace import Outcome, Setting, Trace, stored
 from ..conformance.driving import Drive, Driven, Failure, Walk
-from ..conformance.ground import Ground
+from ..conformance.graph import Ground
 from ..conformance.moves import Moves, single
 from ..conformance.planning import Tree, plan
-from ..conformance.watching import Ended, watched
+from ..conformance.timeouts import Ended, watched
 from ..explorer.queries.graph import graph_of
 
 STATES = 10_000
