@@ -85,7 +85,7 @@ def _record_of_dict(body: Builder, cls: type, kind: RecordType, node: ast.Call) 
 
 
 def _require_keys(block: blocks.Block, test: Expr, message: str) -> None:
-    """Trap like the reference does for a `TypeError`, unless a test holds."""
+    """Trap where Python raises a `TypeError`, unless a test holds."""
     found = block.either(test, construct.truth(True), construct.none(OptionType(BOOL)))
     if isinstance(found.type, OptionType):
         block.local(Apply(BOOL, Op.NARROW, (found,), label=UNTESTED + message, span=block.span))
@@ -154,7 +154,7 @@ def replaced(body: Builder, node: ast.Call, expected: Type | None, named: bool =
 
 
 def _replaced(body: Builder, base: Expr, node: ast.Call, named: bool) -> Expr:
-    if not isinstance(base.type, RecordType):
+    if not isinstance(base.type, RecordType) or isinstance(base.type, DictType):
         body.fail(Code.TYPE, f"a record is needed, this is {describe(base.type)}", node.args[0])
     if is_positional(base.type) and not named:
         advice = f"write `{ast.unparse(node.args[0])}._replace(...)`"
