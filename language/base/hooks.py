@@ -22,8 +22,11 @@ class MissingExtension(Exception):
 @cache
 def load(extension: str) -> bool:
     """Import an extension. False if there is none of that name."""
-    name = f"{LANGUAGE_PACKAGE}.compiler.extensions.{extension}"
-    return find_spec(name) is not None and bool(importlib.import_module(name))
+    name = f"{LANGUAGE_PACKAGE}.compiler.extensions"
+    for part in extension.split("."):
+        if find_spec(name := f"{name}.{part}") is None:
+            return False
+    return bool(importlib.import_module(name))
 
 
 class Hook(Generic[P, R]):

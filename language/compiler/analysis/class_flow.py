@@ -9,7 +9,7 @@ from __future__ import annotations
 import dataclasses
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...ir import dicts
 from ...ir.nodes import (
@@ -49,7 +49,7 @@ from ...schema.hashability import freezes
 from ..core.context import Unit
 
 Step = int | str
-Facts = frozenset[tuple[tuple[Step, ...], str]]
+Facts = frozenset[tuple[tuple[Step, ...], "str | Boxed"]]
 """The classes that the parts of a value may have, each with the steps that lead to the part."""
 
 EACH, KEY = "each", "key"
@@ -58,15 +58,23 @@ EACH, KEY = "each", "key"
 OWN = "own"
 """The class of `Set`, `Seq` and `Map`, which mix with all others and convert their parts."""
 
-BOXED = "boxed "
-"""Begins a class inside a mixed value. That is frozen, so it counts only in comparisons."""
 
-EITHER_SET = BOXED + "frozenset"
+class Boxed(NamedTuple):
+    """A class inside a mixed value. That is frozen, so it counts only in comparisons."""
+
+    name: str
+
+
+EITHER_SET = Boxed("frozenset")
 """The class of a set from a mixed value, which may have been a `set` or a `frozenset`."""
 
 _NONE: Facts = frozenset()
 SCALARS = BoolType, IntType, EnumType, NodeType
-_RESULTS = {"dict_keys": "set", "dict_items": "set", "NamedTuple": "tuple"}  # of operators
+_RESULTS: dict[str | Boxed, str] = {
+    "dict_keys": "set",
+    "dict_items": "set",
+    "NamedTuple": "tuple",
+}  # of operators
 _DEEPEST = 12  # steps; ends the rounds of a loop whatever it does
 
 
@@ -87,7 +95,7 @@ def part(facts: Facts, step: Step) -> Facts:
     return frozenset((at[1:], name) for at, name in facts if at and meets(at[0], step))
 
 
-def outermost(facts: Facts) -> set[str]:
+def outermost(facts: Facts) -> set[str | Boxed]:
     """The classes of the value itself."""
     return {name for at, name in facts if not at}
 
@@ -97,7 +105,7 @@ def _holding(parts: Iterable[tuple[Step, Facts]]) -> Facts:
     return frozenset(pair for pair in pairs if len(pair[0]) < _DEEPEST)
 
 
-def _as(facts: Facts, *names: str) -> Facts:
+def _as(facts: Facts, *names: str | Boxed) -> Facts:
     return frozenset([*(one for one in facts if one[0]), *(((), name) for name in names if name)])
 
 
@@ -117,7 +125,10 @@ def declared(kind: Type) -> Facts:
             inside = _holding([(KEY, declared(kind.key)), (EACH, declared(kind.value))])
             return _as(inside, "dict" if isinstance(kind, DictType) else OWN)
         case RecordType(spelled="plain"):  # NOTE(mixed)
-            return frozenset((at, BOXED + name) for at, name in declared(kind.fields[0][1]))
+            return frozenset(
+                (at, Boxed(name) if isinstance(name, str) else name)
+                for at, name in declared(kind.fields[0][1])
+            )
         case RecordType(_, fields) if not freezes(kind):
             return _as(_holding(enumerate(declared(one) for _, one in fields)), _spelled(kind))
         case UnionType(variants):
@@ -194,7 +205,7 @@ class ClassFlow:
             facts = _as(_frozen(expr.type) if origin == OWN else facts, origin)
         elif origin:
             each = [outermost(self.of(one)) for one in origin]
-            names = {OWN} if {OWN} in each else next(filter(None, each), set())
+            names: set[str | Boxed] = {OWN} if {OWN} in each else next(filter(None, each), set())
             facts = _as(facts, *(_RESULTS.get(name, name) for name in names))
         self._seen[id(expr)] |= facts
         return facts
@@ -251,7 +262,9 @@ def _applied(expr: Apply, args: list[Facts]) -> Facts:
             return _as(args[0], _spelled(expr.type))  # a starred target
         case Op.WITH:
             return args[0] | _holding([(KEY, args[1]), (EACH, args[2])])
-        case Op.CONCAT if {OWN} in map(outermost, args):  # It takes the elements as values.
+        case Op.CONCAT if any(
+            outermost(one) == {OWN} for one in args
+        ):  # It takes the elements as values.
             both = args[0] | args[1]
             return frozenset((at, OWN if name in ("list", "set") else name) for at, name in both)
         case Op.CONCAT | Op.UNION:

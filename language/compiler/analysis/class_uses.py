@@ -27,11 +27,11 @@ from ..core.context import Skip, Unit
 from .alias_facts import GROWS, RESIZES, Position
 from .aliases import is_range
 from .class_flow import (
-    BOXED,
     EACH,
     EITHER_SET,
     KEY,
     SCALARS,
+    Boxed,
     ClassFlow,
     ClassOrigins,
     Facts,
@@ -41,6 +41,7 @@ from .class_flow import (
     part,
 )
 
+_VIEWS = "dict_keys", "dict_values", "dict_items"
 _SEQUENCES = frozenset({"list", "tuple", "deque", "dict_values"})
 _CONVERTIBLE = {"list", "tuple", "deque"}, {"set", "frozenset"}
 _UNHASHABLE = frozenset(
@@ -81,6 +82,10 @@ def _has(kind: Type, wanted: tuple[type, ...]) -> bool:
     return not freezes(kind) and any(_has(one, wanted) for one in inner_types(kind))
 
 
+def _spelling(cls: str | Boxed) -> tuple[bool, str]:
+    return (False, cls.name) if isinstance(cls, Boxed) else (True, cls)
+
+
 def _has_sequences(left: Type, right: Type) -> bool:
     return _has(left, (SeqType,)) or _has(right, (SeqType,))
 
@@ -89,7 +94,7 @@ def joined(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
     """Note `left + right`."""
 
     def use(flow: ClassFlow) -> None:
-        pairs = product(*(sorted(outermost(flow.of(one))) for one in (left, right)))
+        pairs = product(*(sorted(outermost(flow.of(one)), key=_spelling) for one in (left, right)))
         for one, other in pairs:
             _require_same(body, one, other, "Python does not join {}", node)
 
@@ -159,8 +164,10 @@ def _compare(body: Builder, left: Facts, right: Facts, node: ast.expr) -> None:
             _require_same(body, one, other, "this compares {}, which are never equal", node)
 
 
-def _require_same(body: Builder, one: str, other: str, message: str, node: ast.expr) -> None:
-    one, other = one.removeprefix(BOXED), other.removeprefix(BOXED)
+def _require_same(
+    body: Builder, one: str | Boxed, other: str | Boxed, message: str, node: ast.expr
+) -> None:
+    one, other = (name.name if isinstance(name, Boxed) else name for name in (one, other))
     one, other = ("tuple" if name == "NamedTuple" else name for name in (one, other))
     if {one, other} <= _SEQUENCES and (one != other or one == "dict_values"):
         advice = "give both one class, with `list(...)` or `tuple(...)`"
@@ -207,7 +214,7 @@ def all_hashed(body: Builder, items: Expr, node: ast.expr, whole: Expr | None = 
 
 def _note_tagged(body: Builder, kind: Type, facts: Facts, node: ast.expr) -> None:
     whole = any(map(is_tagged, parts(kind))) and not isinstance(node, ast.Tuple)
-    if whole and any(name.startswith(BOXED) for _, name in facts):
+    if whole and any(isinstance(name, Boxed) for _, name in facts):
         body.unit[Uses].hashes_tagged = body.span(node)
 
 
@@ -261,7 +268,7 @@ def stored(body: Builder, value: Expr, node: ast.AST) -> None:
     """Note a value that goes into the state."""
 
     def use(flow: ClassFlow) -> None:
-        if any(name.startswith("dict_") for _, name in flow.of(value)):
+        if any(name in _VIEWS for _, name in flow.of(value)):
             message = "a view follows later changes of its dict, so it cannot be stored"
             advice = "take a copy: `set(d.keys())` or `sorted(d.values())`"
             body.fail(Code.ALIAS, message, node, advice)

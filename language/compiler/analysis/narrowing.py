@@ -209,7 +209,7 @@ def forget(body: Builder, name: str) -> None:
 
 @lru_cache(maxsize=4096)
 def _words(key: str) -> tuple[frozenset[str], frozenset[str]]:
-    """The names and the attributes in a key of `Body.narrowed`."""
+    """The names and the attributes in a key of `Builder.narrowed`."""
     tree = ast.parse(key)
     names = frozenset(node.id for node in ast.walk(tree) if isinstance(node, ast.Name))
     return names, frozenset(attributes_in(tree))

@@ -27,6 +27,7 @@ from ...ir.types import (
     Type,
     UnionType,
     is_mutable,
+    per_object,
 )
 from ...syntax.scopes import parents_in
 from ..core.builder import Builder
@@ -127,7 +128,14 @@ def _inner(kind: Type, *, declared: bool = False) -> Forms:
 
 def forms_in(kind: Type, *, declared: bool = False) -> Forms:
     """The forms of all mutable objects in a value."""
-    return own_forms(kind, declared=declared) | _inner(kind, declared=declared)
+    return _all_forms(kind)[declared]
+
+
+@per_object
+def _all_forms(kind: Type) -> tuple[Forms, ...]:
+    return tuple(
+        own_forms(kind, declared=one) | _inner(kind, declared=one) for one in (False, True)
+    )
 
 
 def _kinds_at(body: Builder, at: Position) -> list[Type]:

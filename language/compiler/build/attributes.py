@@ -26,7 +26,7 @@ from ..core.context import Constant, SpecObject
 from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import describe, is_table, join
 from ..functions.inlining import property_value
-from ..values import eager, enumerations, members, none_checks
+from ..values import eager, members, none_checks
 
 
 @EXPRESSIONS.entry(ast.Attribute)
@@ -95,7 +95,7 @@ def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
             return Apply(kind, Op.FIELD, (base,), name=node.attr, span=span)
     own = isinstance(base.type, EnumType) and node.attr not in ("name", "value")
     if own and _members_have(body, base.type, node.attr):
-        return enumerations.value_of(body, base, node)
+        return hooks.member_attribute(body, base, node)
     if (found := members.use(body, base, node)) is not None:
         return found
     if isinstance(base.type, NodeType) and node.attr in ("index", "name"):
@@ -107,7 +107,7 @@ def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
         and node.attr in ("name", "value")
         and not is_string(base.type)
     ):
-        return enumerations.value_of(body, base, node)
+        return hooks.member_attribute(body, base, node)
     body.fail(Code.TYPE, f"{describe(base.type)} has no field {node.attr!r}", node)
 
 

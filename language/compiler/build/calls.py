@@ -23,7 +23,7 @@ from ..core.meanings import require_known
 from ..core.tables import EXPRESSIONS, FUNCTIONS, ITERATORS, method_for, python_class
 from ..core.typing_rules import VIEWS, describe, is_positional, typed_dict
 from ..functions import arguments, passing
-from ..values import entries, enumerations, fields, members, none_checks, records
+from ..values import entries, fields, members, none_checks, records
 
 
 @EXPRESSIONS.entry(ast.Call)
@@ -80,7 +80,7 @@ def _call_constant(body: Builder, value: Any, node: ast.Call, expected: Type | N
                 Target(value.__func__, None, None), members.with_receiver(node)
             )
         case type() if issubclass(value, Enum):
-            return enumerations.by_value(body, value, node)
+            return hooks.member_by_value(body, value, node)
     if admitted(value):
         return records.made(body, value, node)
     if is_helper(value):

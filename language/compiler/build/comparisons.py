@@ -37,7 +37,6 @@ from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import describe, fits, is_counter, is_positional, join, typed_dict
 from ..values import (
     arithmetic,
-    constants,
     dict_reads,
     eager,
     enumerations,
@@ -181,7 +180,7 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
         map(callable, table.values())
     ):
         return dict_reads.contains(
-            body, constants.table(body, dict.fromkeys(table, 0), right), left
+            body, hooks.constant_table(body, dict.fromkeys(table, 0), right), left
         )
     whole = hooks.mixed_collection(body, none_checks.operand(body, right), right)
     if whole.type == tuple_of([]):
@@ -191,7 +190,9 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
         return dict_reads.contains(body, collection, left)
     if record := typed_dict(collection.type):
         collection = eager.after(
-            body, [collection], constants.table(body, [name for name, _ in record.fields], right)
+            body,
+            [collection],
+            hooks.constant_table(body, [name for name, _ in record.fields], right),
         )
     value = body.expression(left)
     if isinstance(cls := getattr(body.meaning(right), "value", None), type) and issubclass(
@@ -309,7 +310,7 @@ def ordered(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> E
                 members.require_order(body, a.type, node)
             return tuples.order(body, op, a, b, node)
         case EnumType():
-            return enumerations.order(body, op, a, b, node)
+            return hooks.compare_members(body, op, a, b, node)
         case SeqType():
             return slices.order(body, op, a, b, node)
         case SetType():

@@ -118,7 +118,7 @@ def constant(body: Builder, value: Any, node: ast.expr, expected: Type | None = 
         case Nodes():
             return members(body, value, node)
         case _ if is_table(value):
-            return constants.table(body, value, node, expected)
+            return hooks.constant_table(body, value, node, expected)
     if value is None and isinstance(node, ast.Attribute):
         record = getattr(body.meaning(node.value), "value", None)
         if is_record_class(type(record)):

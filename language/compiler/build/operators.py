@@ -41,7 +41,6 @@ from ..values import (
     enumerations,
     none_checks,
     ranges,
-    slices,
     tuples,
     unions,
 )
@@ -153,7 +152,7 @@ def binary(body: Builder, operator: ast.operator, left: Expr, right: Expr, node:
         if isinstance(times.type, IntType):
             repeated = tuples.as_sequence(body, items, node)
             if isinstance(repeated.type, SeqType):
-                return slices.repeated(body, repeated, times, node)
+                return hooks.repeated(body, repeated, times, node)
     if sets and kind in SET_OPERATORS:
         return _set_operator(body, SET_OPERATORS[kind], left, right, node)
     if isinstance(left.type, SeqType) and isinstance(right.type, SeqType) and kind is ast.Add:

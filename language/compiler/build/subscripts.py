@@ -19,7 +19,6 @@ from ..core.typing_rules import describe, is_positional, join
 from ..values import constants, enumerations, fields, none_checks, tuples
 from ..values.dict_reads import item
 from ..values.selection import single
-from ..values.slices import sliced
 
 
 @EXPRESSIONS.entry(ast.Subscript)
@@ -84,7 +83,7 @@ def _slice(
         body.fail(Code.TYPE, "a deque has no slices", node, advice)
     ends = [end for end in (bounds.lower, bounds.upper) if end is not None]
     if bounds.step is not None or not ends or any(map(is_none, ends)):
-        return sliced(body, base, bounds, node)
+        return hooks.sliced(body, base, bounds, node)
     result = base
     # The end first: s[a:b] is s[:b][a:] as long as both count from the front.
     if bounds.upper is not None:
@@ -93,6 +92,6 @@ def _slice(
     if bounds.lower is not None:
         first = body.end_expression(bounds.lower)
         if bounds.upper is not None and isinstance(first.type, IntType) and first.type.low < 0:
-            return sliced(body, base, bounds, node)
+            return hooks.sliced(body, base, bounds, node)
         result = Apply(base.type, Op.DROP, (result, first), span=body.span(node))
     return result

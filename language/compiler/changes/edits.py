@@ -20,11 +20,11 @@ from ..analysis import aliases, class_uses, loop_elements, narrowing, ordering
 from ..analysis.alias_facts import FROZEN, GROWS, RESIZES, Aliases, has_other_name
 from ..analysis.callees import helper_of
 from ..analysis.effects import CHANGING, own_effects
-from ..core import meanings
+from ..core import hooks, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe
 from ..functions import arguments
-from ..values import blocks, constants, none_checks, slices
+from ..values import blocks, constants, none_checks
 from . import in_place, links, places, stores
 
 Plain = Callable[[Builder, ast.stmt], list[Stmt]]
@@ -197,7 +197,7 @@ def _spliced(body: Builder, target: ast.expr, value: ast.expr | None) -> list[St
     if not isinstance(old.type, SeqType):
         body.fail(Code.TYPE, f"{describe(old.type)} has no slices", target)
     places.require_mutable(body, old, target.value)
-    new, gains = slices.spliced(block, block.let(old), target.slice, value)
+    new, gains = hooks.spliced(block, block.let(old), target.slice, value)
     with _writing(body, target.value, RESIZES):
         return [*block.out, *stores.store(body, target.value, new, target, gains=gains)]
 

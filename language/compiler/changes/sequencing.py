@@ -2,7 +2,7 @@
 
 Expressions of the IR are pure. `self.x = self.n + self.q.pop()` is therefore translated as
 `a = self.n; b = self.q.pop(); self.x = a + b`, and a short circuit becomes an `if`. The rest of
-the front end meets an effect only as a whole statement or through `valued`, with pure operands.
+the compiler meets an effect only as a whole statement or through `valued`, with pure operands.
 """
 
 from __future__ import annotations

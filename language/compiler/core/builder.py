@@ -121,7 +121,7 @@ class Builder(abc.ABC):
         )
 
     def in_source(self, text: str) -> str:
-        """Replace the locals that the front end has introduced by the author's expressions."""
+        """Replace the locals that the compiler has introduced by the author's expressions."""
         for name, node in reversed(self.interim.items()):
             if name.startswith(("value", getattr(node, "id", "value"))):
                 operand = ast.unparse(ast.Subscript(node, ast.Constant(0))).removesuffix("[0]")
@@ -209,7 +209,7 @@ class Builder(abc.ABC):
     def meaning(self, node: ast.expr) -> Meaning | None:
         """Resolve a name or dotted name. Returns None for any other expression."""
         if isinstance(node, ast.Name):
-            if "builtin" in notes(node):  # See `dict_reads.written`.
+            if "builtin" in notes(node):  # See `templates.written`.
                 return Constant(notes(node)["builtin"])
             if node.id in self.names or node.id in assigned_names(self.node):
                 return self.names.get(node.id)  # As in Python, a name stored to is never a global.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Callable, Collection, Mapping, Sequence
+from enum import Enum
 from typing import Any, NoReturn, TypeVar
 
 from ...base.hooks import hook
@@ -16,6 +17,7 @@ from ...syntax import imports
 from ...syntax.forms import HEAP_FUNCTIONS, appends_to_source
 from ...syntax.nodes import Attempt, Comprehending, TooDeep
 from ..analysis import loop_elements
+from ..analysis.alias_facts import Facts
 from ..values import blocks
 from . import meanings
 from .builder import Builder, Closure, Target
@@ -62,7 +64,7 @@ def _calls_itself(body: Builder, loop: ast.For) -> bool:
 
 @hook("addresses", when=_with_addresses)
 def request_addresses(body: Builder, call: ast.Call | None = None) -> None:
-    """Give a body the function with its demands, if the unit is translated with addresses."""
+    """Give a body the function with its requests, if the unit is translated with addresses."""
 
 
 @hook("addresses")
@@ -116,7 +118,7 @@ def by_receiver(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
 
 @hook("addresses", when=_with_addresses)
 def loop_element(body: Builder, node: ast.For, source: Expr) -> loop_elements.LoopElement | None:
-    """The turn of a loop that begins by naming the element at its key or index."""
+    """The element of a loop that begins by naming it by its key or index."""
     return None
 
 
@@ -684,3 +686,52 @@ def refuse_skipped_failures(body: Builder, loop: ast.For | ast.While) -> None:
 def rehearsal(body: Builder, loop: ast.For | ast.While) -> list[Stmt]:
     """A search on copies and without its `return`, which may hide a failure of another order."""
     return []
+
+
+@hook("constant_tables")
+def constant_table(body: Builder, value: Any, node: ast.expr, expected: Type | None = None) -> Expr:
+    """A constant as an expression."""
+
+
+@hook("constant_tables")
+def type_of_constants(body: Builder, values: Sequence[Any], node: ast.expr) -> Type:
+    """The least type of some constants."""
+
+
+@hook("slicing")
+def sliced(body: Builder, items: Expr, cut: ast.Slice, node: ast.expr) -> Expr:
+    """`items[a:b:c]`."""
+
+
+@hook("slicing")
+def spliced(
+    block: blocks.Block, items: Expr, cut: ast.expr, value: ast.expr | None
+) -> tuple[Expr, Facts]:
+    """A sequence after `items[cut] = value` or `del items[cut]`, and the facts of what is new."""
+
+
+@hook("slicing")
+def repeated(body: Builder, items: Expr, times: Expr, node: ast.expr) -> Expr:
+    """`items * times`."""
+
+
+@hook("library.enum_values")
+def member_by_value(body: Builder, members: type[Enum], node: ast.Call) -> Expr:
+    """`Color(value)`. A value of no member is a trap."""
+
+
+@hook("library.enum_values")
+def compare_members(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
+    """`a < b` or `a <= b` of members, as Python compares them."""
+
+
+@hook("library.enum_values")
+def member_attribute(body: Builder, member: Expr, node: ast.Attribute) -> Expr:
+    """`x.name`, `x.value`, or an attribute that `__init__` gives each member."""
+
+
+@hook("bitwise")
+def bitwise_operator(
+    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
+) -> Expr:
+    """An operator on two numbers that the IR does not have."""

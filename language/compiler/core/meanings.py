@@ -41,7 +41,7 @@ def refuse_unknown(body: Builder, node: ast.Name) -> NoReturn:
 
 
 def label_for(body: Builder, expr: Expr, node: ast.expr) -> str:
-    """`label_of`, or the author's text where that would be a name which the front end made up."""
+    """`label_of`, or the author's text where that would be a name which the compiler made up."""
     root = expr
     while isinstance(root, Apply) and root.op in (Op.GET, Op.AT):
         root = root.args[0]

@@ -45,7 +45,7 @@ from ..analysis import class_uses, ordering
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank
-from ..values import blocks, enumerations, none_checks, tuples
+from ..values import blocks, none_checks, tuples
 
 _CLASSES = {SETS: frozenset, SEQUENCES: tuple, DICTS: dict}
 
@@ -98,7 +98,7 @@ def entering(body: Builder, value: Expr, target: UnionType, node: ast.expr) -> E
     union_annotations.note_flattened(body.shape.resolver, value.type)
     if value.type == BOOL:
         return body.require_int(value, node)
-    return enumerations.value_of(
+    return hooks.member_attribute(
         body, value, ast.copy_location(ast.Attribute(node, "value", ast.Load()), node)
     )
 

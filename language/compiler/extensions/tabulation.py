@@ -33,7 +33,7 @@ from ...ir.unions import is_variant
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.typing_rules import describe
-from ..values import blocks, constants, node_order
+from ..values import blocks, node_order
 
 MOST = 4096
 """Combinations of operands, at most."""
@@ -81,7 +81,7 @@ def tabulated(
     rows = list(itertools.product(*(one.values for one in operands)))
     results = [_result(block, function, row) for row in rows]
     good = [one for one in results if one is not _FAILS] or [0 if function is int else ""]
-    kind = constants.type_of(body, good, node)
+    kind = hooks.type_of_constants(body, good, node)
     if any(map(is_string, parts(kind))):
         resolver = body.shape.resolver
         resolver.rooms.learn(BUILDS)

@@ -62,7 +62,7 @@ def _tested(search: Comprehension, loose: set[str]) -> Expr:
 
 
 def hidden(node: Apply | Comprehension, label: str = HIDDEN) -> Expr:
-    """Label a trap as one that the reference need not meet."""
+    """Label a trap as one that CPython need not meet."""
     if isinstance(node, Comprehension):
         if node.fold not in (Fold.MIN, Fold.MAX) or node.default is not None:
             return node

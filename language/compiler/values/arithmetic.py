@@ -3,28 +3,10 @@
 from __future__ import annotations
 
 import ast
-import re
-from functools import reduce
 
-from ...base.diagnostics import Code
-from ...evaluation.traps import NEGATIVE
-from ...ir.nodes import (
-    Apply,
-    Bind,
-    Binder,
-    Comprehension,
-    Const,
-    Do,
-    Expr,
-    Fold,
-    For,
-    Local,
-    Op,
-    Stmt,
-    Var,
-)
-from ...ir.types import BOOL, INT, BoolType, IntType, SeqType, SetType, is_subtype
-from ..core import construct
+from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
+from ...ir.types import INT, BoolType, IntType, is_subtype
+from ..core import construct, hooks
 from ..core.builder import Builder
 
 ARITHMETIC = {
@@ -34,8 +16,6 @@ ARITHMETIC = {
     ast.FloorDiv: Op.FLOORDIV,
     ast.Mod: Op.MOD,
 }
-_BITWISE = (ast.BitAnd, ast.BitOr, ast.BitXor)
-_BITS = 64
 
 
 class Steps:
@@ -93,112 +73,7 @@ def compared(body: Builder, left: Expr, right: Expr, node: ast.expr) -> tuple[Ex
 
 def binary(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """A binary operator on two numbers."""
-    kind = type(sign)
-    truths = left.type == right.type == BOOL
-    if not (truths and kind in _BITWISE):
-        left, right = body.require_int(left, node), body.require_int(right, node)
-    if kind in ARITHMETIC:
-        return construct.arithmetic(ARITHMETIC[kind], [left, right], body.span(node))
-    if kind not in (*_BITWISE, ast.Pow, ast.LShift, ast.RShift):
-        body.fail(Code.TYPE, "ints have no such operator", node)
-    steps = Steps(body, node)
-    left, right = steps.held(left), steps.held(right)
-    if kind in _BITWISE:
-        return steps.result((_logical if truths else _bitwise)(steps, kind, left, right))
-    count = steps.held(steps.within(right, 0, max(0, construct.ends(right)[1]), NEGATIVE))
-    if kind is ast.Pow:
-        return steps.result(_repeated(steps, construct.integer(1), Op.MUL, left, count))
-    op = Op.MUL if kind is ast.LShift else Op.FLOORDIV
-    return steps.result(_repeated(steps, left, op, construct.integer(2), count))
-
-
-def _repeated(steps: Steps, start: Expr, op: Op, factor: Expr, count: Expr) -> Expr:
-    """`start`, multiplied or divided by `factor` `count` times."""
-    # After 64 rounds a value has overflowed or is 0, 1 or -1: only the parity still matters.
-    if construct.ends(count)[1] > _BITS:
-        enough = steps.apply(Op.ADD, steps.apply(Op.MOD, count, 2), _BITS)
-        count = steps.held(steps.apply(Op.MIN, count, enough))
-    most = construct.ends(count)[1]
-    if isinstance(count, Const):
-        count = construct.integer(most)
-        if (
-            isinstance(factor, Const)
-            and abs(whole := construct.ends(factor)[0] ** most) <= INT.high
-        ):
-            return steps.apply(op, start, whole)
-        if most <= 4:
-            return reduce(lambda value, _: steps.apply(op, value, factor), range(most), start)
-    name, index = steps.body.unit.fresh("power"), steps.body.unit.fresh("round")
-    low, high = construct.ends(start)
-    for _ in range(most):
-        least, greatest = construct.ends(steps.apply(op, Local(IntType(low, high), name), factor))
-        low, high = min(low, least), max(high, greatest)
-    value, at = Local(IntType(low, high), name), Local(IntType(0, max(0, most - 1)), index)
-    rounds = Apply(SetType(at.type), Op.RANGE, (construct.integer(0), count))
-    step = Bind(name, value.type, steps.within(steps.apply(op, value, factor), low, high))
-    binder = Binder(index, at.type, rounds)
-    steps.statements += [Bind(name, value.type, start), For(binder, (step,), steps.span)]
-    return value
-
-
-def _logical(steps: Steps, kind: type, left: Expr, right: Expr) -> Expr:
-    if kind is ast.BitXor:
-        return construct.negation(steps.apply(Op.EQ, left, right), steps.span)
-    return construct.junction(Op.AND if kind is ast.BitAnd else Op.OR, [left, right], steps.span)
-
-
-def _bitwise(steps: Steps, kind: type, left: Expr, right: Expr) -> Expr:
-    """`&`, and from it `|` and `^`: sums of parts that share no bit."""
-    if isinstance(left, Const):
-        left, right = right, left
-    if isinstance(right, Const):
-        both = _masked(steps, left, construct.ends(right)[0])
-    else:
-        both = _common_bits(steps, left, right)
-    value = both
-    if kind is not ast.BitAnd:
-        both = steps.held(both)
-        first = left if kind is ast.BitOr else steps.apply(Op.SUB, left, both)
-        value = steps.apply(Op.ADD, first, steps.apply(Op.SUB, right, both))
-    limit = 2 ** max(_width(left), _width(right))
-    return steps.within(
-        value, -limit if min(construct.ends(left) + construct.ends(right)) < 0 else 0, limit - 1
-    )
-
-
-def _width(number: Expr) -> int:
-    """The bits of a number, without its sign."""
-    return max(1, *(end.bit_length() for end in construct.ends(number)))
-
-
-def _masked(steps: Steps, number: Expr, mask: int) -> Expr:
-    """`number & mask`: a quotient and a remainder for each run of ones in the mask."""
-    if mask < 0:
-        return steps.apply(Op.SUB, number, _masked(steps, number, ~mask))
-    total: Expr = construct.integer(0)
-    for run in re.finditer("1{1,30}", f"{mask:b}"[::-1]):
-        unit = 2 ** run.start()
-        digits = steps.apply(Op.MOD, steps.apply(Op.FLOORDIV, number, unit), 2 ** len(run[0]))
-        total = steps.apply(Op.ADD, total, steps.apply(Op.MUL, digits, unit))
-    return total
-
-
-def _common_bits(steps: Steps, left: Expr, right: Expr) -> Expr:
-    """`left & right`, bit by bit, in two's complement."""
-    pair = left, right
-    unsigned = [_width(one) for one in pair if construct.ends(one)[0] >= 0]
-    width = min(unsigned, default=max(map(_width, pair)))
-    top = 2 ** (width - 1)
-    bit = Local(IntType(1, top), steps.body.unit.fresh("bit"))
-    powers = tuple(Const(bit.type, 2**place) for place in range(width))
-    digits = [steps.apply(Op.MOD, steps.apply(Op.FLOORDIV, one, bit), 2) for one in pair]
-    in_both = construct.junction(Op.AND, [steps.apply(Op.EQ, digit, 1) for digit in digits])
-    binder = Binder(bit.name, bit.type, Apply(SeqType(bit.type, width), Op.SEQ, powers), in_both)
-    added = Comprehension(IntType(0, width * top), Fold.SUM, (binder,), bit, span=steps.span)
-    total = steps.within(construct.checked(added), 0, 2 * top - 1)
-    if unsigned:
-        return total
-    negative = construct.junction(Op.AND, [steps.apply(Op.LT, one, 0) for one in pair])
-    kind = IntType(0, top)  # half the sign's weight, which itself may not fit
-    half = steps.held(construct.conditional(negative, Const(kind, top), Const(kind, 0)))
-    return steps.apply(Op.SUB, steps.apply(Op.SUB, total, half), half)
+    if type(sign) not in ARITHMETIC:
+        return hooks.bitwise_operator(body, sign, left, right, node)
+    operands = [body.require_int(one, node) for one in (left, right)]
+    return construct.arithmetic(ARITHMETIC[type(sign)], operands, body.span(node))

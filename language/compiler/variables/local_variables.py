@@ -31,7 +31,7 @@ def assign_local(body: Builder, target: ast.Name, value: Expr, annotated: Type |
     if not (isinstance(found, Local) and found.name in body.unit.types):
         found = Local(value.type, body.unit.fresh(target.id))
         body.names[target.id] = found
-        if target.id[-1].isdigit():  # The front end may have made the name up.
+        if target.id[-1].isdigit():  # The compiler may have made the name up.
             body.unit.stems[found.name] = body.quoted(body.interim.get(target.id, target))[1:-1]
         if annotated is not None:
             body.unit.hint(found.name, annotated)

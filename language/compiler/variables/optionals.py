@@ -1,7 +1,7 @@
 """Types `x = None` by the next value that is stored to `x`.
 
 Until then the local is blank: it can only be None, so code that needs a value is skipped. The first
-other value is noted in `Unit.optional`, and the translation starts again.
+other value is noted in `OptionalTypes`, and the translation starts again.
 """
 
 from __future__ import annotations

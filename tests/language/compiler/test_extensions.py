@@ -104,3 +104,7 @@ def test_a_built_in_function_is_one_entry_for_each_signature(monkeypatch):
     for arguments, reason in ("self.xs", "an int is needed"), ("1, 2", "takes 1"), ("x=1", "x=1"):
         with pytest.raises(SpecErrors, match=reason):
             instance_of(source(f"self.x = math.ulp({arguments})"))
+
+
+def test_an_extension_is_missing_if_its_folder_is():
+    assert not registry.load("no_folder.heaps")

@@ -16,7 +16,7 @@ from ...core.builder import Builder
 
 @hooks.loop_element.register
 def of_loop(body: Builder, node: ast.For, source: Expr) -> loop_elements.LoopElement | None:
-    """The turn of a loop that begins by naming the element at its key or index."""
+    """The element of a loop that begins by naming it by its key or index."""
     stored = assigned_in(node.body)
     for first in node.body[:2] if body.unit.lost is not None else ():
         match first:

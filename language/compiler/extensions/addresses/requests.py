@@ -1,6 +1,6 @@
 """Selects the expressions of a function that yield addresses (see `encoding.py`).
 
-The demand starts at the names through which something is changed, and runs backwards through the
+A request starts at the names through which something is changed, and runs backwards through the
 forms that hand objects on without looking at them. A form that is not listed here gets values.
 """
 
@@ -59,13 +59,13 @@ class Requested(Lasting):
 
 @hooks.request_addresses.register
 def prepare(body: Builder, call: ast.Call | None = None) -> None:
-    """Give a body the function with its demands, if the unit is translated with addresses."""
+    """Give a body the function with its requests, if the unit is translated with addresses."""
     if body.unit.lost is None:
         return
     result = call is not None and any(want_of(one) is not Want.VALUE for one in (call, call.func))
     key = body.node, result
     if key not in body.unit[Requested].functions:
-        body.unit[Requested].functions[key] = _Demands(body, result).function()
+        body.unit[Requested].functions[key] = _Requests(body, result).function()
     body.node = body.unit[Requested].functions[key]
 
 
@@ -80,7 +80,7 @@ def _stores(node: ast.AST) -> Iterator[tuple[ast.expr, ast.expr]]:
             yield target, value
 
 
-class _Demands:
+class _Requests:
     """Rewrites one function. With `result`, its caller wants an address."""
 
     def __init__(self, body: Builder, result: bool) -> None:
@@ -425,7 +425,7 @@ class _Demands:
         ]
 
     def _handing_on(self, node: ast.expr, want: Want) -> Any:
-        """An expression that passes a demand to its operands. None if it has no such operands."""
+        """An expression that passes a request to its operands. None if it has no such operands."""
         match node:
             case ast.Name(name) | ast.NamedExpr(ast.Name(name)):
                 self.names.add(name)

@@ -66,7 +66,7 @@ def _own(function: Any, node: ast.AST) -> Classes:
         ):
             return ()
         case ast.Call(ast.Attribute(ast.Name("set" | "frozenset")), [ast.Starred(), *_]):
-            return (IndexError,)  # from `adapters.py`; no handler may take it for its own
+            return (IndexError,)  # of the empty list of arguments, which no handler may take
         case ast.Call(called) if hooks.has_partial_domain(global_named(function, called)):
             return (ValueError,)
         case ast.Call(ast.Name("next"), [_]):

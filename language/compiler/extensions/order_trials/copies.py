@@ -97,7 +97,7 @@ class Copies:
         return tuple(Bind(copy.name, copy.type, value) for copy, value in pairs)
 
     def used_in(self, block: Block) -> Block:
-        """A block on the copies. The reference need not meet its traps."""
+        """A block on the copies. CPython need not meet its traps."""
 
         def store(stmt: Assign | Mutate) -> Block:
             (whole,) = written(self.body, (stmt,))
