@@ -94,7 +94,7 @@ LIMITS = (
     INFINITE,
     *(TIE + word for word in (*_TIES, "min", "max")),
 )
-"""The subjects of the traps that the reference leaves to the evaluator."""
+"""The subjects of the traps at the limits of the engines, which CPython does not have."""
 _EXPLAINED = {
     ORDER_MATTERS: "the result depends on the order of a set or dict; "
     "run over `sorted(...)`, or take any element with `choose(...)`",

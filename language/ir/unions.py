@@ -31,8 +31,6 @@ NUMBERS = UnionType((INFINITY, INTS))
 """The type of a `float`."""
 
 
-UNCHECKED = "<unchecked>"
-"""A key of `Universe.records` if no translation has learnt what mixed values hold."""
 SETS, SEQUENCES, DICTS = "frozenset", "tuple", "dict"
 
 

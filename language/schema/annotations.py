@@ -113,7 +113,6 @@ class Resolver(TypeTables):
         self.type_variables: Mapping[Any, Any] = {}
         self.record_types: dict[str, RecordType] = {}
         self.sliding_fields: dict[str, int] = {}  # fields of records, with their `maxlen`
-        self.listed: dict[tuple[Any, int], tuple[int, ...]] = {}  # `scattered`, by action and index
         self.scaled: dict[str, str] = {}  # names in bounds of ints with * or //, and such a bound
         self.annotated: dict[tuple[ast.expr, type | None, bool], Type] = {}  # the front end's cache
         self._enum_types: dict[type[Enum], EnumType] = {}

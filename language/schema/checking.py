@@ -24,7 +24,7 @@ from ..ir.types import (
     Type,
     UnionType,
 )
-from ..ir.unions import INFINITY, UNCHECKED, content, family, is_mixed
+from ..ir.unions import INFINITY, content, family
 from ..runtime.frozen import Each, Empty, FrozenSeq, FrozenSet, freeze, out_of_bound
 from ..values.boxes import family_of
 from ..values.core import (
@@ -114,9 +114,6 @@ def check(value: Any, place: Destination) -> Value:
 
 def _check_record(value: Any, place: Destination) -> Value:
     kind = place.type
-    unchecked = UNCHECKED in place.universe.records and is_mixed(kind)
-    if unchecked and not is_record_class(type(value)):
-        return freeze(value)
     variants = kind.variants if isinstance(kind, UnionType) else (kind,)
     for variant in variants:
         assert isinstance(variant, RecordType)
@@ -141,8 +138,6 @@ def _check_record(value: Any, place: Destination) -> Value:
             if variant.spelled == "mutable":
                 return assembled(place.universe.records[variant.name], fields)
             return value if same else assembled(type(value), fields)
-    if unchecked:
-        return freeze(value)
     if isinstance(value, bool | Enum) and isinstance(value, int | str):  # NOTE(mixed)
         return _check_record(value.value if isinstance(value, Enum) else int(value), place)
     raise TypeError(f"{place.subject}: {value!r} is not a value of its declared type")

@@ -33,7 +33,6 @@ from ..ir.unions import (
     DICTS,
     SEQUENCES,
     SETS,
-    UNCHECKED,
     content,
     family,
 )
@@ -75,8 +74,6 @@ def all_facts(resolver: TypeTables) -> set[str]:
 
 def known(resolver: TypeTables, path: Path) -> set[str]:
     """The words that follow a path in some fact."""
-    if resolver.rooms is UNLIMITED:
-        resolver.records[UNCHECKED] = object
     start = " ".join(path) + " "
     facts = (one for one in all_facts(resolver) if one.startswith(start))
     return {one.removeprefix(start).split()[0] for one in facts}

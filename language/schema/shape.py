@@ -70,8 +70,6 @@ class Shape:
     while_limits: dict[tuple[str, int], int] = dataclasses.field(
         default_factory=dict, compare=False
     )
-    # Sentences on objects that Python would share between steps, noted by the front end.
-    unshared: set[str] = dataclasses.field(default_factory=set, compare=False)
     # The stores that give a list, tuple or deque the other class that a variable declares.
     converted: set[str] = dataclasses.field(default_factory=set, compare=False)
 

@@ -2,7 +2,7 @@
 
 The state keeps copies. `sharing.py` guards that within a step. Across steps it is the rule of the
 language, except where the author relies on identity: with `is`, or with a class that has no `==`.
-Other such specs are accepted, and a check says where it copies.
+Other such specs are accepted, and the second opinion finds where they differ.
 A variable without annotation cannot start with a shared object and change it.
 The copy in a tagged tuple is frozen, so hashing such a tuple could tell too.
 """
@@ -61,7 +61,6 @@ class Ledger:
         self.start: Unit | None = None  # that of the `@start` methods
         self._started: dict[tuple[str, str], Span] = {}  # by variable and form
         self._possible: dict[str, Span] = {}
-        self._stored: dict[tuple[str, str], Span] = {}  # the evident ones, by variable and form
         self._evident: dict[str, Span] = {}
         self._identified: dict[str, Span] = {}
         self._changed: dict[tuple[Root, str], Span] = {}  # by variable and form
@@ -82,10 +81,8 @@ class Ledger:
                 self._possible |= dict.fromkeys(forms, site[-1])
                 evident = sharing.stays_twice(body, token, forms, starting=unit is self.start)
                 self._evident |= dict.fromkeys(forms if evident else (), site[-1])
-                if evident or (unit is self.start and sharing.may_repeat(unit, token)):
-                    names = sharing.variables_with(unit, token)
-                    self._stored |= dict.fromkeys(product(names, forms), site[-1])
-                    names &= self._inferred if unit is self.start else set()
+                if unit is self.start and (evident or sharing.may_repeat(unit, token)):
+                    names = sharing.variables_with(unit, token) & self._inferred
                     self._started |= dict.fromkeys(product(names, forms), site[-1])
         for at, site in dict(unit[Aliases].changes).items():
             for end in range(2, len(at) + 1):
@@ -105,17 +102,6 @@ class Ledger:
                 "Python has one object, but the state keeps copies"
             )
             sink.error(Code.ALIAS, message, span, advice if store else _ANEW)
-        self._shape.unshared.update(self._copies())
-
-    def _copies(self) -> Iterator[str]:
-        """Describe the accepted changes that Python may show in a second place."""
-        for name, form in self._changed:
-            if not isinstance(name, str):
-                continue
-            if store := self._stored.get((name, form)):
-                yield f"line {store.line} stores a copy"
-            elif name in self._shape.variables and self._starts_shared(form, name):
-                yield f"{name} starts with copies"
 
     def _conflicts(self) -> Iterator[tuple[str, Span, Span | None]]:
         for form, span in sorted(self._identified.items()):

@@ -92,9 +92,8 @@ def _listed(body: Builder, written: ast.expr | None) -> tuple[int, ...]:
 
 def literal_guards(body: Builder) -> Iterator[Stmt]:
     """A guard for each parameter of an action whose `Literal` has gaps."""
-    for at, argument in enumerate(body.node.args.args[1:]):
+    for argument in body.node.args.args[1:]:
         if values := _listed(body, argument.annotation):
-            body.shape.resolver.listed[body.function, at] = values
             test = ast.parse(f"{argument.arg} in {values}", mode="eval").body
             for part in ast.walk(test):
                 ast.copy_location(part, argument)

@@ -8,6 +8,7 @@ import pytest
 
 from quorate.language import Instance, SpecErrors
 from quorate.language.base.failures import UsageError
+from quorate.language.retries import with_room
 from quorate.tests.generated.sources import instance_of
 
 SOURCE = """
@@ -30,6 +31,12 @@ class Generated(Base):
 def made(members: str, body: str = "pass", before: str = "", **given: int) -> Instance:
     parts = {"members": indent(members, " " * 4), "body": indent(body, " " * 8)}
     return instance_of(SOURCE.format(before=before, **parts), 1, **given)
+
+
+def differs(instance: Instance) -> bool:
+    reference = instance.reference()
+    with_room(instance, lambda: instance.reference().successors(*reference.initial_states()))
+    return bool(instance.difference)
 
 
 def after_a_step(instance: Instance) -> int:
@@ -123,14 +130,15 @@ def test_an_unannotated_variable_cannot_start_shared(start: str) -> None:
 )
 def test_none_is_not_shared(start: str) -> None:
     body = "self.y[0] = [1]; self.y[0].append(2); self.v = [1]; self.w = [2]; self.v.append(3)"
-    assert made(f"v = None; w = None\ndef __init__(self): {start}", body).shape.unshared == set()
+    assert not differs(made(f"v = None; w = None\ndef __init__(self): {start}", body))
 
 
-def test_a_check_names_the_copies_of_an_annotated_variable() -> None:
+@pytest.mark.usefixtures("cpython_may_differ")
+def test_cpython_tells_the_copies_of_an_annotated_variable() -> None:
     instance = made(
         "y: list[list[int]]\ndef __init__(self): self.y = [[0]] * 2", "self.y[0][0] = 1"
     )
-    assert instance.shape.unshared == {"line 12 stores a copy"}
+    assert differs(instance)
 
 
 # --- The classes of unannotated variables ---
@@ -193,7 +201,7 @@ def test_a_field_needs_a_slot() -> None:
 @pytest.mark.parametrize("value", ["[None] * (self.x + 1)", "deepcopy(ROWS)"])
 def test_new_objects_do_not_start_shared(value: str) -> None:
     start, body = f"def __init__(self): self.y = {value}", "self.y[0] = [1]; self.y[0].append(2)"
-    assert made(start, body, "from copy import deepcopy\nROWS = [[0], [1]]").shape.unshared == set()
+    assert not differs(made(start, body, "from copy import deepcopy\nROWS = [[0], [1]]"))
 
 
 def test_a_deep_copy_keeps_the_sharing_in_a_constant() -> None:
