@@ -8,9 +8,10 @@ from functools import cached_property
 from pathlib import Path
 
 from ...language.base.failures import UsageError
+from ...language.cpython.program import Program
 from ...language.declare.declarations import mark_of
 from ...language.evaluation.evaluator import Evaluator
-from ...language.instance import Instance
+from ...language.instance import Instance, instantiate
 from ...language.ir.nodes import Refinement, SpecIR
 from ...language.ir.types import NodeType, Type
 from ...language.ir.walk import state_read
@@ -74,18 +75,30 @@ class Chain:
         return links
 
     @cached_property
-    def _shape(self) -> Shape:
-        """The abstract spec with the parameters that the mappings give it. Raises `Trapped`."""
+    def _programs(self) -> list[Program]:
+        """The spec that each mapping leads to, with its parameters. Raises `Trapped`."""
         reference = self.concrete.reference()
         assert isinstance(reference, Reference)
         if (machine := reference.machine) is None:
             raise UsageError(f"CPython cannot run the mappings of {self.concrete.name}")
         with machine.entered():
             snapshot = next(one for one in machine.initial_states() if not isinstance(one, Trap))
+        found = []
         for name in self.names:
             with machine.entered():
                 machine, snapshot = machine.abstract(name, snapshot)
-        return shape_of(machine.program.spec, machine.program.parameters)
+            found.append(machine.program)
+        return found
+
+    @cached_property
+    def _middle(self) -> list[Universe]:
+        """The classes of the specs in between, which may have the names of the concrete one's."""
+        programs = self._programs[:-1]
+        return [instantiate(one.spec, one.parameters, followed=True).universe for one in programs]
+
+    @cached_property
+    def _shape(self) -> Shape:
+        return shape_of(self._programs[-1].spec, self._programs[-1].parameters)
 
     def sources(self, variables: Collection[str]) -> frozenset[str]:
         """The concrete variables that these abstract ones are computed from."""
@@ -104,8 +117,9 @@ class Chain:
     def computed(self, state: State) -> State | None:
         """The abstract state; None if a mapping traps. Raises UsageError for other parameters."""
         try:
-            for ir, link in self._links():
-                state = Evaluator(ir, self.concrete.universe).abstract(link.name, state)
+            universes = self.concrete.universe, *self._middle
+            for (ir, link), universe in zip(self._links(), universes, strict=True):
+                state = Evaluator(ir, universe).abstract(link.name, state)
             shape = self._shape
         except Trapped:
             return None
