@@ -17,6 +17,7 @@ from quorate.language.handover import under_cpython
 from quorate.tests import reference_python
 from quorate.tests.checkers.cpython.specs import checked, outcome
 from quorate.tests.checkers.explorer.test_progress_twin import differences
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.ir.progress import progress_source
 from quorate.tests.generated.lists import list_source
@@ -66,14 +67,13 @@ def test_the_comparison_finds_the_stores_that_copies_get_wrong():
     assert wrong >= 2
 
 
-@pytest.mark.usefixtures("shared_instances")
 @pytest.mark.parametrize("name", manifests())
 def test_every_model_takes_the_steps_that_cpython_takes(name):
     model = find(name)
     settings = settle(model)
     given = model, settings.parameters, settings.flaws
-    machine = instances.under_python(*given).ir.semantics.machine
-    opinion = Comparison(instances.build(*given), machine, settings.properties).walked(4)
+    machine, steps = instances.under_python(*given).ir.semantics.machine, by_depth(4, 40)
+    opinion = Comparison(instances.build(*given), machine, settings.properties).walked(steps)
     assert (opinion.difference, opinion.obstacle) == ("", "")
     assert opinion.states > 1
 
