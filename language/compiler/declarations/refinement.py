@@ -26,6 +26,9 @@ def refinement_mapping(body: Builder, abstract: type) -> tuple[dict[str, Any], M
             found = body.meaning(function)
             if isinstance(found, Constant) and found.value is abstract:
                 given = {k.arg: k.value for k in keywords if k.arg}
+                if len(given) < len(keywords):
+                    message, advice = "a mapping names each variable", "write them out"
+                    body.fail(Code.SUBSET, f"{message}, without `**`", call, advice)
                 _require_one_return(body, statements, abstract.__name__)
                 leading, _ = body.block(statements, None)
                 return _parameters(body, abstract, given), _values(body, call, given, leading)

@@ -365,3 +365,12 @@ def test_a_wrong_result_of_the_native_search_is_noticed(claim, states, words):
         wrong = replace(explore(instance, properties=[]), distinct_states=states)
         with Asking(instance, lambda: under_cpython(spec, {"nodes": 2}), None, 60) as asking:
             assert words in asking.opinion(wrong).difference
+
+
+def test_a_mapping_with_two_stars_loses_no_variable(check):
+    abstract = "class Still(Spec):\n    n: int = 0\n"
+    body = """n: int = 0
+step go(): self.n = 1
+@refines(Still)
+def still(self): return Still(**{"n": self.n})"""
+    assert check(body, "--confirm", "none", before=abstract).status == 1
