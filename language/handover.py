@@ -12,8 +12,10 @@ from .base.escaping import plain
 from .base.files import from_here
 from .base.kinds import Span
 from .compiler.declarations.methods import check_methods
+from .cpython.guards import changing
 from .cpython.machine import Machine
 from .cpython.program import program_of
+from .cpython.reach import COLLECTOR, span_in
 from .cpython.semantics import CPython
 from .declare.declarations import property_mark
 from .declare.members import assumptions_among, spec_classes
@@ -94,6 +96,10 @@ def _require_meaning(machine: Machine) -> None:
     for message, at, advice in machine.reach.refusals:
         span = at if isinstance(at, Span) else sources.attribute(*at)
         found.append(Diagnostic(Code.SUBSET, message, span, advice))
+    if "__del__" in changing(machine.reach.functions):
+        span = next(span_in(one) for one in machine.reach.codes() if one.co_name == "__del__")
+        message = f"__del__ would let {COLLECTOR[0]} change the state"
+        found.append(Diagnostic(Code.SUBSET, message, span, COLLECTOR[1]))
     if found:
         raise SpecErrors(list(dict.fromkeys(found)))
 

@@ -69,7 +69,8 @@ class Objects:
         self.view = Viewer(reach.by_name())
         self.trials = Trials(reach, self.rank)
         outside = (one for one, _ in reach.objects.values())
-        self.store = Store((MISSING, *reach.functions, *outside), self.trials.same)
+        constants = MISSING, *reach.functions, *reach.classes, *outside
+        self.store = Store(constants, self.trials.same, forced=reach.forces)
         self.store.holds_library = program.holds_library
         self._unset = self.store.variable(0, MISSING)
         self._settled: list[set[Frozen]] = [{self._unset} for _ in self._names]
@@ -172,13 +173,15 @@ class Objects:
     def require_alive(self, live: Any) -> None:
         """Raise UnstorableError if only weak references lead to an object."""
         todo = [one for name, one in self._attributes(live).items() if name in self._names]
-        seen = {id(live), *self.reach.objects, *map(id, todo)}
+        seen = {*self.reach.objects, *map(id, (live, *todo, *self.reach.functions))}
         for one in todo:
             for part in one.__closure__ or () if inspect.isfunction(one) else gc.get_referents(one):
                 if id(part) not in seen and can_change(part):
                     seen.add(id(part))
                     todo.append(part)
-        for target in (one() for one in todo if type(one) in (weakref.ref, weakref.KeyedRef)):
+        for target in (
+            weakref.ref.__call__(one) for one in todo if issubclass(type(one), weakref.ref)
+        ):
             if target is not None and id(target) not in seen and can_change(target):
                 found = f"only weak references lead to a {type(target).__name__}"
                 advice = "remove them in the step that drops it"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import decimal
 import gc
 import pickle
 import threading
@@ -10,6 +11,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from enum import Enum
+from functools import cached_property
 from types import CellType
 from typing import Any
 
@@ -18,6 +20,7 @@ from .reach import Reach, has_identity
 from .snapshots import LOCKS, attributes_of, is_written_in_python
 
 _ABSENT = object()
+_MOST = 100_000  # results of one cache that are remembered
 
 
 class Outside:
@@ -31,6 +34,8 @@ class Outside:
         for scope, name in reach.rebound:
             read = _global(name)
             self._watched.append((read, scope, read(scope), name))
+        if {"getcontext", "setcontext"} & reach.names:
+            self._watched.append((_decimals, None, _decimals(None), "the context of `decimal`"))
         self._caches = [_Cache(one) for one in reach.caches]
         classes = (cls for cls in (spec, *reach.classes) if not issubclass(cls, Enum))
         self._classes = [(vars(cls), dict(vars(cls)), cls) for cls in classes]
@@ -51,7 +56,7 @@ class Outside:
                         return f"{cls.__name__}.{name}"
                 before.clear()
                 before.update(now)
-        return next((one.name for one in self._caches if one.kept_mutable()), None)
+        return next((one.name for one in self._caches if one.would_show()), None)
 
 
 class _Cache:
@@ -61,18 +66,28 @@ class _Cache:
         function.cache_clear()
         self.name = f"the cache of {function.__name__}()"
         self._function = function
+        self._results: dict[object, object] = {}
         self._own = {id(one): one for one in gc.get_referents(function)}
 
-    def kept_mutable(self) -> bool:
-        """True if a mutable object has come in. Empties the cache, so each is looked at once."""
+    def would_show(self) -> bool:
+        """True if it has a mutable object, or another result for an earlier key. Empties it."""
         function = self._function
         if not function.cache_info().currsize:
             return False
         tables = (v for v in self._own.values() if type(v) is dict and v is not vars(function))
-        kept = [one for one in gc.get_referents(function) if id(one) not in self._own]
-        kept += [one for table in tables for one in table.values()]
+        pairs = [pair for table in tables for pair in table.items()]
+        if function.cache_info().maxsize is not None:  # Its table leads to links, which are opaque.
+            links = {type(link) for _, link in pairs}
+            kept = [one for one in gc.get_referents(function) if not any(one is k for k in links)]
+            kept = [one for one in kept if id(one) not in self._own]
+            pairs = list(zip(kept[::2], kept[1::2], strict=False))
         function.cache_clear()
-        return any(map(_is_mutable, kept))
+        if len(self._results) > _MOST:
+            self._results.clear()
+        return any(
+            _is_mutable((key, result)) or self._results.setdefault(key, result) != result
+            for key, result in pairs
+        )
 
 
 def _is_mutable(value: object) -> bool:
@@ -102,7 +117,21 @@ def _reader(value: object) -> Callable[[Any], Any]:
     if isinstance(value, ContextVar):
         return lambda one: [one.get(_ABSENT)]
     opaque = not (is_written_in_python(value) or hasattr(value, "__dict__"))
-    return _progress if opaque or isinstance(value, Iterator) else attributes_of
+    return _progress if opaque or isinstance(value, Iterator) else _attributes
+
+
+def _attributes(value: object) -> dict[str, Any]:
+    """The attributes of an object, without the immutable results of its cached properties."""
+    return {
+        name: one
+        for name, one in attributes_of(value).items()
+        if not isinstance(getattr(type(value), name, None), cached_property) or _is_mutable(one)
+    }
+
+
+def _decimals(_: None) -> tuple[object, ...]:
+    context = decimal.getcontext()
+    return context.prec, context.rounding, context.Emin, context.Emax, *context.traps.values()
 
 
 def _global(name: str) -> Callable[[Any], Any]:

@@ -180,11 +180,12 @@ class Program:
     def _constants(self) -> list[Any]:
         """The objects that initial values keep, since code can compare them with `is`."""
         parts = [part for one in self.variables.values() for part in parts_of(one.initial)]
-        plain = [one for one in self.reach.functions if not one.__closure__]
-        return [*plain, *self.reach.named.values(), *(one for one in parts if type(one) is object)]
+        plain: list[Any] = [one for one in self.reach.functions if not one.__closure__]
+        plain += [one for one in parts if type(one) is object or isinstance(one, type)]
+        return [*plain, *self.reach.classes, *self.reach.named.values()]
 
     def _copied(self, value: Any) -> Any:
-        store = Store(self._constants, {})
+        store = Store(self._constants, {}, forced=self.reach.forces)
         store.begin(self)
         return Thawing((store.variable(0, value),), None, None).variable(0)
 
@@ -198,7 +199,7 @@ class Program:
                 value = value.default if made is dataclasses.MISSING else made()
             if value is not MISSING and value is not dataclasses.MISSING:
                 given[one.name] = value
-        store, frozen, found = Store(self._constants, {}), [], {}
+        store, frozen, found = Store(self._constants, {}, forced=self.reach.forces), [], {}
         store.begin(self)
         for at, (name, value) in enumerate(given.items()):
             with _blaming(self.variables[name].owner, name):

@@ -28,6 +28,7 @@ _CHANCE = "chance", "write `choose(...)`, which tries every value"
 _TIME = "the time", "keep a variable `now` that an action advances"
 _IO = "input or output", "write `choose(...)` for an input, and a variable for an output"
 _THREADS = "threads or processes", "write an action for each atomic part"
+COLLECTOR = "the garbage collector", "call it in the step that drops the object"
 _ADDRESS = "a number that differs from run to run", "use the value itself, or a counter"
 _FORBIDDEN: dict[str, tuple[str, str]] = {
     **dict.fromkeys(("random", "_random", "secrets", "numpy.random"), _CHANCE),
@@ -38,6 +39,7 @@ _FORBIDDEN: dict[str, tuple[str, str]] = {
     **dict.fromkeys(("http.client", "urllib.request", "requests", "httpx", "smtplib"), _IO),
     **dict.fromkeys(("subprocess", "multiprocessing", "concurrent"), _THREADS),
     **dict.fromkeys(("threading.Thread", "threading.Timer"), _THREADS),
+    "weakref.finalize": COLLECTOR,
     **dict.fromkeys(("builtins.id", "builtins.hash"), _ADDRESS),
 }
 """Modules and their members, each with what it would bring into a spec, and advice."""
@@ -98,6 +100,15 @@ class Reach:
         """The files of that code."""
         return {code.co_filename for code in self.codes()}
 
+    @functools.cached_property
+    def forces(self) -> bool:
+        """True if code other than a constructor may store past the guard of a frozen dataclass."""
+        making = "__init__", "__post_init__", "__new__", "__setstate__"
+        return any(
+            "__setattr__" in one.co_names and one.co_name not in (*making, "__setattr__")
+            for one in self.codes()
+        )
+
     def _is_own(self, module: str | None) -> bool:
         """False for Python's library, the language, and packages that are merely installed."""
         top = (module or "").partition(".")[0]
@@ -122,6 +133,8 @@ class Reach:
             inner += [getattr(value, "default_factory", None), type(value)]
             if isinstance(value, dict | list | set | deque):
                 self.objects[id(value)] = value, name
+            elif _is_foreign_object(value):  # It keeps its items in attributes.
+                inner += attributes_of(value).values()
         elif self._is_own(type(value).__module__) or _is_foreign_object(value):
             inner = type(value), *attributes_of(value).values()
             if not isinstance(value, Enum) or any(one[0] != "_" for one in vars(value)):
@@ -131,7 +144,7 @@ class Reach:
         else:  # a wrapper or a declaration
             if isinstance(value, _CACHED):
                 self.caches.append(value)
-            known = "__wrapped__", "__func__", "func", "value", "default_factory"
+            known = "__wrapped__", "__func__", "__self__", "func", "value", "default_factory"
             inner = [getattr(value, one, None) for one in known]
             inner += value.outer.values() if isinstance(value, Computed) else []
         self._todo.extend((one, name) for one in inner if one is not None)

@@ -12,6 +12,7 @@ import fractions
 import gc
 import logging
 import pathlib
+import pickle
 import re
 import threading
 import types
@@ -38,6 +39,7 @@ _ATOMS = (
 """Classes whose objects are the same if they are equal."""
 _BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
 """Classes whose equal objects can be told apart, such as 0.0 and -0.0."""
+_LANGUAGE = __package__.rpartition(".")[0]
 _SCALARS = int, str, bytes, float
 _PLAIN = {int, str, Text, type(None)}
 _IMMUTABLE_TYPE = 1 << 8  # the flag of classes that are written in C
@@ -136,9 +138,15 @@ class Thawing:
 
 
 class Store:
-    """Takes snapshots. `same` maps classes and code that stand in for others to those."""
+    """Takes snapshots. `same` maps classes and code that stand in for others to those.
 
-    def __init__(self, constants: Iterable[object], same: Mapping[Any, Any]) -> None:
+    With `forced`, code may change a frozen dataclass all the same.
+    """
+
+    def __init__(
+        self, constants: Iterable[object], same: Mapping[Any, Any], *, forced: bool
+    ) -> None:
+        self._forced = forced
         self._table: dict[Any, Frozen] = {}
         self._by_id: dict[int, Frozen] = {}
         self._same = same
@@ -180,8 +188,14 @@ class Store:
         if cls is Text:
             cls, value = str, str(value)
         kind = _kind_of(cls)
-        if isinstance(value, _SCALARS) and not isinstance(value, Enum) and _dict_of(value):
-            kind = _SCALARS
+        if base := _open_base(cls):
+            kind = object if base is object else None
+        if (
+            isinstance(value, type)
+            and "<locals>" in value.__qualname__
+            and id(value) not in self._by_id
+        ):
+            raise _unstorable("class that a method makes")
         if kind is _ATOMS:
             try:
                 return self._atom((cls, value, _spelling(value)), value)
@@ -195,7 +209,13 @@ class Store:
             return self._atom(id(value), value)
         if value is self._live:
             return self._made(_the_spec, None, None, ())
-        if self._places is not None and not (kind in (tuple, frozenset) or _is_value(cls)):
+        if base:  # It has no identity as long as it has no attributes of its own.
+            fields = getattr(cls, "__dataclass_fields__", {})
+            identity = self._forced or not vars(value).keys() <= fields.keys()
+        else:
+            forced = self._forced and is_frozen(cls)
+            identity = forced or not (kind in (tuple, frozenset) or _is_value(cls))
+        if self._places is not None and identity:
             if place := self._places.get(id(value)):
                 return self._made(_shared, None, place[1:], ())
             if id(value) in self._scopes:
@@ -206,7 +226,7 @@ class Store:
             return self._of_function(value)
         if cls is types.CellType:
             return self._made(_cell, None, None, ())
-        return self._of_python(kind, tuple if cls is Row else cls, value)
+        return self._of_python(kind, tuple if cls is Row else cls, value, identity=identity)
 
     def _of_library(self, cls: type, value: Any) -> Frozen:
         self.holds_library |= value is not self._whole and self._places is not None
@@ -233,7 +253,7 @@ class Store:
         rest = self._all([value.__defaults__, value.__kwdefaults__, vars(value) or None, *own])
         return self._made(_function, code, scope, marks + rest)
 
-    def _of_python(self, kind: Any, cls: type, value: Any) -> Frozen:
+    def _of_python(self, kind: Any, cls: type, value: Any, *, identity: bool) -> Frozen:
         extra: object = None
         if kind in (list, tuple, deque):
             items, extra = [*kind.__iter__(value)], getattr(value, "maxlen", None)
@@ -245,19 +265,19 @@ class Store:
         elif kind is object:
             items = []
         else:
-            return self._made(_called, cls, None, self._all(self._recipe(value)))
+            return self._made(_called, cls, identity, self._all(self._recipe(value)))
         own = attributes_of(value) if cls is not kind else {}
         if (scope := _dict_of(value)) is not None:
             if id(scope) in self._by_id or id(scope) in (self._places or ()):
                 own = {"__dict__": scope}
             self._scopes.add(id(scope))
         parts = self._all([*items, *own.values()] if own else items)
-        made = self._made(_python, cls, (kind, extra, *own), parts)
+        made = self._made(_python, cls, (kind, extra, identity, *own), parts)
         if made.value is None and issubclass(kind, set | frozenset | dict):
             _require_hashes(kind, value)
         made.unordered |= kind in (set, frozenset) and len(items) > 1
         made.unordered |= kind is defaultdict and parts[0].value in (set, frozenset)
-        immutable = kind in (tuple, frozenset) or _is_value(cls)
+        immutable = not (identity or _open_base(cls))
         if immutable and not made.fixed and all(part.fixed for part in parts):
             made.fixed, made.value = True, _python(made, Thawing((), None, None))
             self._by_id[id(made.value)] = made
@@ -283,9 +303,12 @@ class Store:
         match value:
             case types.MethodType():
                 return types.MethodType, value.__func__, value.__self__
-            case int() | str() | bytes() | float():
-                base: Any = next(one for one in _SCALARS if isinstance(value, one))
-                return _scalar, base, type(value), *base.__getnewargs__(value), vars(value).copy()
+            case _ if base := _open_base(type(value)):
+                given = _arguments(base, value)
+                return _extended, base, type(value), given, vars(value).copy()
+            case weakref.WeakMethod():
+                self.has_weak = True
+                return (weakref.WeakMethod, method) if (method := value()) else (_weak, None)
             case weakref.ref():
                 self.has_weak = True
                 return _weak, value()
@@ -308,6 +331,10 @@ class Store:
         except TypeError:
             raise _unstorable(type(value).__name__) from None
         if isinstance(found, str):  # a global name
+            try:
+                pickle.dumps(value)
+            except (pickle.PicklingError, AttributeError):
+                raise _unstorable(type(value).__name__) from None
             return _itself, self._atom(id(value), value).value
         maker, arguments, state, items, pairs = (*found, None, None, None)[:5]
         if items or pairs:
@@ -352,6 +379,18 @@ def _kind_of(cls: type) -> Any:
     if issubclass(cls, Set | Seq | Map | Bag):
         return Set
     return next(one for one in cls.__mro__ if one.__flags__ & _IMMUTABLE_TYPE or one is _LOCK)
+
+
+@lru_cache(maxsize=4096)
+def _open_base(cls: type) -> Any:
+    """The immutable base of a class whose objects can take attributes; `object` for a dataclass."""
+    ours = cls.__module__.startswith(_LANGUAGE) or issubclass(cls, Enum | Node)
+    if ours or not cls.__dictoffset__ or "__dataclass_params__" in vars(cls):
+        return None
+    if is_frozen(cls):
+        return None if hasattr(cls, "__quorate_record__") else object
+    bases = *_SCALARS, *_BY_TEXT, datetime.datetime, tuple, frozenset
+    return next((one for one in cls.__mro__[1:] if one in bases), None)
 
 
 @lru_cache(maxsize=4096)
@@ -419,14 +458,14 @@ def _slots(cls: type) -> tuple[str, ...]:
 
 
 def _python(frozen: Frozen, thawing: Thawing) -> Any:
-    (kind, extra, *names), cls = frozen.head, frozen.cls
+    (kind, extra, identity, *names), cls = frozen.head, frozen.cls
     cls = thawing.sets.get(cls, cls) if thawing.sets else cls
     if kind in (tuple, frozenset):
         parts = thawing.all(frozen)
         made = kind.__new__(cls, parts[: len(parts) - len(names)])
     else:
         made = kind.__new__(cls)
-        if not _is_value(cls):
+        if identity:
             thawing.made.append(made)
         parts = thawing.all(frozen)
         if thawing.sets and kind is defaultdict and parts[0] in (set, frozenset):
@@ -456,7 +495,7 @@ def _fill(kind: Any, made: Any, items: Sequence[Any], extra: Any) -> None:
 
 def _called(frozen: Frozen, thawing: Thawing) -> Any:
     made, at = thawing.made, len(thawing.made)
-    if mutable := not _is_value(frozen.cls):
+    if mutable := frozen.head:
         made.append(None)
     maker, *arguments = thawing.all(frozen)
     value = maker(*arguments)
@@ -508,8 +547,14 @@ def _lock(reentrant: bool, depth: int) -> object:
     return made
 
 
-def _scalar(base: Any, cls: type, value: object, own: dict[str, Any]) -> object:
-    made = base.__new__(cls, value)
+def _arguments(base: Any, value: object) -> tuple[Any, ...]:
+    """The arguments of `base.__new__` that make an equal value."""
+    found = base.__getnewargs__(value) if hasattr(base, "__getnewargs__") else None
+    return found or (base.__reduce__(value)[1] if base is not frozenset else (frozenset(value),))  # type: ignore[call-overload,no-any-return]
+
+
+def _extended(base: Any, cls: type, arguments: tuple[Any, ...], own: dict[str, Any]) -> object:
+    made = base.__new__(cls, *arguments)
     vars(made).update(own)
     return made
 

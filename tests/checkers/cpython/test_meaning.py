@@ -1,5 +1,7 @@
 """The plain engine on small classes. Each expected figure is worked out from Python's rules."""
 
+import decimal
+
 import pytest
 
 from quorate.checkers.cpython.search import Limits
@@ -55,6 +57,22 @@ class Checked:
     def __set_name__(self, owner, name): self.slot = "_" + name
     def __get__(self, one, cls): return self if one is None else getattr(one, self.slot)
     def __set__(self, one, value): setattr(one, self.slot, value)
+import datetime, decimal, ipaddress
+NET = ipaddress.ip_network("10.0.0.0/29")
+NEXT = itertools.count().__next__
+CHAIN = weakref.WeakKeyDictionary()
+@functools.cache
+def count_of(cell): return cell.n
+@functools.lru_cache
+def text_of(number): return str(number)
+class Retried(Vote): tries = 0
+class Number(int): tries = 0
+class Pair(tuple): tries = 0
+class Group(frozenset): tries = 0
+class Price(decimal.Decimal): tries = 0
+class Moment(datetime.datetime): tries = 0
+class Closing:
+    def __del__(self): self.closed = True
 class Cluster:
     size = 1
     @functools.cached_property
@@ -88,6 +106,50 @@ def pair(n): return n, Vote(n)
 """
 
 RUNS = {
+    **{
+        f"{made} keeps its attributes": (
+            f"""one = {made}
+        step go(): self.one.tries += 1
+        claim: self.one.tries < 2 or self.one != {made}""",
+            ("violated", 3),
+        )
+        for made in (
+            "Retried(1)",
+            "Number(1)",
+            "Pair([1])",
+            "Group([1])",
+            "Price('1.5')",
+            "Moment(2020, 1, 2, 3)",
+        )
+    },
+    "a store past the guard of a frozen dataclass counts": (
+        """vote = Vote(0)
+        step go(): object.__setattr__(self.vote, "term", self.vote.term + 1)
+        claim: self.vote.term < 2""",
+        ("violated", 3),
+    ),
+    "a weak method leads to its object": (
+        """def __init__(self): self.bus = Bus(); self.weak = weakref.WeakMethod(self.bus.bump)
+        step go(): self.weak()()
+        claim: self.bus.n < 2""",
+        ("violated", 3),
+    ),
+    "a cache in the state is not taken for a constant": (
+        """def __init__(self): self.bus = Bus(); self.cached = functools.cache(self.bus.bump)
+        step go(): self.cached()""",
+        ("error", 0),
+    ),
+    "a class that a method makes is not taken for a constant": (
+        """cls = None
+        step go():
+            class Local: n = 0
+            self.cls = Local""",
+        ("error", 1),
+    ),
+    "a constant may fill its cached properties": (
+        'last = ""\nstep go(): self.last = str(NET[1])',
+        ("holds", 2),
+    ),
     "an attribute may be made when it is first needed": (
         """def bus(self):
             if not hasattr(self, "_bus"): self._bus = Bus()
@@ -575,6 +637,13 @@ def test_the_order_of_a_set_lives_on_in_a_dict():
         ("step go(): CURRENT.set(CURRENT.get() + 1)", "go changes CURRENT"),
         ("step go(): BYTES[0] = 1 - BYTES[0]", "go changes BYTES"),
         ("n = 0\nstep go(): type(self).n += 1", "go changes Generated.n"),
+        ("step go(): NEXT()", "go changes NEXT"),
+        ("bus = Bus()\nstep go(): CHAIN[self.bus] = 1", "go changes CHAIN"),
+        ("cell = Cell()\nstep go(): count_of(self.cell)", "the cache of count_of"),
+        ("step a(): text_of(1.0)\nstep b(): text_of(True)", "the cache of text_of"),
+        ("step go(): decimal.getcontext().prec += 1", "the context of `decimal`"),
+        ("one = None\nstep go(): self.one = Closing()", "garbage collector"),
+        ("step go(): weakref.finalize(self, int)", "garbage collector"),
         ("step go(): next(COUNT)", "go changes COUNT"),
         ("step go():\n    global total\n    total += 1", "go changes total"),
         ("step go(): Cell.made = 1", "go changes Cell.made"),
@@ -592,7 +661,7 @@ def test_the_order_of_a_set_lives_on_in_a_dict():
     ],
 )
 def test_a_class_without_a_meaning_is_refused(body, words):
-    with pytest.raises(SpecErrors, match=words):
+    with decimal.localcontext(), pytest.raises(SpecErrors, match=words):
         checked(spec(body))
 
 
