@@ -11,6 +11,7 @@ from ..base.failures import Disabled, LeftOut
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
 from ..values.labels import Label, Trap, Trapped
+from .anatomy import attributes_of, is_written_in_python
 from .arguments import Arguments, Binding, Probed
 from .failures import trap_of
 from .judge import Judge
@@ -18,14 +19,7 @@ from .objects import Objects
 from .probes import probing
 from .program import Program
 from .rules import Function, Rule
-from .snapshots import (
-    Frozen,
-    Snapshot,
-    Thawing,
-    UnstorableError,
-    attributes_of,
-    is_written_in_python,
-)
+from .snapshots import Frozen, Snapshot, Thawing, UnstorableError
 
 
 class Step(NamedTuple):

@@ -10,20 +10,12 @@ from typing import Any, NamedTuple
 
 from ..declare.members import MISSING
 from ..values.core import State, Value, order_key
+from .anatomy import can_change, is_written_in_python
 from .copies import Copies
 from .probes import probing
 from .program import Program
 from .reach import Reach
-from .snapshots import (
-    Frozen,
-    Snapshot,
-    Store,
-    Thawing,
-    UnstorableError,
-    can_change,
-    first_places,
-    is_written_in_python,
-)
+from .snapshots import Frozen, Snapshot, Store, Thawing, UnstorableError, first_places
 from .trials import Trials
 from .views import Viewer
 

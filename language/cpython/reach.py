@@ -20,7 +20,7 @@ from ..base.kinds import Span
 from ..base.patches import original_vars
 from ..declare.computed import Computed
 from ..declare.declarations import mark_of
-from .snapshots import attributes_of, can_change, is_written_in_python
+from .anatomy import attributes_of, can_change, is_written_in_python
 
 _LANGUAGE = __package__.rpartition(".")[0]
 

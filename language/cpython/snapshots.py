@@ -6,44 +6,34 @@ parts are stored once, so snapshots compare by identity. Immutable values have n
 
 from __future__ import annotations
 
-import datetime
-import decimal
-import fractions
 import gc
-import logging
-import pathlib
 import pickle
 import re
 import threading
 import types
-import uuid
 import weakref
 from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable, ItemsView, Iterable, KeysView, Mapping, Sequence, ValuesView
-from enum import Enum
-from functools import cached_property, lru_cache
 from operator import attrgetter
 from typing import Any, cast
 
-from ..runtime.collections import Bag, Map, Nodes, Seq, Set
-from ..runtime.frozen import Empty, FrozenSeq, FrozenSet
-from ..values.core import FrozenMap, Node, Text
+from ..runtime.collections import Bag, Map, Seq, Set
+from ..values.core import Text
 from ..values.tuples import Row
+from .anatomy import (
+    ATOMS,
+    BY_TEXT,
+    LOCK,
+    REENTRANT,
+    attributes_of,
+    dict_of,
+    is_value,
+    kind_of,
+    open_base,
+    slots_of,
+    spelling,
+)
 from .library import held, is_frozen
-
-_ATOMS = (
-    int, str, bytes, type(None), Enum, Node, Nodes, range, type, types.ModuleType, Empty, FrozenSet,
-    FrozenSeq, FrozenMap, re.Pattern, logging.Logger, logging.LoggerAdapter, pathlib.PurePath,
-    uuid.UUID, fractions.Fraction, types.GenericAlias, types.MethodDescriptorType,
-)  # fmt: skip
-"""Classes whose objects are the same if they are equal."""
-_BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
-"""Classes whose equal objects can be told apart, such as 0.0 and -0.0."""
-_LANGUAGE = __package__.rpartition(".")[0]
-_SCALARS = int, str, bytes, float
-_PLAIN = {int, str, Text, type(None)}
-_IMMUTABLE_TYPE = 1 << 8  # the flag of classes that are written in C
-LOCKS = _LOCK, _REENTRANT = type(threading.Lock()), type(threading.RLock())
 
 
 class UnstorableError(Exception):
@@ -187,8 +177,8 @@ class Store:
         value = self._same.get(value, value) if cls is type else value
         if cls is Text:
             cls, value = str, str(value)
-        kind = _kind_of(cls)
-        if base := _open_base(cls):
+        kind = kind_of(cls)
+        if base := open_base(cls):
             kind = object if base is object else None
         if (
             isinstance(value, type)
@@ -196,12 +186,12 @@ class Store:
             and id(value) not in self._by_id
         ):
             raise _unstorable("class that a method makes")
-        if kind is _ATOMS:
+        if kind is ATOMS:
             try:
-                return self._atom((cls, value, _spelling(value)), value)
+                return self._atom((cls, value, spelling(value)), value)
             except TypeError:  # a record that holds a mutable object
                 kind = object if is_frozen(cls) else tuple
-        if kind is _BY_TEXT:
+        if kind is BY_TEXT:
             return self._atom((cls, repr(value)), value)
         if kind is Set:
             return self._of_library(cls, value)
@@ -214,7 +204,7 @@ class Store:
             identity = self._forced or not vars(value).keys() <= fields.keys()
         else:
             forced = self._forced and is_frozen(cls)
-            identity = forced or not (kind in (tuple, frozenset) or _is_value(cls))
+            identity = forced or not (kind in (tuple, frozenset) or is_value(cls))
         if self._places is not None and identity:
             if place := self._places.get(id(value)):
                 return self._made(_shared, None, place[1:], ())
@@ -267,7 +257,7 @@ class Store:
         else:
             return self._made(_called, cls, identity, self._all(self._recipe(value)))
         own = attributes_of(value) if cls is not kind else {}
-        if (scope := _dict_of(value)) is not None:
+        if (scope := dict_of(value)) is not None:
             if id(scope) in self._by_id or id(scope) in (self._places or ()):
                 own = {"__dict__": scope}
             self._scopes.add(id(scope))
@@ -277,7 +267,7 @@ class Store:
             _require_hashes(kind, value)
         made.unordered |= kind in (set, frozenset) and len(items) > 1
         made.unordered |= kind is defaultdict and parts[0].value in (set, frozenset)
-        immutable = not (identity or _open_base(cls))
+        immutable = not (identity or open_base(cls))
         if immutable and not made.fixed and all(part.fixed for part in parts):
             made.fixed, made.value = True, _python(made, Thawing((), None, None))
             self._by_id[id(made.value)] = made
@@ -303,7 +293,7 @@ class Store:
         match value:
             case types.MethodType():
                 return types.MethodType, value.__func__, value.__self__
-            case _ if base := _open_base(type(value)):
+            case _ if base := open_base(value.__class__):
                 given = _arguments(base, value)
                 return _extended, base, type(value), given, vars(value).copy()
             case weakref.WeakMethod():
@@ -313,7 +303,7 @@ class Store:
                 self.has_weak = True
                 return _weak, value()
             case BaseException():
-                base = _kind_of(cast(Any, type(value)))
+                base = kind_of(cast(Any, type(value)))
                 given = base.__reduce__(value)[1], vars(value).copy()
                 return _exception, base, type(value), *given, value.__cause__, value.__context__
             case types.MappingProxyType():
@@ -322,8 +312,8 @@ class Store:
                 "dict_"
             ):
                 return getattr(dict, type(value).__name__[5:]), *gc.get_referents(value)
-        if isinstance(value, _LOCK | _REENTRANT):
-            return _lock, isinstance(value, _REENTRANT), _depth(repr(value))
+        if isinstance(value, LOCK | REENTRANT):
+            return _lock, isinstance(value, REENTRANT), _depth(repr(value))
         if re.fullmatch(r"(o?dict|set)_\w*iterator", type(value).__name__):  # It would get a list.
             raise _unstorable(type(value).__name__)
         try:
@@ -369,92 +359,12 @@ class Store:
         return made
 
 
-@lru_cache(maxsize=4096)
-def _kind_of(cls: type) -> Any:
-    """The treatment of a class: a tuple of classes, `Set`, or its nearest base written in C."""
-    if issubclass(cls, _ATOMS) or hasattr(cls, "__quorate_record__"):
-        return _ATOMS
-    if issubclass(cls, _BY_TEXT):
-        return _BY_TEXT
-    if issubclass(cls, Set | Seq | Map | Bag):
-        return Set
-    return next(one for one in cls.__mro__ if one.__flags__ & _IMMUTABLE_TYPE or one is _LOCK)
-
-
-@lru_cache(maxsize=4096)
-def _open_base(cls: type) -> Any:
-    """The immutable base of a class whose objects can take attributes; `object` for a dataclass."""
-    ours = cls.__module__.startswith(_LANGUAGE) or issubclass(cls, Enum | Node)
-    if ours or not cls.__dictoffset__ or "__dataclass_params__" in vars(cls):
-        return None
-    if is_frozen(cls):
-        return None if hasattr(cls, "__quorate_record__") else object
-    bases = *_SCALARS, *_BY_TEXT, datetime.datetime, tuple, frozenset
-    return next((one for one in cls.__mro__[1:] if one in bases), None)
-
-
-@lru_cache(maxsize=4096)
-def _is_value(cls: type) -> bool:
-    """True for a class whose objects have no identity, though their parts may."""
-    if any(isinstance(one, cached_property) for base in cls.__mro__ for one in vars(base).values()):
-        return False
-    return is_frozen(cls) or cls in (
-        types.MethodType,
-        types.BuiltinFunctionType,
-    )
-
-
-def is_written_in_python(value: Any) -> bool:
-    """True for an object that consists of its attributes."""
-    return _kind_of(value.__class__) is object
-
-
-def _spelling(value: Any) -> object:
-    """A key that tells equal immutable values apart, such as True and 1."""
-    cls = type(value)
-    if cls in _PLAIN or isinstance(value, Enum | Node):
-        return None
-    if isinstance(value, _SCALARS):
-        base: Any = next(one for one in _SCALARS if isinstance(value, one))
-        return cls, base.__repr__(value)
-    if isinstance(value, frozenset):
-        return frozenset((one, how) for one in frozenset.__iter__(value) if (how := _spelling(one)))
-    parts = vars(value).values() if is_frozen(cls) and hasattr(value, "__dict__") else ()
-    parts = value.values() if isinstance(value, FrozenMap) else parts
-    found = tuple(map(_spelling, value if isinstance(value, tuple) else parts))
-    return found if any(found) else None
-
-
-def can_change(value: Any) -> bool:
-    """False for an object that snapshots take as it is."""
-    return _kind_of(value.__class__) not in (_ATOMS, _BY_TEXT)
-
-
 def _require_hashes(kind: Any, value: Any) -> None:
     """A restored set or dict would find an element again that Python has lost."""
     for one in (dict if issubclass(kind, dict) else kind).__iter__(value):
         if not kind.__contains__(value, one):
             name = type(one).__name__
             raise UnstorableError(f"a {name} has changed its hash as a key or an element of a set")
-
-
-def _dict_of(value: object) -> Any:
-    return object.__getattribute__(value, "__dict__") if type(value).__dictoffset__ else None
-
-
-def attributes_of(value: Any) -> dict[str, Any]:
-    """The attributes of an object, those in slots included."""
-    own = _dict_of(value) or {}
-    if slots := _slots(value.__class__):
-        own = {name: getattr(value, name) for name in slots if hasattr(value, name)} | own
-    return own
-
-
-@lru_cache(maxsize=4096)
-def _slots(cls: type) -> tuple[str, ...]:
-    own = (one for one in cls.__mro__ if not one.__flags__ & _IMMUTABLE_TYPE)
-    members = (item for one in own for item in vars(one).items())
-    return tuple(name for name, one in members if isinstance(one, types.MemberDescriptorType))
 
 
 def _python(frozen: Frozen, thawing: Thawing) -> Any:
@@ -474,10 +384,10 @@ def _python(frozen: Frozen, thawing: Thawing) -> Any:
         waits = frozen.linked and thawing.objects and -1 not in thawing.objects and kind is not list
         thawing.later.append(filling) if waits else _fill(*filling)
     for name, part in zip(names, parts[len(parts) - len(names) :], strict=True):
-        if name == "__dict__" or name in _slots(cls):
+        if name == "__dict__" or name in slots_of(cls):
             object.__setattr__(made, name, part)
         else:  # past any descriptor
-            _dict_of(made)[name] = part
+            dict_of(made)[name] = part
     return made
 
 
@@ -550,7 +460,7 @@ def _lock(reentrant: bool, depth: int) -> object:
 def _arguments(base: Any, value: object) -> tuple[Any, ...]:
     """The arguments of `base.__new__` that make an equal value."""
     found = base.__getnewargs__(value) if hasattr(base, "__getnewargs__") else None
-    return found or (base.__reduce__(value)[1] if base is not frozenset else (frozenset(value),))  # type: ignore[call-overload,no-any-return]
+    return found or (base.__reduce__(value)[1] if base is not frozenset else (frozenset(value),))  # type: ignore[call-overload]
 
 
 def _extended(base: Any, cls: type, arguments: tuple[Any, ...], own: dict[str, Any]) -> object:

@@ -1,0 +1,117 @@
+"""Tells what an object consists of, and whether it can change."""
+
+from __future__ import annotations
+
+import datetime
+import decimal
+import fractions
+import logging
+import pathlib
+import re
+import threading
+import types
+import uuid
+from enum import Enum
+from functools import cached_property, lru_cache
+from typing import Any
+
+from ..runtime.collections import Bag, Map, Nodes, Seq, Set
+from ..runtime.frozen import Empty, FrozenSeq, FrozenSet
+from ..values.core import FrozenMap, Node, Text
+from .library import is_frozen
+
+ATOMS = (
+    int, str, bytes, type(None), Enum, Node, Nodes, range, type, types.ModuleType, Empty, FrozenSet,
+    FrozenSeq, FrozenMap, re.Pattern, logging.Logger, logging.LoggerAdapter, pathlib.PurePath,
+    uuid.UUID, fractions.Fraction, types.GenericAlias, types.MethodDescriptorType,
+)  # fmt: skip
+"""Classes whose objects are the same if they are equal."""
+BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
+"""Classes whose equal objects can be told apart, such as 0.0 and -0.0."""
+_LANGUAGE = __package__.rpartition(".")[0]
+_SCALARS = int, str, bytes, float
+_PLAIN = {int, str, Text, type(None)}
+_IMMUTABLE_TYPE = 1 << 8  # the flag of classes that are written in C
+LOCKS = LOCK, REENTRANT = type(threading.Lock()), type(threading.RLock())
+
+
+@lru_cache(maxsize=4096)
+def kind_of(cls: type) -> Any:
+    """The treatment of a class: a tuple of classes, `Set`, or its nearest base written in C."""
+    if issubclass(cls, ATOMS) or hasattr(cls, "__quorate_record__"):
+        return ATOMS
+    if issubclass(cls, BY_TEXT):
+        return BY_TEXT
+    if issubclass(cls, Set | Seq | Map | Bag):
+        return Set
+    return next(one for one in cls.__mro__ if one.__flags__ & _IMMUTABLE_TYPE or one is LOCK)
+
+
+@lru_cache(maxsize=4096)
+def open_base(cls: type) -> Any:
+    """The immutable base of a class whose objects can take attributes; `object` for a dataclass."""
+    ours = cls.__module__.startswith(_LANGUAGE) or issubclass(cls, Enum | Node)
+    if ours or not cls.__dictoffset__ or "__dataclass_params__" in vars(cls):
+        return None
+    if is_frozen(cls):
+        return None if hasattr(cls, "__quorate_record__") else object
+    bases = *_SCALARS, *BY_TEXT, datetime.datetime, tuple, frozenset
+    return next((one for one in cls.__mro__[1:] if one in bases), None)
+
+
+@lru_cache(maxsize=4096)
+def is_value(cls: type) -> bool:
+    """True for a class whose objects have no identity, though their parts may."""
+    if any(isinstance(one, cached_property) for base in cls.__mro__ for one in vars(base).values()):
+        return False
+    return is_frozen(cls) or cls in (
+        types.MethodType,
+        types.BuiltinFunctionType,
+    )
+
+
+def is_written_in_python(value: Any) -> bool:
+    """True for an object that consists of its attributes."""
+    return kind_of(value.__class__) is object
+
+
+def spelling(value: Any) -> object:
+    """A key that tells equal immutable values apart, such as True and 1."""
+    cls = type(value)
+    if cls in _PLAIN or isinstance(value, Enum | Node):
+        return None
+    if isinstance(value, _SCALARS):
+        base: Any = next(one for one in _SCALARS if isinstance(value, one))
+        return cls, base.__repr__(value)
+    if isinstance(value, frozenset):
+        return frozenset((one, how) for one in frozenset.__iter__(value) if (how := spelling(one)))
+    parts = vars(value).values() if is_frozen(cls) and hasattr(value, "__dict__") else ()
+    parts = value.values() if isinstance(value, FrozenMap) else parts
+    found = tuple(map(spelling, value if isinstance(value, tuple) else parts))
+    return found if any(found) else None
+
+
+def can_change(value: Any) -> bool:
+    """False for an object that snapshots take as it is."""
+    return kind_of(value.__class__) not in (ATOMS, BY_TEXT)
+
+
+def dict_of(value: object) -> Any:
+    """The `__dict__` of an object, past any hook; None without one."""
+    return object.__getattribute__(value, "__dict__") if type(value).__dictoffset__ else None
+
+
+def attributes_of(value: Any) -> dict[str, Any]:
+    """The attributes of an object, those in slots included."""
+    own = dict_of(value) or {}
+    if slots := slots_of(value.__class__):
+        own = {name: getattr(value, name) for name in slots if hasattr(value, name)} | own
+    return own
+
+
+@lru_cache(maxsize=4096)
+def slots_of(cls: type) -> tuple[str, ...]:
+    """The names of the slots of a class and its bases."""
+    own = (one for one in cls.__mro__ if not one.__flags__ & _IMMUTABLE_TYPE)
+    members = (item for one in own for item in vars(one).items())
+    return tuple(name for name, one in members if isinstance(one, types.MemberDescriptorType))
