@@ -84,6 +84,7 @@ def test_a_loop_that_keeps_the_order_or_cannot_be_tried_is_refused(rest: str) ->
         ("for x in set(range(8)): self.xs[0] ^= x", "too many"),
     ],
 )
+@pytest.mark.usefixtures("cpython_may_differ")  # It takes one order of a set.
 def test_engines_report_the_error(body: str, message: str) -> None:
     made = translated([body])
     results = [explore(made, once=True)]
