@@ -158,6 +158,7 @@ language.* = language.schema.* proposals=bound_proposals shape union_annotations
 language.* = language.values.* boxes domains enums frozen_dicts labels mutable=mutable_records rows=tuples
 language.adapters > language.syntax.forms
 language.cpython.machine > language.cpython.runner
+language.cpython.snapshots > language.cpython.anatomy
 language.evaluation.evaluator > language.ir.analysis.guarded_parameters
 language.frontend.addresses > language.compiler.extensions.addresses.encoding
 language.frontend.aliases > language.compiler.analysis.aliases

@@ -191,7 +191,8 @@ class Reference:
             return theirs
         if own.subject == KeyError.__name__:
             key = own.message.partition(": ")[2]
-            return replace(theirs, message=f"{theirs.message}: {key}{self._advice(theirs)}")
+            what = f"key {key} (KeyError)" if theirs.message.endswith("key") else f"{key} to remove"
+            return replace(theirs, message=f"{theirs.subject} has no {what}{self._advice(theirs)}")
         said = own.kind is TrapKind.ASSERT and not own.message.endswith(f"line {own.line}")
         return replace(theirs, message=own.message) if said or own.line is None else theirs
 

@@ -84,7 +84,7 @@ def test_a_result_says_that_its_counterexample_differs_under_cpython() -> None:
     [
         ("self.n += 7", "n would be 7"),
         ("self.n = self.log[4]", "log has 0 elements: there is no index 4"),
-        ("self.n = {1: 2}[self.n]", "no such key: 0"),
+        ("self.n = {1: 2}[self.n]", "has no key 0"),
     ],
 )
 def test_a_trap_has_the_values_that_cpython_saw(statement, words) -> None:
