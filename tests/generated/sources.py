@@ -11,6 +11,7 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 
 from quorate.language import Instance, Spec, instantiate
@@ -498,14 +499,19 @@ def instance_of(source: str, nodes: int = 2, **parameters: int) -> Instance:
 
 @contextmanager
 def loaded(source: str) -> Iterator[type[Spec]]:
-    """The class of a generated source. Its file exists within the context."""
-    with tempfile.TemporaryDirectory() as folder:
-        path = Path(folder) / "generated_spec.py"
-        path.write_text(source, encoding="utf-8")
-        spec = importlib.util.spec_from_file_location("generated_spec", path)
-        assert spec is not None
-        assert spec.loader is not None
-        module = importlib.util.module_from_spec(spec)
-        sys.modules["generated_spec"] = module
-        spec.loader.exec_module(module)
-        yield module.Generated
+    """The class of a generated source."""
+    path = Path(tempfile.mkdtemp(dir=_folder().name)) / "generated_spec.py"
+    path.write_text(source, encoding="utf-8")
+    spec = importlib.util.spec_from_file_location("generated_spec", path)
+    assert spec is not None
+    assert spec.loader is not None
+    module = importlib.util.module_from_spec(spec)
+    sys.modules["generated_spec"] = module
+    spec.loader.exec_module(module)
+    yield module.Generated
+
+
+@cache
+def _folder() -> tempfile.TemporaryDirectory[str]:
+    """Lasts as long as the process: the plain engine reads a file when it first tries an order."""
+    return tempfile.TemporaryDirectory()
