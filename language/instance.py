@@ -19,13 +19,13 @@ from .declare.members import DeclarationError, DeclarationErrors
 from .declare.temporal import refined_claims
 from .evaluation.evaluator import Evaluator
 from .ir.capacity import (
-    JOINS,
     MOST_CELLS,
     MOST_STRINGS,
-    STORED,
     OutOfRoom,
     RoomLimitError,
     Rooms,
+    Stored,
+    Strings,
     cells,
     has_built_strings,
     has_room,
@@ -39,7 +39,7 @@ from .schema.shape import Shape, flaws_of, shape_of
 from .semantics import Semantics
 from .settable import with_parameters
 from .spec import Spec, inferred_hint, sizes
-from .string_survey import ENDED, LONGEST, new_strings, rearranged
+from .string_survey import LONGEST, new_strings, rearranged
 from .syntax.source import Sources
 from .values.universe import Universe
 
@@ -133,18 +133,22 @@ class Instance:
     def _surveyed(self, origin: _Origin, short: OutOfRoom) -> Instance | None:
         """A translation with many new strings at once, if the spec joins strings and needs one."""
         rooms = origin.shape.resolver.rooms
-        if JOINS not in rooms.used or not short.room.key.startswith((STORED, JOINS)):
+        key = short.room.key
+        if Strings.JOINED not in rooms.used or not (
+            isinstance(key, Stored) or key is Strings.JOINED
+        ):
             return None
         if self._reference is None or origin.followed or _ranges_over_strings(self.ir):
             return None
         sizes, left = dict(rooms.sizes), MOST_STRINGS - len(rooms.stored)
-        if ENDED not in sizes:
+        if Strings.SURVEYED not in sizes:
             found, ended = new_strings(self._reference, self.ir, left)
-            sizes |= {ENDED: 1} if ended else {}
+            sizes |= {Strings.SURVEYED: 1} if ended else {}
         else:
-            found = rearranged(short.room.key.removeprefix(STORED), rooms.stored) - rooms.stored
+            text = key.subject if isinstance(key, Stored) else ""
+            found = rearranged(text, rooms.stored) - rooms.stored
             found = found if len(found) <= left // 2 else set()  # They are only a guess.
-        sizes |= {STORED + one: 1 for one in sorted(found)}
+        sizes |= {Stored(one): 1 for one in sorted(found)}
         fits = found and len(rooms.stored) < MOST_STRINGS and max(map(len, found)) <= LONGEST
         return origin.again(Rooms(sizes, rooms.least)) if fits else None
 

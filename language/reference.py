@@ -20,7 +20,7 @@ from .cpython.snapshots import Snapshot
 from .declare.members import DeclarationError, DeclarationErrors
 from .evaluation.evaluator import Evaluator
 from .evaluation.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit
-from .ir.capacity import JOINS, OutOfRoom, parts
+from .ir.capacity import OutOfRoom, Strings, parts
 from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType
 from .schema.checking import Destination, check
 from .values.core import State, Value
@@ -216,7 +216,11 @@ class Reference:
         try:
             yield
         except OutOfRoom as short:
-            for one in self._asked([state], steps, list[Step]()) if short.room.key == JOINS else ():
+            for one in (
+                self._asked([state], steps, list[Step]())
+                if short.room.key is Strings.JOINED
+                else ()
+            ):
                 if not isinstance(one.target, Trap):
                     with contextlib.suppress(Trapped, TypeError):
                         self.checked(self.values(one.target))

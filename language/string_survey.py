@@ -17,9 +17,6 @@ from .values.labels import Trap, Trapped
 
 MOST_STEPS, LONGEST = 2000, 32
 
-ENDED = "the survey of strings"
-"""The key of the fact that a survey has used up its steps, so that another would find no more."""
-
 
 def new_strings(reference: Reference, spec: SpecIR, most: int) -> tuple[set[str], bool]:
     """About `most` strings that `str` lacks, from the levels down to the first violation.

@@ -17,7 +17,7 @@ from ...language.evaluation.evaluator import Evaluator
 from ...language.evaluation.traps import ASSERTIONS
 from ...language.instance import Instance
 from ...language.ir.bounds import bounds_of, lifted
-from ...language.ir.capacity import JOINS, OutOfRoom, has_built_strings, is_open
+from ...language.ir.capacity import OutOfRoom, Strings, has_built_strings, is_open
 from ...language.ir.nodes import Fairness, For, Property, PropertyKind
 from ...language.ir.walk import parts_of
 from ...traces.trace import Trace
@@ -311,7 +311,7 @@ class Check:
                 try:
                     instance.evaluator().successors(self.compiled.unpack(finding.before))
                 except OutOfRoom as short:
-                    if short.room.key != JOINS:  # Otherwise CPython names the string.
+                    if short.room.key is not Strings.JOINED:  # Otherwise CPython names the string.
                         raise
             trace, trap = self.witness.trap(self._path(finding.before, finding.level))
             self._add(assertions.failure(trace))

@@ -22,6 +22,7 @@ from typing import Any, NamedTuple, TypeVar
 from ..base.diagnostics import Code, Diagnostic, Diagnostics
 from ..base.hooks import MissingExtension, load
 from ..schema.shape import Shape
+from ..schema.tables import Feature
 from ..spec import Spec
 from ..syntax.source import Sources
 from ..syntax.wrappers import is_helper
@@ -82,7 +83,7 @@ def _check_early_stops(work: Work) -> None:
 
 
 def _encode_dicts(work: Work) -> None:
-    if "dict" in work.body.shape.resolver.features and not work.encoded:
+    if Feature.DICTS in work.body.shape.resolver.features and not work.encoded:
         work.result = dict_encoding.encoded(work.body, work.result)
 
 

@@ -19,8 +19,6 @@ from .members import own_code as own_code
 from .members import own_method as own_method
 from .plain_classes import admitted
 
-SPECIAL = "special"
-"""The feature of a spec with records that have special methods, or an `==` of their own."""
 ORDERS = "__lt__", "__le__", "__gt__", "__ge__"
 _FIXED = (
     "__new__", "__eq__", "__ne__", "__hash__", "__getattr__", "__getattribute__", "__setattr__",
@@ -45,7 +43,7 @@ def has_identity(cls: Any) -> bool:
 
 
 def is_special(cls: type) -> bool:
-    """True for a class that needs the feature SPECIAL."""
+    """True for a class with special methods, or an `==` of its own."""
     names = (name for base in cls.__mro__[:-1] for name in vars(base) if name.startswith("__"))
     return not compares_fields(cls) or any(own_method(cls, name) for name in names)
 

@@ -11,7 +11,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from typing import Any, Self
+from enum import Enum, auto
+from typing import Any, Generic, Self, TypeVar
 
 from .types import (
     INT,
@@ -41,22 +42,56 @@ MOST_STEPPED = 2**20
 MOST_CELLS = 2**14
 """Scalars in a variable with provisional room, at most. Compiled code has copies on its stack."""
 
-CHAIN, LONGEST_CHAIN = "chain of ", 32
-"""The beginning of the key of a record that contains itself, and its greatest depth."""
+LONGEST_CHAIN = 32
+"""Levels of a record that contains itself, at most."""
 
 RANGE = "the range"
 """The key of the room of ranges."""
 
-ORDERED, BUILDS, STORED = "the order of ", "built strings", "the string "
-"""Keys, or their beginnings, of facts that a translation learns from earlier ones.
-
-The spec compares the nodes of a sort; it builds strings; it stores a string that it does not name.
-"""
-
-JOINS = "all joins of strings"
-"""The key of the fact that `+` gives a string which is no part of a known one."""
 MOST_STRINGS = 256
 """Strings that a spec may store without naming them, at most."""
+
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True)
+class About(Generic[T]):
+    """A key with a subject. Its class says what a translation has learnt about that."""
+
+    subject: T
+
+
+class Chain(About[str]):
+    """The depth of a record that contains itself."""
+
+
+class NodeOrder(About[str]):
+    """The spec compares the nodes of a sort."""
+
+
+class KeyOrder(About[str]):
+    """The spec needs the order of the keys of a dict."""
+
+
+class Stored(About[str]):
+    """The spec stores a string that it does not name."""
+
+
+class Payloads(About[frozenset[tuple[str, ...]]]):
+    """Mixed values hold these collections: see `schema/payloads.py`."""
+
+
+class Strings(Enum):
+    """The keys of facts about all strings of a spec."""
+
+    BUILT = auto()  # the spec builds strings
+    JOINED = auto()  # `+` gives a string that is no part of a known one
+    SURVEYED = auto()  # a survey has used up its steps, so another would find no more
+
+
+Key = str | About[Any] | Strings
+"""The name of some collections that grow together, or a fact. A known fact has the size 1."""
 
 
 class Room(int):
@@ -66,9 +101,9 @@ class Room(int):
     Collections with the same `key` grow together: equal annotations stay equal types.
     """
 
-    key: str
+    key: Key
 
-    def __new__(cls, size: int, key: str) -> Self:
+    def __new__(cls, size: int, key: Key) -> Self:
         """Room for `size` elements."""
         room = super().__new__(cls, size)
         room.key = key
@@ -94,10 +129,10 @@ class OutOfRoom(BaseException):
         self.subject = subject
 
     def __str__(self) -> str:
-        if self.room.key.startswith(STORED):
-            text = self.room.key.removeprefix(STORED)
+        if isinstance(self.room.key, Stored):
+            text = self.room.key.subject
             return f"the spec builds a further string, {text[:40]!r}{'...' * (len(text) > 40)}"
-        if self.room.key == JOINS:
+        if self.room.key is Strings.JOINED:
             return "a `+` gives a new string that is not stored, which needs a table of all sums"
         return f"{self.subject or 'a collection'} grows to {self.needed:,} elements"
 
@@ -124,23 +159,23 @@ class RoomLimitError(LimitError):
 class Rooms:
     """The room of one translation, by key; `least` is that of all other keys."""
 
-    sizes: Mapping[str, int] = field(default_factory=dict)
+    sizes: Mapping[Key, int] = field(default_factory=dict)
     least: int = FIRST
-    used: set[str] = field(default_factory=set, compare=False)
+    used: set[Key] = field(default_factory=set, compare=False)
     # Strings that one expression builds. They are learnt together, which saves translations.
     related: set[frozenset[str]] = field(default_factory=set, compare=False)
 
     @property
     def stored(self) -> set[str]:
         """The strings that were learnt."""
-        return {key.removeprefix(STORED) for key in self.sizes if key.startswith(STORED)}
+        return {key.subject for key in self.sizes if isinstance(key, Stored)}
 
-    def learn(self, fact: str) -> None:
+    def learn(self, fact: Key) -> None:
         """Raise OutOfRoom unless a fact is known."""
         if fact not in self.sizes:
             raise OutOfRoom(Room(0, fact), 1)
 
-    def of(self, key: str) -> Room:
+    def of(self, key: Key) -> Room:
         """The room for a key."""
         self.used.add(key)
         return Room(max(self.least, self.sizes.get(key, 0)), key)
@@ -148,15 +183,15 @@ class Rooms:
     def grown(self, short: OutOfRoom, *, followed: bool = False) -> Rooms:
         """More room for the key that ran out of it. Raises RoomLimitError."""
         key = short.room.key
-        if key.startswith(STORED):
-            if len(self.stored) >= MOST_STRINGS or len(key) > MOST or key in self.sizes:
+        if isinstance(key, Stored):
+            text = key.subject
+            if len(self.stored) >= MOST_STRINGS or len(text) > MOST or key in self.sizes:
                 raise RoomLimitError(short)
-            text = key.removeprefix(STORED)
             texts = {text}.union(*(group for group in self.related if text in group))
-            return Rooms({**self.sizes, **{STORED + one: 1 for one in sorted(texts)}}, self.least)
+            return Rooms({**self.sizes, **{Stored(one): 1 for one in sorted(texts)}}, self.least)
         now = self.of(key)
         most = MOST_STEPPED if followed or key == RANGE else MOST
-        most = LONGEST_CHAIN if key.startswith(CHAIN) else most
+        most = LONGEST_CHAIN if isinstance(key, Chain) else most
         if now >= most or short.needed > most:
             raise RoomLimitError(short)
         # Spare room costs memory in every state, and each attempt costs a compilation.
@@ -190,7 +225,7 @@ def admits(members: tuple[str, ...], text: str) -> bool:
         if (found := surveyed.get()) is not None:
             found.add(str(text))
             return True
-        raise OutOfRoom(Room(0, STORED + text), 1)
+        raise OutOfRoom(Room(0, Stored(text)), 1)
     return text in members or isinstance(members, AnyStrings)
 
 

@@ -21,12 +21,12 @@ from ..declare.members import AnnotationError, member_class
 from ..declare.plain_classes import admitted
 from ..declare.strings import formats, named_strings
 from ..ir.capacity import (
-    BUILDS,
     UNLIMITED,
     AnyStrings,
     KnownStrings,
     Room,
     Rooms,
+    Strings,
     has_built_strings,
     is_open,
     parts,
@@ -63,7 +63,7 @@ from ..values.core import Node
 from ..values.enums import flag_objection, members_of
 from ..values.tuples import field_names
 from . import dict_annotations, recursive_records, union_annotations
-from .tables import TypeTables
+from .tables import Feature, TypeTables
 
 MAX_KEYS = 2**16
 MAX_INT = 2**62
@@ -209,8 +209,8 @@ class Resolver(TypeTables):
             advice = 'list the values in place of `str`: `Literal["a", "b"]`'
             raise AnnotationError(message, advice)
         kind = strings(self.texts())
-        if BUILDS in self.rooms.sizes:
-            self.rooms.used.add(BUILDS)
+        if Strings.BUILT in self.rooms.sizes:
+            self.rooms.used.add(Strings.BUILT)
             return EnumType(kind.name, KnownStrings(kind.members))
         return EnumType(kind.name, AnyStrings(kind.members)) if self.rooms is UNLIMITED else kind
 
@@ -350,10 +350,10 @@ class Resolver(TypeTables):
         )
         self.records[name] = annotation
         if records.is_special(annotation):
-            self.features.add(records.SPECIAL)
+            self.features.add(Feature.SPECIAL)
         if is_mutable(self.record_types[name]):
             self.records[name] = mutable_records.twin(annotation)
-            self.features.add("dict")  # The same pass encodes stores to fields.
+            self.features.add(Feature.DICTS)  # The same pass encodes stores to fields.
         return self.record_types[name]
 
     def _field(self, record: type, field: str, hint: Any) -> Type:
@@ -394,7 +394,7 @@ class Resolver(TypeTables):
             return None
         if not isinstance(kind.capacity, Room) and most > kind.capacity:
             return None
-        self.features.add("maxlen")
+        self.features.add(Feature.MAXLEN)
         return SeqType(kind.element, most, "deque", slides=True)
 
     def _union(self, members: tuple[Any, ...], unbounded: bool) -> Type:

@@ -23,7 +23,7 @@ from ..ir.types import (
     tuple_of,
 )
 from ..runtime.frozen import Each, Empty
-from .tables import TypeTables
+from .tables import Feature, TypeTables
 
 ORIGINS = (dict, OrderedDict, defaultdict, Counter, abc.Mapping, abc.MutableMapping)
 _ZEROS: dict[type, Any] = {IntType: 0, BoolType: False, OptionType: None}
@@ -57,7 +57,7 @@ def resolved(
 
 def growing(resolver: TypeTables, key: Type, value: Type) -> DictType:
     """The type of a dict that has no declared bound."""
-    resolver.features.add("dict")
+    resolver.features.add(Feature.DICTS)
     room = None if has_slots(key) else resolver.room("dict", tuple_of((key, value)))
     return dict_of(key, value, room)
 

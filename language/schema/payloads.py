@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from ..declare.members import AnnotationError
 from ..declare.strings import class_named
-from ..ir.capacity import UNLIMITED
+from ..ir.capacity import UNLIMITED, Payloads
 from ..ir.types import (
     BOOL,
     INT,
@@ -29,13 +29,7 @@ from ..ir.types import (
     is_tuple,
     tuple_of,
 )
-from ..ir.unions import (
-    DICTS,
-    SEQUENCES,
-    SETS,
-    content,
-    family,
-)
+from ..ir.unions import DICTS, SEQUENCES, SETS, content, family
 from ..runtime.frozen import FrozenSeq, FrozenSet
 from ..values.boxes import box_class
 from ..values.frozen_dicts import CLASSES
@@ -47,7 +41,7 @@ Path = tuple[str, ...]
 
 ANY = "<any>"
 """Begins the facts about the further variants of `Any`."""
-_FACT, _KEY, _LIST, _TUPLE = "mixed: ", "<key>", "<list>", "<tuple>"
+_KEY, _LIST, _TUPLE = "<key>", "<list>", "<tuple>"
 _DEEPEST = 10
 _FAMILIES = SETS, SEQUENCES, DICTS
 
@@ -56,27 +50,23 @@ def learn(resolver: TypeTables, *paths: Path) -> None:
     """Note some facts. Raises OutOfRoom if one is new."""
     if any(len(path) > _DEEPEST for path in paths):
         raise AnnotationError("these tuples nest too deeply", ADVICE)
-    new = {" ".join(path) for path in paths} - all_facts(resolver)
-    if not new:
-        return
-    fact = _FACT + ",".join(sorted(new))
+    new = frozenset(paths) - all_facts(resolver)
     if resolver.rooms is UNLIMITED:  # Nothing is translated, so nothing starts again.
-        resolver.features.add(fact)
-    else:
-        resolver.rooms.learn(fact)
+        resolver.payloads |= new
+    elif new:
+        resolver.rooms.learn(Payloads(new))
 
 
-def all_facts(resolver: TypeTables) -> set[str]:
-    """The facts so far, as text."""
-    keys = (one for one in (*resolver.rooms.sizes, *resolver.features) if one.startswith(_FACT))
-    return {fact for key in keys for fact in key.removeprefix(_FACT).split(",")}
+def all_facts(resolver: TypeTables) -> set[Path]:
+    """The facts so far."""
+    learnt = (key.subject for key in resolver.rooms.sizes if isinstance(key, Payloads))
+    return resolver.payloads.union(*learnt)
 
 
 def known(resolver: TypeTables, path: Path) -> set[str]:
     """The words that follow a path in some fact."""
-    start = " ".join(path) + " "
-    facts = (one for one in all_facts(resolver) if one.startswith(start))
-    return {one.removeprefix(start).split()[0] for one in facts}
+    at = len(path)
+    return {one[at] for one in all_facts(resolver) if one[at:] and one[:at] == path}
 
 
 def word(resolver: TypeTables, kind: Type) -> str:

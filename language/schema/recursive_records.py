@@ -12,9 +12,9 @@ import typing
 from collections.abc import Sequence
 from typing import Any
 
-from ..ir.capacity import CHAIN, LONGEST_CHAIN, Room, exceeds
+from ..ir.capacity import LONGEST_CHAIN, Chain, Room, exceeds
 from ..ir.types import BOOL, OptionType, RecordType, SeqType, Type, class_name
-from .tables import TypeTables
+from .tables import Feature, TypeTables
 
 
 def link_in(cls: type, hints: Sequence[tuple[str, Any]]) -> str | None:
@@ -30,7 +30,7 @@ def link_in(cls: type, hints: Sequence[tuple[str, Any]]) -> str | None:
 
 def unrolled(resolver: TypeTables, cls: type, flat: RecordType, link: str) -> RecordType:
     """A record type with the levels below it in its field `link`."""
-    room = resolver.rooms.of(CHAIN + flat.name)
+    room = resolver.rooms.of(Chain(flat.name))
     depth = min(room, LONGEST_CHAIN)
     inner: Type = SeqType(BOOL, Room(depth, room.key))
     for level in reversed(range(depth)):
@@ -38,7 +38,7 @@ def unrolled(resolver: TypeTables, cls: type, flat: RecordType, link: str) -> Re
         fields = tuple((n, OptionType(inner) if n == link else k) for n, k in flat.fields)
         inner = made = RecordType(name, fields, flat.spelled)
         resolver.records[name] = cls  # The outermost comes last, so a class is looked up as that.
-    resolver.features.add("chain")
+    resolver.features.add(Feature.CHAINS)
     return made
 
 
@@ -49,7 +49,7 @@ def is_instance(value: object, kind: RecordType) -> bool:
 
 def is_end(kind: Type) -> bool:
     """True for the type in the link of the last level."""
-    return isinstance(kind, SeqType) and getattr(kind.capacity, "key", "").startswith(CHAIN)
+    return isinstance(kind, SeqType) and isinstance(getattr(kind.capacity, "key", None), Chain)
 
 
 def require_room(kind: Type) -> None:

@@ -31,7 +31,7 @@ from ..declare.members import (
     value_of,
 )
 from ..declare.records import field_default
-from ..ir.capacity import ORDERED, UNLIMITED, Rooms
+from ..ir.capacity import UNLIMITED, NodeOrder, Rooms
 from ..ir.nodes import Durability
 from ..ir.types import Type
 from ..runtime.collections import Nodes
@@ -135,7 +135,7 @@ def shape_of(spec: type[Any], given: Mapping[str, Any], rooms: Rooms = UNLIMITED
     if needs_flaws(spec, values):
         spec = with_flaws(spec)
     errors = list(overridden(spec))
-    sorts, parameters = node_sets(declared, values, lambda name: ORDERED + name in rooms.sizes)
+    sorts, parameters = node_sets(declared, values, lambda name: NodeOrder(name) in rooms.sizes)
     methods = tuple(methods_of(spec, errors))
     try:
         states = [a.name for a in attributes if not is_parameter(a)]

@@ -4,18 +4,11 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
-from enum import Enum
+from enum import Enum, auto
 from typing import Any
 
 from ..declare.members import AnnotationError
-from ..ir.capacity import (
-    Room,
-    Rooms,
-    has_built_strings,
-    is_open,
-    is_wide,
-    parts,
-)
+from ..ir.capacity import Room, Rooms, has_built_strings, is_open, is_wide, parts
 from ..ir.types import (
     EnumType,
     IntType,
@@ -34,6 +27,17 @@ from ..values.tuples import Row
 from . import hashability
 
 
+class Feature(Enum):
+    """Something in a spec that the compiler has to look out for in all its units."""
+
+    DICTS = auto()  # operations that the pass for dicts encodes
+    MIXED = auto()  # a union of plain values and collections
+    ANY = auto()  # the union that stands for `Any`
+    CHAINS = auto()  # a record that contains itself
+    MAXLEN = auto()  # a deque with `maxlen`
+    SPECIAL = auto()  # a record with special methods, or an `==` of its own
+
+
 class TypeTables(ABC):
     """The classes, features and provisional capacities that the annotations of an instance use."""
 
@@ -43,7 +47,9 @@ class TypeTables(ABC):
         self.sorts = dict(sorts)
         self.enums: dict[str, type[Enum]] = {}
         self.records: dict[str, type] = {"tuple": Row, **CLASSES}
-        self.features: set[str] = set()  # those in use that need a pass of their own
+        self.features: set[Feature] = set()
+        self.bounded_fields: set[str] = set()  # the fields of records that have a `maxlen`
+        self.payloads: set[tuple[str, ...]] = set()  # see `payloads.py`
         self.tagged: list[frozenset[Type]] = []  # the unions of tuples that became sequences
 
     @abstractmethod

@@ -35,7 +35,7 @@ from ..ir.unions import BOOLS, INFINITY, INTS, NUMBERS, family, is_mixed
 from ..values.core import PlusInfinity, Text
 from . import payloads
 from .payloads import ADVICE as ADVICE
-from .tables import TypeTables
+from .tables import Feature, TypeTables
 
 _FLAT = "<flat>"
 _OPERATORS = [name for name in vars(operator) if name.startswith("__")] + ["__bool__"]
@@ -44,7 +44,9 @@ _OPERATORS = [name for name in vars(operator) if name.startswith("__")] + ["__bo
 def _registered(resolver: TypeTables, cls: type, kind: RecordType) -> RecordType:
     if resolver.records.setdefault(kind.name, cls) is not cls:
         raise AnnotationError(f"the name {cls.__name__} is taken", "rename your class")
-    resolver.features.update(("dict", "mixed"))  # The pass for dicts encodes the conversions.
+    resolver.features.update(
+        (Feature.DICTS, Feature.MIXED)
+    )  # The pass for dicts encodes the conversions.
     return kind
 
 
@@ -57,7 +59,7 @@ def variant(resolver: TypeTables, kind: Type) -> RecordType | None:
         return _registered(resolver, bool, BOOLS)
     if family(kind):
         payloads.admit(resolver, (family(kind),), kind)
-        resolver.features.update(("dict", "mixed"))
+        resolver.features.update((Feature.DICTS, Feature.MIXED))
         return payloads.variant(resolver, (family(kind),))
     if isinstance(kind, EnumType) and not is_string(kind):
         cls = resolver.enums[kind.name]
@@ -134,7 +136,7 @@ def of_items(resolver: TypeTables, kinds: list[Type]) -> Type | None:
 def widen(resolver: TypeTables, union: UnionType, kind: Type) -> None:
     """If a union is that of `Any`, give it a variant for a type."""
     if (
-        "Any" in resolver.features
+        Feature.ANY in resolver.features
         and OptionType(union) == untyped(resolver)
         and united(resolver, [union, kind])
     ):
@@ -152,7 +154,7 @@ def untyped(resolver: TypeTables) -> Type:
     """The type of `Any`, and of an item of a bare `tuple` or of a `namedtuple`."""
     kinds: list[Type] = [OptionType(INT), *map(NodeType, resolver.sorts.values())]
     texts = [resolver.resolve(str)] if named_strings(resolver.spec) else []
-    resolver.features.add("Any")
+    resolver.features.add(Feature.ANY)
     kinds += [
         payloads.member(resolver, (one,))
         for one in sorted(payloads.known(resolver, (payloads.ANY,)))

@@ -6,15 +6,15 @@ A named lambda becomes a `def`, a `nonlocal` a list of one item, and `getattr(x,
 from __future__ import annotations
 
 import ast
-import copy
 import keyword
 import re
 from collections import Counter
 from functools import lru_cache
 
 from . import dispatch, rewrites
-from .forms import Origins, parsed, text_of
+from .forms import Origins, keep_text, parsed
 from .nodes import add_notes
+from .templates import cloned
 
 _STORING_LOOP = re.compile(r"  for (\w+, )*\w+[.\[]")
 _PICKED = re.compile(r"(:|else) self\.\w+\s*[,})\n]|else (\S+\)\(|(self\.\S+|min|max)\n)")
@@ -23,7 +23,7 @@ _PICKED = re.compile(r"(:|else) self\.\w+\s*[,})\n]|else (\S+\)\(|(self\.\S+|min
 @lru_cache(maxsize=4096)
 def flattened(function: ast.FunctionDef, parts: frozenset[tuple[str, str]]) -> ast.FunctionDef:
     """A function with `self.control_send` for `self.control.send`, where `control` is a part."""
-    made = copy.deepcopy(function)
+    made = cloned(function)
     for node in ast.walk(made):
         match node:
             case ast.Attribute(ast.Attribute(ast.Name() as spec, part), member):
@@ -63,8 +63,7 @@ class _Spellings(ast.NodeTransformer):
         for node in ast.walk(tree):
             if isinstance(node, ast.FunctionDef) and any(map(_is_store, ast.walk(node))):
                 self.storing.add(node.name)
-            if isinstance(node, ast.Assert | ast.Raise):
-                vars(node)["text"] = text_of(node)
+            keep_text(node)
 
     def visit_Call(self, node: ast.Call) -> ast.expr:
         self.generic_visit(node)

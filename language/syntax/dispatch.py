@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import copy
 import inspect
 import re
 from functools import lru_cache
@@ -12,6 +11,7 @@ from typing import Any
 
 from ..declare.records import family
 from ..values.tuples import is_record_class
+from .templates import cloned
 
 
 def is_pure(node: ast.AST) -> bool:
@@ -68,7 +68,7 @@ def _forward(function: ast.FunctionDef, block: list[ast.stmt], at: int) -> None:
 
 def _branched(node: ast.stmt) -> ast.stmt:
     def calling(method: ast.expr) -> ast.stmt:
-        made = copy.deepcopy(node)
+        made = cloned(node)
         vars(_call(made))["func"] = method
         return _branched(made)
 
@@ -80,7 +80,7 @@ def _branched(node: ast.stmt) -> ast.stmt:
             numbers = ast.Dict(keys, [ast.Constant(at) for at in range(len(keys))])
             made = calling(methods[0])
             for at, method in list(enumerate(methods))[len(methods) > 1 :]:
-                found = copy.deepcopy(ast.Subscript(numbers, key, ast.Load()))
+                found = cloned(ast.Subscript(numbers, key, ast.Load()))
                 test = ast.Compare(found, [ast.Eq()], [ast.Constant(at)])
                 made = ast.copy_location(ast.If(test, [calling(method)], [made]), node)
             return ast.fix_missing_locations(made)
@@ -96,7 +96,7 @@ def without_super(method: ast.FunctionDef, function: Any) -> ast.FunctionDef:
         return method
     if function.__globals__.get(base.__name__) is not base:
         return method
-    made = copy.deepcopy(method)
+    made = cloned(method)
     for node in ast.walk(made):
         match node:
             case ast.Call(ast.Attribute(ast.Call(ast.Name("super"), []), name) as called):

@@ -3,14 +3,22 @@
 from __future__ import annotations
 
 import ast
-import copy
 import heapq
 from typing import Any
+
+from .nodes import add_notes, notes
+from .templates import edited
 
 
 def text_of(node: ast.Assert | ast.Raise) -> str:
     """The source of a claim on one line, as the IR labels it."""
-    return vars(node).get("text") or " ".join(ast.unparse(node).replace('"', "'").split())
+    return notes(node).get("text") or " ".join(ast.unparse(node).replace('"', "'").split())
+
+
+def keep_text(node: ast.AST) -> None:
+    """Have a claim keep its label while it is rewritten. Any other node stays as it is."""
+    if isinstance(node, ast.Assert | ast.Raise):
+        add_notes(node, text=text_of(node))
 
 
 def appends_to_source(loop: ast.For) -> set[int]:
@@ -95,7 +103,7 @@ def reread(node: ast.AST) -> ast.Assign | None:
             | ast.Assign([ast.Name(name), ast.Attribute() | ast.Subscript() as place])
             | ast.Assign([ast.Attribute() | ast.Subscript() as place, ast.Name(name)])
         ):
-            place = copy.copy(place)
+            place = edited(place)
             place.ctx = ast.Load()
         case ast.Expr(
             ast.Call(

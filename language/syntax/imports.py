@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import ast
 import builtins
-import copy
 import sys
 from functools import lru_cache
 from typing import Any
 from weakref import WeakKeyDictionary
 
 from .scopes import assigned_names
+from .templates import edited
 
 _names: WeakKeyDictionary[Any, dict[str, Any]] = WeakKeyDictionary()
 
@@ -34,7 +34,7 @@ def removed(function: Any, node: ast.FunctionDef) -> ast.FunctionDef:
 @lru_cache(maxsize=4096)
 def _split(node: ast.FunctionDef) -> tuple[ast.FunctionDef, dict[str, Any]]:
     names: dict[str, Any] = {}
-    made = copy.copy(node)
+    made = edited(node)
     made.body = []
     for one in node.body:
         found = _imported(one)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 from enum import Enum, auto
 from typing import Any, TypedDict, Unpack
+from weakref import WeakKeyDictionary
 
 from ..ir.nodes import Expr, Local, Span
 from ..ir.types import Type
@@ -58,7 +59,7 @@ Comprehending = ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
 
 
 class Notes(TypedDict, total=False):
-    """All that the compiler notes on a node. A copy of the node has the same notes."""
+    """All that rewrites note about a node. The copies that `templates.py` makes keep them."""
 
     want: Want  # of an expression, in a translation with addresses
     builtin: object  # the built-in function that a name in a template means
@@ -69,6 +70,7 @@ class Notes(TypedDict, total=False):
     is_yield: bool  # a loop or a call stands for `yield from`
     written: ast.expr  # the author's syntax of a call of a record's method
     shown: dict[str, Type]  # the narrowings that hold if this one of two paths is taken
+    text: str  # the source of an `assert` or `raise` before it was rewritten
     late: str  # a target gives this name its first None, which stands for no value
     own: bool  # a subscript only picks a position for `revisions.by_position`
     linked: bool  # a target becomes a plain second name
@@ -97,13 +99,14 @@ class Notes(TypedDict, total=False):
 
 
 _NO_NOTES = Notes()
+_NOTES: WeakKeyDictionary[ast.AST, Notes] = WeakKeyDictionary()
 
 
-def notes(node: object) -> Notes:
+def notes(node: ast.AST | None) -> Notes:
     """The notes on a node. Change them with `add_notes`."""
-    return getattr(node, "notes", _NO_NOTES)
+    return _NO_NOTES if node is None else _NOTES.get(node, _NO_NOTES)
 
 
 def add_notes(node: ast.AST, **more: Unpack[Notes]) -> None:
     """Add to the notes on a node."""
-    vars(node)["notes"] = notes(node) | more
+    _NOTES[node] = notes(node) | more

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import ast
 import builtins
-import copy
 from functools import lru_cache
-from typing import Any, TypeVar, Unpack
+from typing import Any, TypeVar, Unpack, cast
 
 from .nodes import Notes, add_notes, notes
 
 N = TypeVar("N", bound=ast.AST)
+T = TypeVar("T")
 
 
 def standing_for(made: N, node: ast.expr) -> N:
@@ -26,12 +26,35 @@ def edited(node: N, **fields: Any) -> N:
     """A copy of a node with other fields."""
     made = type(node).__new__(type(node))
     vars(made).update(vars(node), **fields)
+    if found := notes(node):
+        add_notes(made, **found)
     return made
+
+
+def cloned(syntax: T) -> T:
+    """A deep copy of a node or a list of nodes. Notes that name a node then name its copy."""
+    copies: dict[ast.AST, ast.AST] = {}
+
+    def clone(part: Any) -> Any:
+        if type(part) in (list, tuple):
+            return type(part)(map(clone, part))
+        if not isinstance(part, ast.AST):
+            return part
+        if part not in copies:
+            made = copies[part] = type(part).__new__(type(part))
+            vars(made).update({name: clone(one) for name, one in vars(part).items()})
+            if found := notes(part):
+                add_notes(made, **{name: clone(one) for name, one in found.items()})
+        return copies[part]
+
+    return cast(T, clone(syntax))
 
 
 def noted(node: N, **more: Unpack[Notes]) -> N:
     """A copy of a node with more notes."""
-    return edited(node, notes=notes(node) | more)
+    made = edited(node)
+    add_notes(made, **more)
+    return made
 
 
 def located(made: N, at: ast.AST) -> N:
@@ -54,8 +77,7 @@ def written(template: str, at: ast.AST, **holes: ast.expr) -> Any:
                 node.id = node.id[1:] + suffix
             found: Any = holes.get(node.id, node)
             if type(getattr(found, "ctx", node.ctx)) is not type(node.ctx):
-                found = copy.copy(found)
-                found.ctx = node.ctx
+                found = edited(found, ctx=node.ctx)
             return found  # type: ignore[no-any-return]
 
     (tree,) = ast.parse(template).body

@@ -13,13 +13,13 @@ from itertools import product
 
 from ...base.diagnostics import Code
 from ...declare.computed import parts_of
-from ...declare.records import SPECIAL
 from ...ir.capacity import parts
 from ...ir.nodes import Expr, Refinement, Span
 from ...ir.types import DictType, MapType, SeqType, SetType, Type, is_mutable, is_tuple, per_object
 from ...ir.unions import is_tagged
 from ...ir.walk import inner_types
 from ...schema.hashability import ADVICE, freezes
+from ...schema.tables import Feature
 from ...syntax.scopes import parents_in
 from ..core import hooks
 from ..core.builder import Builder
@@ -117,12 +117,12 @@ def rebound(body: Builder, old: Expr, node: ast.AugAssign) -> None:
         if EITHER_SET in outermost(flow.of(old)):
             refuse_in_place(body, node)
 
-    if "mixed" in body.shape.resolver.features:
+    if Feature.MIXED in body.shape.resolver.features:
         body.unit[Uses].checks.append(use)
 
 
 def _require_equality(body: Builder, value: Expr, node: ast.expr) -> None:
-    if SPECIAL in body.shape.resolver.features:
+    if Feature.SPECIAL in body.shape.resolver.features:
         hooks.require_equality(body, value.type, node)
 
 
@@ -150,7 +150,7 @@ def refuse_counters(body: Builder, left: Expr, right: Expr, node: ast.expr) -> N
 
 def searched(body: Builder, item: Expr, whole: Expr, node: ast.expr) -> None:
     """Note that an item is compared with the elements of a collection."""
-    if "dict" in body.shape.resolver.features:
+    if Feature.DICTS in body.shape.resolver.features:
         refuse_counters(body, item, whole, node)
     if any(_has_sequences(item.type, one) for one in inner_types(whole.type)):
         body.unit[Uses].checks.append(

@@ -16,6 +16,7 @@ from ...ir.capacity import parts
 from ...ir.nodes import Apply, Bind, Do, Expr, For, Local, Op, Span
 from ...ir.types import DictType, SeqType, SetType
 from ...ir.walk import locals_read, state_read, statements_of
+from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.nodes import Want, notes, want_of
 from ...syntax.templates import edited, located, noted
@@ -147,7 +148,8 @@ class Watch:
         if self.indexed or body.is_lazy(node.iter):
             values = list(self._operands(self.indexed or node.iter, source))
         elif (
-            "dict" in body.shape.resolver.features and body.span(node) not in body.unit[Walks].dicts
+            Feature.DICTS in body.shape.resolver.features
+            and body.span(node) not in body.unit[Walks].dicts
         ):
             match node.iter:  # a dict that is not written as a path
                 case ast.Call(ast.Attribute(ast.Call() | ast.IfExp() as whole, view)) if (

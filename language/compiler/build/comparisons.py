@@ -26,6 +26,7 @@ from ...ir.types import (
     tuple_of,
 )
 from ...ir.unions import INFINITY, is_mixed, is_tagged
+from ...schema.tables import Feature
 from ...syntax import idioms
 from ...syntax.scopes import is_none
 from ..analysis import callees, class_uses, ordering
@@ -112,7 +113,7 @@ def _equality(
     hinted = idioms.needs_hint(right) or (isinstance(right, ast.Dict) and typed_dict(a.type))
     b = body.expression_hinted(right, a.type) if hinted else body.expression(right)
     class_uses.compared(body, a, b, node)
-    if "dict" in body.shape.resolver.features:
+    if Feature.DICTS in body.shape.resolver.features:
         if is_counter(a) and is_counter(b) and not identity:
             return hooks.compare_counters(body, Op.EQ, a, b, node)
         a, b = dict_reads.comparable(body, a, b, node)

@@ -24,6 +24,7 @@ from ...ir.types import (
     is_tuple,
 )
 from ...ir.unions import NUMBERS, family, variant_for
+from ...schema.tables import Feature
 from ..analysis import aliases, class_flow, sharing
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
@@ -39,9 +40,9 @@ def coerce(body: Builder, expr: Expr, target: Type, node: ast.expr, label: str =
         return expr
     if body.unit.routes and not aliases.routes_in(body.unit, target):
         expr = hooks.objects_at(body, expr, node)
-    if "chain" in body.shape.resolver.features:
+    if Feature.CHAINS in body.shape.resolver.features:
         expr = hooks.at_level(body, expr, target, node)
-    if "mixed" in body.shape.resolver.features:
+    if Feature.MIXED in body.shape.resolver.features:
         expr = hooks.prepare_mixed(body, expr, target, node)
     if label and not is_positional(expr.type):
         expr = none_checks.stored(body, expr, target, node, label)

@@ -13,6 +13,7 @@ from ...ir.nodes import Apply, Expr, Local, Op, Var
 from ...ir.types import BOOL, OptionType, SetType, Type
 from ...ir.unions import INFINITY, NUMBERS
 from ...runtime.collections import Nodes
+from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.scopes import assigned_names
 from ...values.tuples import is_record_class
@@ -55,7 +56,7 @@ def translate(body: Builder, node: ast.expr, expected: Type | None) -> Expr:
         unit, form = body.unit, type(node)
         claims = unit[Claims].assertions + unit[Claims].late_reads
         value = translator(body, node, expected)
-        if "chain" in body.shape.resolver.features:
+        if Feature.CHAINS in body.shape.resolver.features:
             value = hooks.outermost_level(body, value, node)
         if form in _HASHING:
             fields.require_hashable(body, value.type, node)

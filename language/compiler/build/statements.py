@@ -11,6 +11,7 @@ from ...declare import declarations
 from ...evaluation.traps import place_name
 from ...ir.nodes import Binder, Choose, Const, Expr, If, Local, Require, Stmt
 from ...ir.types import SetType, Type
+from ...schema.tables import Feature
 from ...syntax import idioms, scopes
 from ...syntax.idioms import is_only_tested
 from ...syntax.nodes import Attempt
@@ -97,9 +98,11 @@ def _return(
 
 def statement(body: Builder, node: ast.stmt) -> list[Stmt]:
     """Translate one statement that does not jump."""
-    if "maxlen" in body.shape.resolver.features and (parts := hooks.bounded_append(body, node)):
+    if Feature.MAXLEN in body.shape.resolver.features and (
+        parts := hooks.bounded_append(body, node)
+    ):
         return block(body, parts, None)[0]
-    if isinstance(node, ast.AugAssign) and "mixed" in body.shape.resolver.features:
+    if isinstance(node, ast.AugAssign) and Feature.MIXED in body.shape.resolver.features:
         hooks.refuse_mixed_change(body, node)
     made = edits.statement(body, node, _plain)
     class_uses.method(body, node.value if isinstance(node, ast.Expr) else node)

@@ -8,7 +8,6 @@ Python itself fails when a dict gains or loses a key during a loop over it.
 from __future__ import annotations
 
 import ast
-import copy
 import dataclasses
 from dataclasses import replace
 from functools import lru_cache
@@ -19,7 +18,8 @@ from ...ir.analysis.definedness import reads
 from ...ir.nodes import Apply, Bind, Const, Expr, For, Local, Op, Span, Stmt, Var
 from ...ir.types import DictType, RecordType
 from ...ir.walk import find, locals_bound, statements_of
-from ...syntax.templates import noted, written
+from ...schema.tables import Feature
+from ...syntax.templates import edited, noted, written
 from ..analysis import aliases
 from ..analysis.alias_facts import SAME
 from ..core import ir_paths, meanings
@@ -44,14 +44,14 @@ def by_key(body: Builder, node: ast.For) -> ast.For:
     match source:
         case ast.Call(ast.Attribute(inner, name), [], []) if name in VIEWS:
             source, view = inner, name
-    if not view and "dict" not in body.shape.resolver.features:
+    if not view and Feature.DICTS not in body.shape.resolver.features:
         return node
     whole = None if meanings.constant_named(body, source) else dict_changes.peek(body, source)
     if whole is None:
         return node
     values, live = view in ("values", "items"), live and isinstance(whole.type, DictType)
     if values or live:
-        body.shape.resolver.features.add("dict")
+        body.shape.resolver.features.add(Feature.DICTS)
         walked = (Walked(one, ast.unparse(source), values, live) for one in _owners(body, whole))
         body.unit[Walks].dicts.setdefault(body.span(node), []).extend(walked)
     return _rewritten(node, source, view)
@@ -69,7 +69,7 @@ def _owners(body: Builder, whole: Expr) -> list[Expr]:
 
 @lru_cache(maxsize=1024)
 def _rewritten(node: ast.For, source: ast.expr, view: str) -> ast.For:
-    made = copy.copy(node)
+    made = edited(node)
     made.iter = source
     if view not in ("values", "items"):
         return made

@@ -39,6 +39,7 @@ from ...ir.types import (
 )
 from ...runtime.frozen import Each
 from ...schema.shape import VariableShape
+from ...schema.tables import Feature
 from ..analysis import aliases, class_uses, narrowing, ordering, sharing
 from ..analysis.alias_facts import ITEM, RESIZES, Aliases, Position
 from ..analysis.narrowing import forget_variable
@@ -87,7 +88,7 @@ def place(body: Builder, target: ast.expr) -> Path:
             if typed_dict((outer := place(body, inner)).type):
                 return fields.place(body, outer, target)
             if isinstance(outer.type, OptionType):
-                body.shape.resolver.features.add("dict")  # That pass encodes the step.
+                body.shape.resolver.features.add(Feature.DICTS)  # That pass encodes the step.
                 outer = replace(outer, type=body.expression(inner).type)
             return _inner(body, outer, index, target)
         case ast.Tuple() | ast.List() | ast.Starred():
@@ -140,7 +141,9 @@ def _inner(body: Builder, outer: Path, index: ast.expr, node: ast.expr) -> Path:
         case RecordType() if has_live_items(outer.type) and isinstance(index, ast.Constant):
             item = outer.type.field(name := f"_{index.value!r}")
             if item is not None and isinstance(getattr(node, "ctx", None), ast.Load):
-                body.shape.resolver.features.add("dict")  # That pass encodes steps into records.
+                body.shape.resolver.features.add(
+                    Feature.DICTS
+                )  # That pass encodes steps into records.
                 step = Key(construct.string(name, None), record="tuple")
                 return Path(outer.var, (*outer.steps, step), item, span)
         case RecordType(fields=items) if has_live_items(outer.type):

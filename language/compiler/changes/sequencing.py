@@ -13,8 +13,8 @@ from typing import Any, cast
 
 from ...base.diagnostics import Code
 from ...declare import declarations
-from ...declare.records import SPECIAL
 from ...ir.nodes import Bind, Expr, Local, Stmt
+from ...schema.tables import Feature
 from ...syntax import idioms, scopes
 from ...syntax.nodes import Comprehending, notes
 from ...syntax.templates import N, edited, located, standing_for
@@ -60,7 +60,7 @@ def sequenced(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
     """Translate the effects inside a statement into `out`, and return the remaining statement."""
     order = _Order(body, out)
     node = entries.as_stores(body, node)
-    if SPECIAL in body.shape.resolver.features:
+    if Feature.SPECIAL in body.shape.resolver.features:
         node = hooks.special_statement(body, node)
     if isinstance(node, ast.For) and meanings.endless_function(body, node.iter):
         return hooks.endless_loop(body, node, order.emit)

@@ -8,11 +8,11 @@ from enum import Enum
 from typing import Any, NoReturn, TypeVar
 
 from ...base.hooks import hook
-from ...declare.records import SPECIAL
 from ...ir.nodes import Binder, Expr, For, Local, Op, Span, Stmt, Var
 from ...ir.types import DictType, RecordType, Type, UnionType
 from ...ir.unions import family, is_mixed, variant_for
 from ...ir.walk import parts_of
+from ...schema.tables import Feature
 from ...syntax import imports
 from ...syntax.forms import HEAP_FUNCTIONS, appends_to_source
 from ...syntax.nodes import Attempt, Comprehending, TooDeep
@@ -32,11 +32,11 @@ def _with_addresses(body: Builder) -> bool:
 
 
 def _has_special_methods(body: Builder) -> bool:
-    return SPECIAL in body.shape.resolver.features
+    return Feature.SPECIAL in body.shape.resolver.features
 
 
 def _has_chains(body: Builder) -> bool:
-    return "chain" in body.shape.resolver.features
+    return Feature.CHAINS in body.shape.resolver.features
 
 
 def _reads_default_dict(_: Builder, root: object) -> bool:

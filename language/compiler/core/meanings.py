@@ -12,10 +12,11 @@ from typing import Any, NoReturn
 
 from ...base.diagnostics import REDEFINE, Code
 from ...base.origin import LANGUAGE_PACKAGE
-from ...declare.records import SPECIAL, own_method
+from ...declare.records import own_method
 from ...ir.nodes import Apply, Const, Expr, Local, Op, Var
 from ...ir.types import EnumType, RecordType, Type
 from ...ir.walk import parts_of
+from ...schema.tables import Feature
 from ...syntax.scopes import assigned_names, own_statements
 from ...syntax.templates import root_of
 from ...values.mutable_records import original
@@ -203,7 +204,7 @@ def infinity_sign(body: Builder, node: ast.AST) -> int:
 
 def special_method(body: Builder, kind: Type, name: str) -> Any:
     """The author's special method of a record; None if it has none."""
-    if type(kind) is not RecordType or SPECIAL not in body.shape.resolver.features:
+    if type(kind) is not RecordType or Feature.SPECIAL not in body.shape.resolver.features:
         return None
     return own_method(class_of(body, kind), name)
 

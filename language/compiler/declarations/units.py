@@ -10,11 +10,11 @@ from typing import Any
 from ...base.diagnostics import Code, Diagnostics
 from ...declare.computed import shares_object
 from ...declare.members import Method
-from ...declare.records import SPECIAL
 from ...ir.analysis.definedness import completes
 from ...ir.dicts import unencoded
 from ...ir.nodes import Action, Expr, Kind, Local, Parameter, Require, Stmt, Variable
 from ...ir.types import BoolType, IntType, SetType
+from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.scopes import assigned_in, assigned_names, without_docstring
 from ..build import visitor
@@ -59,7 +59,7 @@ class Units(Driver):
 
         def build(unit: Unit, sink: Diagnostics) -> Variable:
             body = visitor.Declared(self.shape, self.sources, sink, unit, span)
-            if SPECIAL in self.shape.resolver.features and shares_object(
+            if Feature.SPECIAL in self.shape.resolver.features and shares_object(
                 shape.initial, [one.initial for one in self.shape.variables.values()]
             ):
                 message = f"{name} starts with an object that is in two places"

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import ast
-import copy
 
 from ...syntax.nodes import Comprehending
-from ...syntax.templates import located
+from ...syntax.templates import cloned, edited, located
 from ..core import hooks
 from ..core.builder import Builder
 
@@ -79,11 +78,11 @@ def _loops(node: Comprehending, turn: list[ast.stmt], between: list[ast.stmt]) -
 
 def _renamed(body: Builder, written: Comprehending) -> Comprehending:
     """A copy with new names for its variables, since those of a loop are visible outside."""
-    node = copy.deepcopy(written)
+    node = cloned(written)
     bound = [
         n for part in node.generators for n in ast.walk(part.target) if isinstance(n, ast.Name)
     ]
-    names = {one.id: body.new_name(copy.copy(one), one.id).id for one in bound}
+    names = {one.id: body.new_name(edited(one), one.id).id for one in bound}
     for part in ast.walk(node):
         if isinstance(part, ast.Name):
             part.id = names.get(part.id, part.id)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import copy
 import re
 from functools import lru_cache
 
@@ -12,8 +11,9 @@ from ...ir.nodes import Expr, Op
 from ...ir.types import Type
 from ...syntax import dispatch, rewrites
 from ...syntax.dispatch import is_pure
-from ...syntax.forms import text_of
+from ...syntax.forms import keep_text
 from ...syntax.nodes import KnownName
+from ...syntax.templates import cloned
 from ..core import construct
 from ..core.builder import Builder
 from ..core.tables import EXPRESSIONS
@@ -27,7 +27,7 @@ def branched(
 ) -> ast.FunctionDef:
     """A method of a spec without computed names. `strings` are those that the program names."""
     brancher = _Brancher(variables, strings)
-    made: ast.FunctionDef = brancher.visit(copy.deepcopy(function))
+    made: ast.FunctionDef = brancher.visit(cloned(function))
     return ast.fix_missing_locations(made) if brancher.changed else function
 
 
@@ -59,14 +59,13 @@ class _Brancher(ast.NodeTransformer):
         cases: list[tuple[ast.expr, ast.expr]] = []
         for name in names if is_pure(text) else ():
             key = KnownName.__new__(KnownName)
-            key.value, key.names, self.changed = copy.deepcopy(text), names, True
+            key.value, key.names, self.changed = cloned(text), names, True
             test = ast.Compare(key, [ast.Eq()], [ast.Constant(name)])
             cases.append((test, ast.copy_location(ast.Attribute(spec, name, ctx), node)))
         return cases * 2 if len(cases) == 1 else cases  # The last test is never evaluated.
 
     def generic_visit(self, node: ast.AST) -> ast.AST:
-        if isinstance(node, ast.Assert | ast.Raise):
-            vars(node)["text"] = text_of(node)
+        keep_text(node)
         return super().generic_visit(node)
 
     def _named_first(self, node: ast.stmt, value: ast.expr) -> list[ast.stmt]:
@@ -104,7 +103,7 @@ class _Brancher(ast.NodeTransformer):
                 if cases := self._cases(call, ast.Store()):
                     made: ast.stmt = ast.Assign([cases.pop()[1]], value)
                     for test, variable in cases:
-                        store = ast.Assign([variable], copy.deepcopy(value))
+                        store = ast.Assign([variable], cloned(value))
                         made = ast.copy_location(ast.If(test, [store], [made]), node)
                     return made
         return node
@@ -145,7 +144,7 @@ def by_name(function: ast.FunctionDef, helpers: tuple[str, ...]) -> ast.Function
                         return found[-1]
             return node
 
-    made: ast.FunctionDef = ast.fix_missing_locations(Picker().visit(copy.deepcopy(function)))
+    made: ast.FunctionDef = ast.fix_missing_locations(Picker().visit(cloned(function)))
     dispatch.rewrite(made)
     return made if found else function
 

@@ -6,7 +6,6 @@ The method becomes a helper that returns the record. Until every field has a val
 from __future__ import annotations
 
 import ast
-import copy
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
@@ -15,7 +14,7 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Expr, Local, Op
 from ...ir.types import RecordType
 from ...syntax import scopes
-from ...syntax.templates import edited, located
+from ...syntax.templates import cloned, edited, located
 from ..analysis import aliases
 from ..analysis.alias_facts import Aliases
 from ..core import hooks
@@ -84,7 +83,7 @@ def _local(field: str) -> str:
 @lru_cache(maxsize=256)
 def _returning(method: ast.FunctionDef, fields: tuple[str, ...], given: frozenset[str]) -> ast.AST:
     """The method as a function that returns the record; else the place of a use that is early."""
-    made = copy.deepcopy(method)
+    made = cloned(method)
     own = (made.args.posonlyargs + made.args.args)[0].arg
     whole, missing = f"new_{own}", set(fields) - given
 

@@ -6,16 +6,16 @@ The method's statements replace the `with`, under new names, and its block repla
 from __future__ import annotations
 
 import ast
-import copy
 import inspect
 from collections.abc import Callable, Iterator
 from itertools import takewhile
 from typing import Any
 
 from ...syntax import imports, rewrites, wrappers
-from ...syntax.forms import text_of
+from ...syntax.forms import keep_text
 from ...syntax.nodes import add_notes, notes
 from ...syntax.scopes import assigned_in
+from ...syntax.templates import cloned
 
 _NO_METHOD = "it needs a @contextmanager method of the spec, in the same file"
 _JUMPS = ast.Return, ast.Break, ast.Continue
@@ -30,7 +30,7 @@ def opened(
     if not any(function is one or function is wrappers.generator_of(one) for one in members):
         return node
     opener = _Opener(function, spec, source)
-    made = copy.deepcopy(node)
+    made = cloned(node)
     opener.generic_visit(made)
     add_notes(made, managers=opener.used)
     return ast.fix_missing_locations(made)
@@ -54,7 +54,7 @@ class _Opener(ast.NodeTransformer):
     def visit_For(self, node: ast.For) -> ast.AST:
         # `iteration.Watch` goes by lines, and could not tell two copies of a manager apart.
         before = len(self.used)
-        made = self.generic_visit(copy.deepcopy(node))
+        made = self.generic_visit(cloned(node))
         twice = len(set(used := self.used[before:])) < len(used)
         return node if twice and any(map(_leaves, node.body)) else made
 
@@ -77,11 +77,9 @@ class _Opener(ast.NodeTransformer):
                 return _NO_METHOD
         if manager is None or manager.__code__.co_filename != self.code.co_filename:
             return _NO_METHOD
-        tree = copy.deepcopy(self.source(manager))
+        tree = cloned(self.source(manager))
         # In a loop, a local that is not set would have its value of the round before.
-        unset = set(assigned_in(copy.deepcopy(tree.body))) - {
-            *inspect.signature(manager).parameters
-        }
+        unset = set(assigned_in(cloned(tree.body))) - {*inspect.signature(manager).parameters}
         if imports.names_of(manager):
             return f"{name} has an import"
         if self.loops and _may_read_unset(tree.body, unset):
@@ -201,12 +199,12 @@ def _renamed(tree: ast.FunctionDef, suffix: str, taken: set[str]) -> bool:
     """Give the locals a suffix. False if a name would change its meaning."""
     parts = [one for statement in tree.body for one in ast.walk(statement)]
     given = {one.arg for one in ast.walk(tree.args) if isinstance(one, ast.arg)}
-    own = {*given, *assigned_in(copy.deepcopy(tree.body))} - {"self"}  # It caches by node.
+    own = {*given, *assigned_in(cloned(tree.body))} - {"self"}  # It caches by node.
     bound = {one.id for one in parts if isinstance(one, ast.Name) and type(one.ctx) is ast.Store}
     for one in parts:
         match one:
             case ast.Assert() | ast.Raise():
-                vars(one)["text"] = text_of(one)
+                keep_text(one)
             case ast.Name(name) if name in own | bound:
                 one.id += suffix
             case ast.Name(name) if name == "super" or name in taken - {"self"}:

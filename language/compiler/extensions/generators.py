@@ -8,7 +8,6 @@ check. A caller that keeps the generator, or changes what it reads, is refused.
 from __future__ import annotations
 
 import ast
-import copy
 import functools
 from collections import Counter, deque
 from collections.abc import Callable
@@ -22,7 +21,7 @@ from ...runtime.collections import Seq, Set
 from ...syntax import scopes
 from ...syntax.nodes import add_notes, notes
 from ...syntax.scopes import assigned_in, parents_in
-from ...syntax.templates import edited, located, noted, written
+from ...syntax.templates import cloned, edited, located, noted, written
 from ..analysis import aliases, callees
 from ..analysis.effects import effects_of, own_effects
 from ..analysis.ordering import Orders
@@ -88,7 +87,7 @@ class _Rewriter(ast.NodeTransformer):
                 return self._added("append", value, node)
             case ast.Yield(ast.expr() as value):
                 store = ast.Assign([edited(self.item, ctx=ast.Store())], value)
-                return [located(store, node), located(copy.deepcopy(self.then), node)]
+                return [located(store, node), located(cloned(self.then), node)]
             case ast.YieldFrom(ast.Call(called) as source) if self._is_itself(called):
                 return self._added("extend", source, node)
             case ast.YieldFrom(source):
@@ -115,7 +114,7 @@ def _inlined(
     if test is not None:
         asked = edited(Wanted.__new__(Wanted), value=item, test=test)
         first, then = [], ast.If(asked, [ast.Return(ast.Constant(True))], [])
-    end, made = at if test else found, copy.deepcopy(child.node)
+    end, made = at if test else found, cloned(child.node)
     _Rewriter(child, item, then, end).generic_visit(made)
     child.node = located(edited(made, body=[*first, *made.body, ast.Return(end)], returns=None), at)
     return inlining.value_of_call(body, child, target, node)

@@ -8,7 +8,7 @@ from enum import Enum
 from types import NoneType
 
 from ...base.diagnostics import Code
-from ...ir.capacity import BUILDS
+from ...ir.capacity import Strings
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, OptionType, Type, UnionType
 from ...ir.unions import INFINITY
@@ -42,7 +42,7 @@ def class_name(body: Builder, node: ast.Attribute) -> Expr | None:
     """`type(x).__name__`; None for the name of anything else."""
     if meanings.subject_of(body, node.value) is None:
         return None
-    body.shape.resolver.rooms.learn(BUILDS)
+    body.shape.resolver.rooms.learn(Strings.BUILT)
     return by_class(body, node.value, lambda cls: body.constant(cls.__name__, node))
 
 

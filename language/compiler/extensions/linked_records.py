@@ -7,6 +7,7 @@ import ast
 from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.types import BOOL, OptionType, RecordType, SeqType, Type, class_name
 from ...schema.recursive_records import is_end
+from ...schema.tables import Feature
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..values import blocks
@@ -19,7 +20,7 @@ def _inner(kind: Type) -> Type:
 @hooks.outermost_level.register
 def outermost(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """A chain in its outermost type. Any other value is returned as it is."""
-    if "chain" not in body.shape.resolver.features:
+    if Feature.CHAINS not in body.shape.resolver.features:
         return value
     whole = body.shape.resolver.record_types.get(class_name(_inner(value.type)))
     return value if whole is None else converted(body, value, whole, node)

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import ast
-import copy
 
 from ...syntax import rewrites
-from ...syntax.forms import text_of
+from ...syntax.forms import keep_text
 from ...syntax.scopes import assigned_in, own_statements
+from ...syntax.templates import cloned
 
 
 @rewrites.box_nonlocal.register
@@ -29,8 +29,7 @@ def box(function: ast.FunctionDef, name: str) -> None:
     if isinstance(first, ast.AnnAssign):
         first.annotation = ast.Subscript(ast.Name("list", ast.Load()), first.annotation, ast.Load())
     for one in ast.walk(function):
-        if isinstance(one, ast.Assert | ast.Raise):
-            vars(one)["text"] = text_of(one)
+        keep_text(one)
     function.body = [one if one is first else _Boxed(name).visit(one) for one in function.body]
     ast.fix_missing_locations(function)
 
@@ -45,7 +44,7 @@ def _binds(node: ast.AST, name: str) -> bool:
         case ast.For() | ast.comprehension() | ast.NamedExpr():
             return _mentions(node.target, name)
         case ast.FunctionDef() if node.name != name:
-            node = copy.deepcopy(node)  # The answers below are cached, and the original may change.
+            node = cloned(node)  # The answers below are cached, and the original may change.
             shared = (one for one in own_statements(node) if isinstance(one, ast.Nonlocal))
             return name in assigned_in(node.body) and all(name not in one.names for one in shared)
         case ast.arg():

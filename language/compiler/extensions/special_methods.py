@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 import ast
-import copy
 import dataclasses
 import inspect
 from typing import Any
 
 from ...base.diagnostics import Code
-from ...declare.records import ORDERS, SPECIAL, compares_fields, own_method
+from ...declare.records import ORDERS, compares_fields, own_method
 from ...ir.capacity import parts
 from ...ir.nodes import Expr, Op
 from ...ir.types import BOOL, IntType, RecordType, Type, is_tuple
+from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.imports import global_named
 from ...syntax.scopes import assigned_names, own_statements
-from ...syntax.templates import edited, located
+from ...syntax.templates import cloned, edited, located
 from ...syntax.wrappers import is_wrapper
 from ...values.tuples import field_names
 from ..analysis import aliases
@@ -121,7 +121,7 @@ def comparison(
 def sort_key(body: Builder, value: Expr, op: Op, node: ast.expr) -> Expr:
     """The fields that order a record with `__lt__` or `compare=False`; else the value itself."""
     kind = value.type
-    if type(kind) is not RecordType or SPECIAL not in body.shape.resolver.features:
+    if type(kind) is not RecordType or Feature.SPECIAL not in body.shape.resolver.features:
         return value
     cls = meanings.class_of(body, kind)
     if any(own_method(cls, one) for one in ORDERS):
@@ -156,7 +156,7 @@ def _written_key(body: Builder, cls: type) -> tuple[ast.expr, str] | None:
             stmts = then
     match stmts, names:
         case [ast.Return(ast.Compare(left, [ast.Lt()], [right]))], [own, other]:
-            mirrored = copy.deepcopy(left)
+            mirrored = cloned(left)
             for one in ast.walk(mirrored):
                 if isinstance(one, ast.Lambda) or getattr(one, "id", "") == other:
                     return None

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from ...base.diagnostics import Code
 from ...evaluation.traps import OTHER_TYPE
-from ...ir.capacity import BUILDS, JOINS, Room, parts
+from ...ir.capacity import Room, Strings, parts
 from ...ir.nodes import Apply, Const, Expr, If, Op
 from ...ir.types import (
     BOOL,
@@ -72,8 +72,8 @@ def tabulated(
     count = math.prod(len(one.values) for one in operands)
     if function is operator.add and all(is_string(one.type) for one in values):
         rooms = body.shape.resolver.rooms
-        rooms.used.add(JOINS)
-        if MANY < count <= MOST * FEW and JOINS not in rooms.sizes:
+        rooms.used.add(Strings.JOINED)
+        if MANY < count <= MOST * FEW and Strings.JOINED not in rooms.sizes:
             return block.done(_joined(block, operands))
     if count > most:
         message = f"these operands have {count:,} combinations, and {most:,} is the limit"
@@ -84,7 +84,7 @@ def tabulated(
     kind = hooks.type_of_constants(body, good, node)
     if any(map(is_string, parts(kind))):
         resolver = body.shape.resolver
-        resolver.rooms.learn(BUILDS)
+        resolver.rooms.learn(Strings.BUILT)
         texts = [set(one.values) for one in operands if isinstance(one.values[-1], str)]
         if is_string(kind) and not any(one >= resolver.texts() for one in texts):
             usual = (all(type(one) is not int or one >= 0 for one in row) for row in rows)
@@ -96,7 +96,7 @@ def tabulated(
 def _joined(block: blocks.Block, operands: list[_Operand]) -> Expr:
     """`a + b`, where that is a part of a known string. Any other result asks for the full table."""
     resolver = block.body.shape.resolver
-    resolver.rooms.learn(BUILDS)
+    resolver.rooms.learn(Strings.BUILT)
     known = {
         text[a:b]
         for text in resolver.texts()
@@ -108,7 +108,7 @@ def _joined(block: blocks.Block, operands: list[_Operand]) -> Expr:
     kind = strings(one or "" for one in results)
     found = block.let(_Tree(block, OptionType(kind), None).of(operands, results))
     missing = block.body.require_int(Apply(BOOL, Op.IS_NONE, (found,)), block.node)
-    block.local(Apply(IntType(0, Room(0, JOINS)), Op.COERCE, (missing,), span=block.span))
+    block.local(Apply(IntType(0, Room(0, Strings.JOINED)), Op.COERCE, (missing,), span=block.span))
     return Apply(kind, Op.NARROW, (found,), span=block.span)
 
 

@@ -8,7 +8,6 @@ saturation adds to a set, under tests that stay true as the set grows, until not
 from __future__ import annotations
 
 import ast
-import copy
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, cast
@@ -20,6 +19,7 @@ from ...ir.types import SeqType, SetType
 from ...ir.walk import locals_bound, rewritten
 from ...syntax import scopes
 from ...syntax.scopes import assigned_in, own_statements, parents_in
+from ...syntax.templates import cloned
 from ..analysis import aliases, loop_sources
 from ..analysis.alias_facts import Aliases, has_other_name
 from ..analysis.effects import effects_of
@@ -92,7 +92,7 @@ def rehearsal(body: Builder, loop: ast.For | ast.While) -> list[Stmt]:
     if loop.lineno not in body.closures or not scopes.jumps(loop):
         return []
     unit = body.unit
-    made = tuple(body.translate_loop(_Onward().visit(copy.deepcopy(loop)), (), None)[0])
+    made = tuple(body.translate_loop(_Onward().visit(cloned(loop)), (), None)[0])
     names = {name: unit.fresh(name) for name in sorted(locals_bound(made))}
     out: list[Stmt] = []
     for name in sorted(body.closures[loop.lineno]):

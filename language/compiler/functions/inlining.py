@@ -16,6 +16,7 @@ from ...ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
 from ...ir.types import ANY_INT, BOOL, OptionType, SeqType, Type
 from ...ir.walk import state_written
 from ...schema.shape import Shape
+from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.scopes import assigned_names, is_none
 from ...syntax.source import SourceError, Sources, WrapperError
@@ -338,7 +339,7 @@ def open_body(
             sink.error(Code.SOURCE, str(error), span, "write the function in a file of its own")
         raise Skip from None
     body = make(shape, sources, sink, unit, function, owner, file, unit.revised.get(node, node))
-    if "maxlen" in shape.resolver.features:
+    if Feature.MAXLEN in shape.resolver.features:
         hooks.require_direct_deques(body)
     if function.__code__.co_flags & inspect.CO_GENERATOR and not generator:
         found = next(n for n in ast.walk(node) if isinstance(n, ast.Yield | ast.YieldFrom))

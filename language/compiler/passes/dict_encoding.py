@@ -54,6 +54,7 @@ from ...ir.types import (
 )
 from ...ir.unions import content, family, is_mixed, variant_for
 from ...ir.walk import mapped, parts_of
+from ...schema.tables import Feature
 from ..changes import dict_loops
 from ..core import construct, hooks
 from ..core.builder import Builder
@@ -458,7 +459,7 @@ def changes_ordered_dict(body: Builder, root: object) -> bool:
 
     The analyses of loops must see such a unit encoded, as its stores at two keys do not commute.
     """
-    if "dict" not in body.shape.resolver.features or root is None:
+    if Feature.DICTS not in body.shape.resolver.features or root is None:
         return False
     for node in parts_of(root.mapping if isinstance(root, Refinement) else root):
         if type(node) is Apply and node.op is Op.WITH and dicts.is_ordered(node.type):

@@ -33,6 +33,7 @@ from ...ir.walk import locals_read
 from ...runtime.frozen import Each, Empty
 from ...schema import union_annotations
 from ...schema.dict_annotations import growing
+from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.templates import written
 from ..analysis import aliases, narrowing, ordering
@@ -63,7 +64,7 @@ def wanted_type(expected: Type | None) -> DictType | None:
 
 def empty_dict(body: Builder, expected: Type | None) -> Expr:
     """An empty dict, of the expected keys and values if there are any."""
-    body.shape.resolver.features.add("dict")
+    body.shape.resolver.features.add(Feature.DICTS)
     hint = wanted_type(expected)
     kind = dicts.blank() if hint is None else growing(body.shape.resolver, hint.key, hint.value)
     return dicts.empty(kind)
@@ -224,7 +225,7 @@ def each(body: Builder, value: Expr, kind: DictType, node: ast.expr) -> Expr:
 
 def plain(body: Builder, value: Any, kind: DictType, node: ast.expr) -> Expr:
     """A Python dict as an expression of a type."""
-    body.shape.resolver.features.add("dict")
+    body.shape.resolver.features.add(Feature.DICTS)
     for part in parts(kind):
         if isinstance(part, DictType) and part.family == "defaultdict":
             body.plain_value(part.default, part.value, node)  # for its errors

@@ -21,6 +21,7 @@ from ...ir.types import (
     is_tuple,
 )
 from ...schema.dict_annotations import growing
+from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.nodes import notes
 from ...syntax.templates import written
@@ -33,7 +34,7 @@ from . import blocks, eager
 
 def as_dict(body: Builder, whole: Expr, node: ast.expr) -> Expr:
     """A dict as it is, and a map as the dict that has every key."""
-    body.shape.resolver.features.add("dict")
+    body.shape.resolver.features.add(Feature.DICTS)
     if isinstance(whole.type, MapType):
         kind = dicts.dict_of(whole.type.key, whole.type.value)
         return Apply(kind, Op.COERCE, (whole,), span=whole.span)

@@ -10,7 +10,7 @@ import dataclasses
 
 from ...declare.records import has_identity
 from ...declare.strings import named_strings
-from ...ir.capacity import BUILDS
+from ...ir.capacity import Strings
 from ...ir.nodes import Expr
 from ...ir.types import RecordType
 from ...ir.walk import inner_types
@@ -90,7 +90,7 @@ def written_out(body: Builder, node: ast.Dict) -> ast.Dict:
             values.append(value)
             continue
         if not found.keys() <= named_strings(body.shape.spec):
-            body.shape.resolver.rooms.learn(BUILDS)
+            body.shape.resolver.rooms.learn(Strings.BUILT)
         later = {one.value for one in node.keys[at:] if isinstance(one, ast.Constant)}
         # One read stays, since `x` itself may fail.
         kept = [name for name in found if name not in later] or list(found)[:1]

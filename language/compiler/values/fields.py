@@ -23,6 +23,7 @@ from ...ir.types import (
     is_mutable,
     is_string,
 )
+from ...schema.tables import Feature
 from ...values.mutable_records import FrozenEntries, unnamed_entries
 from ..core import construct
 from ..core.builder import Builder
@@ -94,7 +95,7 @@ def inferred(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
     ).fields != own:
         name += "_"
     resolver.records[name] = unnamed_entries(name, keys)
-    resolver.features.add("dict")
+    resolver.features.add(Feature.DICTS)
     return known
 
 

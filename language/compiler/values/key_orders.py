@@ -14,7 +14,7 @@ import sys
 from ...base.diagnostics import Code, Diagnostics
 from ...evaluation.traps import TIE
 from ...ir import dicts
-from ...ir.capacity import has_built_strings, parts
+from ...ir.capacity import KeyOrder, has_built_strings, parts
 from ...ir.nodes import (
     Apply,
     Assign,
@@ -39,7 +39,7 @@ from ..core import construct, hooks, ir_paths
 from ..core.builder import Builder
 from . import dict_reads
 
-_FACT = "the keys of "
+_LABEL = "the keys of "
 
 
 @dataclasses.dataclass
@@ -59,14 +59,14 @@ def in_order(body: Builder, whole: Expr, node: ast.expr) -> Expr | None:
     if not isinstance(whole.type, DictType) or dicts.is_ordered(whole.type):
         return None
     name = whole.name if isinstance(whole, Var) else f"{body.file.path}:{body.node.lineno}"
-    if _FACT + name not in body.shape.resolver.rooms.sizes:
+    if KeyOrder(name) not in body.shape.resolver.rooms.sizes:
         body.unit[Keyed].dicts[name, node] = body
         return None
     if not isinstance(whole, Var):
         return hooks.inserted_keys(body, node)
     listed = body.shape.universe.key_orders[name] = list(body.shape.variables[name].initial)
     items = tuple(body.plain_value(one, whole.type.key, node) for one in listed)
-    return Apply(SeqType(whole.type.key, len(items)), Op.SEQ, items, label=_FACT + name)
+    return Apply(SeqType(whole.type.key, len(items)), Op.SEQ, items, label=_LABEL + name)
 
 
 class Needs:
@@ -102,7 +102,7 @@ class Needs:
                 sink.error(Code.ORDER, message, store.span, "declare it as an `OrderedDict`")
         for name in sorted(self._wanted):
             if not self._rekeying(name):
-                self._shape.resolver.rooms.learn(_FACT + name)
+                self._shape.resolver.rooms.learn(KeyOrder(name))
 
     def _rekeying(self, name: str) -> Assign | None:
         for root in self._units:
@@ -182,7 +182,7 @@ def _keeps_keys(shape: Shape, store: Assign, root: object) -> bool:
         return False
     sources = [one.source for one in find(root, Binder) if one.name == key.name]
     return bool(sources) and all(
-        dicts.owner_of(one) == whole or getattr(one, "label", "") == _FACT + whole.name
+        dicts.owner_of(one) == whole or getattr(one, "label", "") == _LABEL + whole.name
         for one in sources
     )
 

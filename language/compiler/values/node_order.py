@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from typing import Any
 
-from ...ir.capacity import ORDERED
+from ...ir.capacity import NodeOrder
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, NodeType, Sort
 from ...runtime.collections import Nodes
@@ -18,7 +18,7 @@ from . import blocks
 def require_order(body: Builder, sort: Sort) -> None:
     """Have the spec translated again with ordered nodes, unless they are ordered already."""
     if not sort.ordered:
-        body.shape.resolver.rooms.learn(ORDERED + sort.name)
+        body.shape.resolver.rooms.learn(NodeOrder(sort.name))
 
 
 def rank(block: blocks.Block, member: Expr) -> Expr:

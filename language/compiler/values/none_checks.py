@@ -25,6 +25,7 @@ from ...ir.types import (
 )
 from ...ir.unions import is_mixed
 from ...ir.walk import find
+from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.templates import edited
 from ..core import construct, meanings
@@ -197,7 +198,7 @@ def stored(body: Builder, value: Expr, target: Type, node: ast.expr, place: str)
         value = present(body, value, node, f"{place} cannot take None from {{}}")
     if fits(value.type, target) or _is_bare_none(body, value):
         return value
-    body.shape.resolver.features.add("dict")  # That pass converts part by part.
+    body.shape.resolver.features.add(Feature.DICTS)  # That pass converts part by part.
     return Apply(target, Op.COERCE, (value,), label=place, span=body.span(node))
 
 

@@ -10,7 +10,6 @@ import ast
 from collections.abc import Callable
 
 from ...base.diagnostics import Code
-from ...declare.records import SPECIAL
 from ...evaluation.traps import TIE
 from ...ir import dicts
 from ...ir.nodes import Apply, Bind, Binder, Comprehension, Expr, Fold, If, Local, Op
@@ -26,6 +25,7 @@ from ...ir.types import (
     is_tuple,
 )
 from ...ir.walk import find
+from ...schema.tables import Feature
 from ...symmetry.order_dependence import permuted
 from ...syntax import scopes
 from ...syntax.nodes import notes
@@ -149,9 +149,9 @@ def in_order(block: blocks.Block, elements: Stream, node: ast.Call) -> Expr:
     own = inner.let(key(item))
     binder, other = inner.each(made)
     before = inner.either(down, _less(inner, key(other), own), _less(inner, own, key(other)))
-    if unordered and ("key" in given or SPECIAL in body.shape.resolver.features):
+    if unordered and ("key" in given or Feature.SPECIAL in body.shape.resolver.features):
         same = inner.equal(key(other), own)
-        if SPECIAL in body.shape.resolver.features:  # Keys that differ may tie too.
+        if Feature.SPECIAL in body.shape.resolver.features:  # Keys that differ may tie too.
             apart = [_less(inner, key(other), own), _less(inner, own, key(other))]
             same = construct.negation(construct.junction(Op.OR, apart))
         tie = [same, construct.negation(inner.equal(other, item))]

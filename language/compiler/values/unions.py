@@ -22,6 +22,7 @@ from ...ir.types import (
     is_string,
 )
 from ...ir.unions import BOOLS, is_mixed, is_variant, variant_for
+from ...schema.tables import Feature
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.typing_rules import is_blank, join
@@ -47,7 +48,7 @@ def testable(body: Builder, value: Expr, named: Sequence[RecordType], node: ast.
     """A plain value in a union with the classes that it is tested for."""
     if (
         isinstance(value.type, RecordType | UnionType)
-        or "mixed" not in body.shape.resolver.features
+        or Feature.MIXED not in body.shape.resolver.features
     ):
         return value
     kind = hooks.mixed_type(body, [value.type, *named, INT], node) or hooks.mixed_type(

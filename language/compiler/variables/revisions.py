@@ -9,7 +9,6 @@
 from __future__ import annotations
 
 import ast
-import copy
 from typing import NoReturn
 
 from ...base.diagnostics import Code
@@ -18,7 +17,7 @@ from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import OptionType
 from ...syntax.dispatch import is_pure
 from ...syntax.forms import text_of
-from ...syntax.nodes import notes
+from ...syntax.nodes import add_notes, notes
 from ...syntax.scopes import assigned_in, own_statements, parents_in
 from ...syntax.templates import edited, located, noted
 from ..core.builder import Builder
@@ -34,9 +33,9 @@ def restart(body: Builder, changes: dict[ast.AST, ast.AST], *first: ast.stmt) ->
             return [changed(one) for one in node]
         if not isinstance(node, ast.AST):
             return node
-        made = copy.copy(changes.get(node, node))
+        made = edited(changes.get(node, node))
         if isinstance(node, ast.Assert | ast.Raise):
-            vars(made)["text"] = text_of(node)
+            add_notes(made, text=text_of(node))
         vars(made).update({name: changed(one) for name, one in ast.iter_fields(made)})
         return made
 

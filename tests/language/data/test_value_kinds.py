@@ -14,7 +14,7 @@ from quorate.checkers.validation.steps import Steps
 from quorate.language import Instance, SpecErrors, string_survey
 from quorate.language.compiler.extensions import tabulation
 from quorate.language.evaluation.traps import ARGUMENTS, NO_METHOD, OTHER_TYPE
-from quorate.language.ir.capacity import JOINS, OutOfRoom
+from quorate.language.ir.capacity import OutOfRoom, Strings
 from quorate.language.retries import with_room
 from quorate.language.values.labels import Trap
 from quorate.tests.generated.plain_lists import ACTION, assert_twin_agrees, first_steps
@@ -226,4 +226,4 @@ def test_text_beyond_the_survey_needs_no_full_table(monkeypatch: pytest.MonkeyPa
         return {one[made.ir.variables.index(made.ir.variable("v"))] for one in states}
 
     assert with_room(made, texts) == {"kkab", "kakb", "kabk", "akkb", "akbk", "abkk"}
-    assert JOINS not in made.shape.resolver.rooms.sizes
+    assert Strings.JOINED not in made.shape.resolver.rooms.sizes

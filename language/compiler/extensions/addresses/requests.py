@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import ast
 import builtins
-import copy
 import dataclasses
 import itertools
 from collections import defaultdict
@@ -18,11 +17,11 @@ from typing import Any
 
 from ....declare.declarations import choose
 from ....syntax import scopes
-from ....syntax.forms import reread, text_of
+from ....syntax.forms import keep_text, reread
 from ....syntax.imports import global_named
 from ....syntax.nodes import Want, notes, want_of
 from ....syntax.scopes import assigned_in, own_statements
-from ....syntax.templates import edited, located, noted, root_of, written
+from ....syntax.templates import cloned, edited, located, noted, root_of, written
 from ...analysis import aliases, effects
 from ...analysis.effects import (
     ANYWHERE,
@@ -497,10 +496,9 @@ def _rename_last_value(nodes: list[ast.stmt], name: str) -> bool:
                 break
             if sum(getattr(one, "id", "") == name for one in ast.walk(node)) > 1:
                 break
-            nodes[start:] = copy.deepcopy(nodes[start:])
+            nodes[start:] = cloned(nodes[start:])
             for one in (one for later in nodes[start:] for one in ast.walk(later)):
-                if isinstance(one, ast.Assert | ast.Raise):
-                    vars(one)["text"] = text_of(one)
+                keep_text(one)
                 if isinstance(one, ast.Name) and one.id == name:
                     one.id = f"{name}_in_{node.lineno}_{node.col_offset}"
             return True

@@ -11,7 +11,7 @@ from enum import EnumMeta
 from typing import Any, NoReturn
 
 from ....base.diagnostics import Code
-from ....declare.records import ORDERS, SPECIAL, own_method
+from ....declare.records import ORDERS, own_method
 from ....ir.nodes import Expr
 from ....ir.types import (
     DictType,
@@ -25,6 +25,7 @@ from ....ir.types import (
     is_tuple,
 )
 from ....ir.unions import is_mixed
+from ....schema.tables import Feature
 from ....syntax.imports import global_named
 from ....syntax.source import SourceError
 from ....syntax.templates import edited, written
@@ -107,7 +108,7 @@ def _helpers(body: Builder, function: Any, node: ast.AST) -> Iterator[Any]:
         for one in filter(is_record_class, found)
         for name in ("__init__", "__post_init__")
     ]
-    if SPECIAL in body.shape.resolver.features:
+    if Feature.SPECIAL in body.shape.resolver.features:
         classes = map(original, body.shape.resolver.records.values())
         found += [own_method(cls, name) for cls in classes for name in _special(node, cls)]
     return filter(
@@ -130,7 +131,7 @@ def _special(node: ast.AST, cls: type) -> list[str]:
 
 def _implicit(body: Builder, function: Any, node: ast.AST) -> list[Any]:
     """The methods of records that a call may run without naming them."""
-    if not isinstance(node, ast.Call) or SPECIAL not in body.shape.resolver.features:
+    if not isinstance(node, ast.Call) or Feature.SPECIAL not in body.shape.resolver.features:
         return []
     name = getattr(node.func, "attr", None) or getattr(node.func, "id", "")
     names = [*ORDERS] if name in ("min", "max", "sorted", "sort") else []

@@ -65,8 +65,8 @@ def require_defaults(body: Builder, record: RecordType, given: dict[str, ast.exp
         if most := _capacity(kind):
             if name in given:
                 _refuse(body, given[name], most)
-            if (feature := f"maxlen of {name}") not in body.shape.resolver.features:
-                body.shape.resolver.features.add(feature)
+            if name not in body.shape.resolver.bounded_fields:
+                body.shape.resolver.bounded_fields.add(name)
                 raise Restart  # `require_direct` may have run before the record was known.
 
 

@@ -7,11 +7,11 @@ import heapq
 from typing import Any
 
 from ....base.diagnostics import Code
-from ....declare.records import SPECIAL
 from ....ir.nodes import Binder, Const, Expr, If, Local, Op
 from ....ir.signatures import element_type
 from ....ir.types import IntType, NodeType, RecordType, SeqType, Type, is_mutable, is_string
 from ....ir.walk import inner_types
+from ....schema.tables import Feature
 from ....syntax import scopes
 from ....syntax.imports import global_named
 from ....syntax.templates import edited, located, noted, written
@@ -173,7 +173,7 @@ def _extremes(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     largest = body.called(node) is heapq.nlargest
     keys = f"f(key={'key' if 'key' in given else None}, reverse={largest})"
     elements = body.stream(given["iterable"])
-    if SPECIAL in body.shape.resolver.features:
+    if Feature.SPECIAL in body.shape.resolver.features:
         key = elements.value
         if "key" in given and not scopes.is_none(given["key"]):
             key = arguments.applied(body, given["key"], key)
