@@ -250,7 +250,8 @@ language.frontend.named_variables > language.compiler.extensions.computed_names
 language.frontend.narrowing > language.compiler.analysis.narrowing
 language.frontend.nested > language.compiler.extensions.mixed_values
 language.frontend.operators > language.compiler.build.comparisons language.compiler.build.displays language.compiler.build.operators
-language.frontend.operators:ARITHMETIC = language.compiler.values.arithmetic:ARITHMETIC
+language.frontend.operators:ARITHMETIC = language.compiler.primitives.binary_operators:ARITHMETIC
+language.frontend.operators:SET_OPERATORS = language.compiler.primitives.binary_operators:SET_OPERATORS
 language.frontend.operators:bool_operator = language.compiler.build.truths:bool_operator
 language.frontend.optionals > language.compiler.variables.optionals
 language.frontend.order_checks > language.compiler.extensions.order_trials.placement

@@ -9,19 +9,22 @@ from ..base.hooks import load
 from . import extensions
 
 K = TypeVar("K", bound=Hashable)
+M = TypeVar("M", bound=Hashable)
 V = TypeVar("V")
 
 _CLAIMANTS = {key: name for name, keys in extensions.CLAIMS.items() for key in keys.split()}
 
 
 def claimant(key: object) -> str | None:
-    """The extension that claims a function, a class, or a pair of a class and a method's name."""
-    owner = key[0] if type(key) is tuple and key else getattr(key, "__objclass__", key)
+    """The extension that claims a function, a class, or a class with a method or an operator."""
+    owner, member = key if type(key) is tuple and len(key) == 2 else (key, "")
+    owner = getattr(owner, "__objclass__", owner)
     if isinstance(bound := getattr(owner, "__self__", None), type):
         owner = bound
     module = str(getattr(owner, "__module__", "")).lstrip("_")
-    name = str(getattr(owner, "__qualname__", "")).partition(".")[0]
-    return _CLAIMANTS.get(f"{module}.{name}") or _CLAIMANTS.get(module)
+    name = f"{module}.{str(getattr(owner, '__qualname__', '')).partition('.')[0]}"
+    member = member.__name__ if isinstance(member, type) else member if type(member) is str else ""
+    return _CLAIMANTS.get(f"{name}.{member}") or _CLAIMANTS.get(name) or _CLAIMANTS.get(module)
 
 
 class Table(Generic[K, V]):
@@ -58,6 +61,10 @@ class Table(Generic[K, V]):
     def inherited(self: Table[type, V], cls: type) -> V | None:
         """The handler of a class, or else of its nearest base."""
         return self._entries.get(cls) or next(filter(None, map(self.get, cls.__mro__)), None)
+
+    def members(self: Table[tuple[type, M], V], cls: type, member: M) -> Iterator[V]:
+        """The handlers of a method or an operator: that of a class, then those of its bases."""
+        return filter(None, (self.get((base, member)) for base in cls.__mro__))
 
     def __iter__(self) -> Iterator[K]:
         return iter(self._entries)

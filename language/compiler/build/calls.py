@@ -20,7 +20,7 @@ from ..core import construct, hooks, meanings, refusals
 from ..core.builder import Builder, Closure, Intrinsic, Target
 from ..core.context import Constant
 from ..core.meanings import require_known
-from ..core.tables import EXPRESSIONS, FUNCTIONS, ITERATORS, method_for, python_class
+from ..core.tables import EXPRESSIONS, FUNCTIONS, ITERATORS, METHODS, python_class
 from ..core.typing_rules import VIEWS, describe, is_positional, typed_dict
 from ..functions import arguments, passing
 from ..values import entries, fields, members, none_checks, records
@@ -116,8 +116,9 @@ def _call_method(body: Builder, function: ast.Attribute, node: ast.Call) -> Expr
 def _method(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
     """A method of one of Python's classes that changes nothing."""
     cls = python_class(base.type)
-    if (handler := method_for(cls, name)) and (made := handler(body, base, name, node)) is not None:
-        return made
+    for handler in METHODS.members(cls, name):
+        if (made := handler(body, base, name, node)) is not None:
+            return made
     if cls is str:
         body.fail(Code.CALL, f"a str has no method {name!r}", node)
     if not issubclass(cls, dict):

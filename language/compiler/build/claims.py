@@ -7,10 +7,10 @@ import ast
 from ...base.diagnostics import Code
 from ...ir.nodes import Stmt, TrapKind
 from ...syntax.forms import text_of
-from ...syntax.nodes import Limit, TooDeep
+from ...syntax.nodes import Limit
 from ..analysis.narrowing import contradictory, learn
 from ..changes import sequencing
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
 from ..core.tables import STATEMENTS
 from ..functions import assertions
@@ -24,8 +24,6 @@ def claim(body: Builder, node: ast.Assert | ast.Raise) -> list[Stmt]:
         limit = str(body.shape.while_limits[body.file.path, node.lineno])
         return [assertions.check(body, body.condition(node.test), node, TrapKind.LIMIT, limit)]
     body.unit[Claims].assertions += 1
-    if isinstance(node, TooDeep):
-        return [hooks.too_deep(body, node)]
     assertions.require_text(
         body, [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause]
     )

@@ -34,7 +34,7 @@ from ..analysis.aliases import is_range
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
 from ..core.meanings import untyped_field
-from ..core.tables import EXPRESSIONS
+from ..core.tables import EXPRESSIONS, operate
 from ..core.typing_rules import describe, fits, is_counter, is_positional, join, typed_dict
 from ..values import (
     arithmetic,
@@ -204,10 +204,8 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
     match collection.type:
         case SetType(element) | SeqType(element) | BagType(element):
             return contains(body, collection, element, value, left, node)
-    if is_string(collection.type):
-        return hooks.apply_to_scalars(body, node, lambda a, b: a in b, value, collection)
-    if meanings.is_flag(body, collection):
-        return hooks.has_flags(body, collection, value, node)
+    if made := operate(body, ast.In(), value, collection, node):
+        return made
     if (own := hooks.call_special(body, collection, "__contains__", right, left)) is not None:
         return eager.after(body, [value], body.truth_of(own, node))
     body.fail(

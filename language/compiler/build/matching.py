@@ -16,7 +16,7 @@ from ..analysis.narrowing import CONTRADICTION, classes_of, forget, narrow_to
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
 from ..core.context import Lost, Matched
-from ..core.tables import BRANCHES, STATEMENTS
+from ..core.tables import BRANCHES, PATTERNS, STATEMENTS
 from ..core.typing_rules import describe
 from ..values import texts, unions
 from ..variables.local_variables import rebindable
@@ -108,35 +108,35 @@ def _is_exhaustive(body: Builder, node: ast.Match, kind: Type) -> bool:
 
 def pattern(body: Builder, node: ast.pattern, subject: Expr, source: ast.expr) -> Matched:
     """Translate a pattern against a subject."""
-    match node:
-        case ast.MatchAs(pattern=None, name=None):
-            return Matched([], {})
-        case ast.MatchAs(pattern=None, name=str() as name):
-            return Matched([], {name: subject})
-        case ast.MatchAs(pattern=ast.pattern() as inner, name=str() as name):
-            matched = pattern(body, inner, subject, source)
-            shown = matched.narrowed
-            value = subject if shown is None else narrow_to(body, subject, shown, source)
-            return Matched(matched.tests, {**matched.names, name: value}, shown)
-        case ast.MatchSingleton(value=None):
-            return _none(body, node, subject)
-        case ast.MatchSingleton(value=bool() as value):
-            unions.wrapped(body, construct.truth(value), subject.type, source)
-            hooks.require_exact(body, subject.type, node)
-            return _equal(body, construct.truth(value), subject, node, source)
-        case ast.MatchValue(value=value):
-            return _equal(body, body.expression(value), subject, node, source)
-        case ast.MatchOr(patterns=patterns):
-            return _either(body, patterns, subject, source)
-        case ast.MatchStar(name=name):
-            return Matched([], {name: subject} if name else {})
-        case ast.MatchSequence():
-            return hooks.sequence_pattern(body, node, subject, source)
-        case ast.MatchMapping(rest=None):
-            return hooks.mapping_pattern(body, node, subject, source)
-        case ast.MatchClass():
-            return _record(body, node, subject, source)
+    if (handler := PATTERNS.get(type(node))) and (matched := handler(body, node, subject, source)):
+        return matched
     body.fail(Code.SUBSET, "this pattern is outside the language", node)
+
+
+@PATTERNS.entry(ast.MatchAs, ast.MatchStar)
+def _capture(
+    body: Builder, node: ast.MatchAs | ast.MatchStar, subject: Expr, source: ast.expr
+) -> Matched:
+    if isinstance(node, ast.MatchStar) or node.pattern is None or node.name is None:
+        return Matched([], {node.name: subject} if node.name else {})
+    matched = pattern(body, node.pattern, subject, source)
+    shown = matched.narrowed
+    value = subject if shown is None else narrow_to(body, subject, shown, source)
+    return Matched(matched.tests, {**matched.names, node.name: value}, shown)
+
+
+@PATTERNS.entry(ast.MatchSingleton)
+def _singleton(body: Builder, node: ast.MatchSingleton, subject: Expr, source: ast.expr) -> Matched:
+    if node.value is None:
+        return _none(body, node, subject)
+    unions.wrapped(body, construct.truth(node.value), subject.type, source)
+    hooks.require_exact(body, subject.type, node)
+    return _equal(body, construct.truth(node.value), subject, node, source)
+
+
+@PATTERNS.entry(ast.MatchValue)
+def _value(body: Builder, node: ast.MatchValue, subject: Expr, source: ast.expr) -> Matched:
+    return _equal(body, body.expression(node.value), subject, node, source)
 
 
 def _none(body: Builder, node: ast.pattern, subject: Expr) -> Matched:
@@ -157,15 +157,16 @@ def _equal(
     return Matched([*tests, construct.comparison(Op.EQ, left, right, body.span(node))], {}, shown)
 
 
-def _either(body: Builder, patterns: list[ast.pattern], subject: Expr, source: ast.expr) -> Matched:
-    found = [pattern(body, item, subject, source) for item in patterns]
+@PATTERNS.entry(ast.MatchOr)
+def _either(body: Builder, node: ast.MatchOr, subject: Expr, source: ast.expr) -> Matched:
+    found = [pattern(body, item, subject, source) for item in node.patterns]
     tests = [construct.junction(Op.AND, item.tests) for item in found]
     names: dict[str, Expr] = {}
     for test, item in reversed(list(zip(tests, found, strict=True))):
         for name, value in item.names.items():
             if aliases.holds_live(value.type):
                 message = "a pattern with `|` cannot bind a name to anything mutable"
-                body.fail(Code.SUBSET, message, patterns[0], "write a case for each")
+                body.fail(Code.SUBSET, message, node.patterns[0], "write a case for each")
             arms = body.unify(value, names.get(name, value), source)
             names[name] = construct.conditional(test, *arms) if name in names else value
     shown = [item.narrowed for item in found]
@@ -179,6 +180,7 @@ def _either(body: Builder, patterns: list[ast.pattern], subject: Expr, source: a
     return Matched([construct.junction(Op.OR, tests)], names, union)
 
 
+@PATTERNS.entry(ast.MatchClass)
 def _record(body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr) -> Matched:
     tests, inner = unions.opened_option(body, subject, node)
     kind, *others = classes_of(body, node.cls)

@@ -1,57 +1,27 @@
-"""Operators: and, or, not, arithmetic, comparison, membership, displays."""
+"""Unary, binary and conditional expressions. The operators of each type are in `tables.py`."""
 
 from __future__ import annotations
 
 import ast
-import operator
-from collections.abc import Callable
-from typing import Any
 
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Const, Expr, Op
-from ...ir.types import (
-    BOOL,
-    DictType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    is_string,
-)
+from ...ir.types import BOOL, DictType, OptionType, RecordType, SeqType, Type, is_string
 from ...ir.unions import is_mixed
 from ...syntax import idioms
 from ...syntax.scopes import is_none
 from ..analysis import aliases, class_uses, ordering
 from ..analysis.alias_facts import FROZEN
 from ..analysis.narrowing import contradictory, learn
-from ..core import construct, hooks, meanings, refusals
+from ..core import construct, hooks, meanings, refusals, tables
 from ..core.builder import Builder
 from ..core.construct import where
 from ..core.meanings import declines, described
 from ..core.tables import EXPRESSIONS
-from ..core.typing_rules import BLANK_SET, COUNTER_OPERATORS, is_counter, is_positional, join
-from ..values import (
-    arithmetic,
-    dict_making,
-    eager,
-    entries,
-    enumerations,
-    none_checks,
-    ranges,
-    tuples,
-    unions,
-)
+from ..core.typing_rules import BLANK_SET, join
+from ..values import arithmetic, eager, entries, enumerations, none_checks, tuples, unions
 from ..values.blocks import Block
 from ..values.comprehensions import as_set
-
-SET_OPERATORS = {
-    ast.BitOr: Op.UNION,
-    ast.BitAnd: Op.INTERSECTION,
-    ast.Sub: Op.DIFFERENCE,
-}
 
 
 @EXPRESSIONS.entry(ast.UnaryOp)
@@ -113,66 +83,44 @@ def _without_none(body: Builder, items: Expr, node: ast.expr) -> Expr:
 
 def binary(body: Builder, operator: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """A binary operator on translated operands."""
-    kind = type(operator)
-    if kind is ast.Div:
+    if isinstance(operator, ast.Div):
         refusals.refuse_division(body, node)
-    span = body.span(node)
     left = none_checks.present(body, left, node, none_checks.NONE_OPERAND)
-    if not (kind is ast.Mod and is_string(left.type)):
+    if not (isinstance(operator, ast.Mod) and is_string(left.type)):
         right = none_checks.present(body, right, node, none_checks.NONE_OPERAND)
     if own := hooks.special_operator(body, operator, left, right, node):
         return own
-    if kind in (ast.Add, ast.Sub, ast.Mult) and any(map(construct.may_be_infinite, (left, right))):
-        return hooks.float_operator(body, operator, left, right, node)
-    if kind in (ast.BitOr, ast.BitAnd) and is_mixed(right.type):
-        left = hooks.mixed_part(body, left, BLANK_SET)
-    left, right = unions.operands(
-        *((left, right) if kind in (ast.Mult, ast.Mod) else _beside(body, left, right))
-    )
-    if (is_string(left.type) or is_string(right.type)) and kind in _OF_STRINGS:
-        return hooks.apply_to_scalars(body, node, _OF_STRINGS[kind], left, right)
-    if kind in COUNTER_OPERATORS and is_counter(left) and is_counter(right):
-        return hooks.counter_operator(body, operator, left, right, node)
-    if kind in (ast.BitOr, ast.BitAnd, ast.BitXor) and (
-        meanings.is_flag(body, left) or meanings.is_flag(body, right)
-    ):
-        return hooks.flag_operator(body, operator, left, right, node)
-    if kind is ast.BitOr and isinstance(left.type, DictType | MapType):
-        return dict_making.merged(body, left, right, node)
-    if kind is ast.Add and is_positional(left.type) and is_positional(right.type):
-        return tuples.joined(left, right, span)
-    left, right = enumerations.as_number(body, left), enumerations.as_number(body, right)
-    left, right = tuples.alike(body, left, right, node)
-    if arithmetic.is_number(left) and arithmetic.is_number(right):
-        return arithmetic.binary(body, operator, left, right, node)
-    sets = isinstance(left.type, SetType) and isinstance(right.type, SetType)
-    if sets and kind is ast.BitXor:
-        return _exclusive(body, left, right, node)
-    for items, times in ((left, right), (right, left)) if kind is ast.Mult else ():
-        if isinstance(times.type, IntType):
-            repeated = tuples.as_sequence(body, items, node)
-            if isinstance(repeated.type, SeqType):
-                return hooks.repeated(body, repeated, times, node)
-    if sets and kind in SET_OPERATORS:
-        return _set_operator(body, SET_OPERATORS[kind], left, right, node)
-    if isinstance(left.type, SeqType) and isinstance(right.type, SeqType) and kind is ast.Add:
-        element = getattr(join(left.type, right.type), "element", None)
-        if element is not None:
-            kinds = SeqType(element, left.type.capacity), SeqType(element, right.type.capacity)
-            args = body.coerce(left, kinds[0], node), body.coerce(right, kinds[1], node)
-            total = SeqType(element, kinds[0].capacity + kinds[1].capacity)
-            return Apply(total, Op.CONCAT, args, span=span)
+    for convert in (_unmixed, _coerced):
+        left, right = convert(body, operator, left, right, node)
+        if made := tables.operate(body, operator, left, right, node):
+            return made
     message = f"no such operator between {described(left)} and {described(right)}"
     body.fail(Code.TYPE, message, node, enumerations.apart(body, left.type, right.type))
 
 
-def _set_operator(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
-    left, right = body.unify(left, right, node)
-    kind = left.type
-    assert isinstance(kind, SetType)
-    if op is Op.UNION and kind.capacity is not None:
-        kind = SetType(kind.element, 2 * kind.capacity)
-    return ranges.sized(body, Apply(kind, op, (left, right), span=body.span(node)))
+def _unmixed(
+    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
+) -> tuple[Expr, Expr]:
+    """Two operands, a mixed one as the variant that goes with the other."""
+    endless = any(map(construct.may_be_infinite, (left, right)))
+    if endless and tables.OPERATORS.get((float, type(sign))):
+        return left, right
+    if isinstance(sign, ast.BitOr | ast.BitAnd) and is_mixed(right.type):
+        left = hooks.mixed_part(body, left, BLANK_SET)
+    if not isinstance(sign, ast.Mult | ast.Mod):
+        left, right = (
+            hooks.mixed_part(body, left, right.type),
+            hooks.mixed_part(body, right, left.type),
+        )
+    return unions.operands(left, right)
+
+
+def _coerced(
+    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
+) -> tuple[Expr, Expr]:
+    """Two operands, a member as its int, and a tuple beside a sequence as a sequence."""
+    left, right = enumerations.as_number(body, left), enumerations.as_number(body, right)
+    return tuples.alike(body, left, right, node)
 
 
 @EXPRESSIONS.entry(ast.IfExp)
@@ -244,33 +192,10 @@ def _with_none(body: Builder, then: Expr, orelse: Expr, node: ast.IfExp) -> tupl
 
 def _signed(body: Builder, node: ast.UnaryOp) -> Expr:
     """`-x`, `+x`, `~x`."""
-    value, inverts = none_checks.operand(body, node.operand), isinstance(node.op, ast.Invert)
-    if is_counter(value) and not inverts:
-        return hooks.signed_counter(body, value, node)
-    if inverts and meanings.is_flag(body, value):
-        return hooks.inverted_flags(body, value, node)
+    value = none_checks.operand(body, node.operand)
+    if handler := tables.SIGNS.get((tables.operand_class(body, value), type(node.op))):
+        return handler(body, value, node)
     number, steps = body.require_int(value, node.operand), arithmetic.Steps(body, node)
     if isinstance(node.op, ast.Invert):
         return steps.apply(Op.SUB, -1, number)
     return steps.apply(Op.NEG, number) if isinstance(node.op, ast.USub) else number
-
-
-def _exclusive(body: Builder, left: Expr, right: Expr, node: ast.expr) -> Expr:
-    """`left ^ right` of sets."""
-    block = Block(body, node)
-    left, right = block.let(left), block.let(right)
-    ours = binary(body, ast.Sub(), left, right, node)
-    theirs = binary(body, ast.Sub(), right, left, node)
-    return block.done(binary(body, ast.BitOr(), ours, theirs, node))
-
-
-def _beside(body: Builder, left: Expr, right: Expr) -> tuple[Expr, Expr]:
-    """The operands of an operator. A mixed one beside a collection is such a collection."""
-    return hooks.mixed_part(body, left, right.type), hooks.mixed_part(body, right, left.type)
-
-
-_OF_STRINGS: dict[type, Callable[[Any, Any], Any]] = {
-    ast.Add: operator.add,
-    ast.Mult: operator.mul,
-    ast.Mod: operator.mod,
-}

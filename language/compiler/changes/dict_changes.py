@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+from collections import Counter, OrderedDict
 from typing import cast
 
 from ...base.diagnostics import Code
@@ -10,13 +11,17 @@ from ...ir import dicts
 from ...ir.nodes import Expr, Stmt
 from ...ir.types import DictType, MapType
 from ...syntax.templates import written
-from ..analysis.effects import effects_of, position_of
+from ..analysis import sharing
+from ..analysis.alias_facts import RESIZES, Aliases
+from ..analysis.effects import CHANGING, effects_of, position_of
 from ..core import hooks, meanings
 from ..core.builder import Builder
-from ..core.tables import DICT_CHANGES
-from ..core.typing_rules import COUNTER_OPERATORS, VIEWS, is_counter
-from ..values import eager
+from ..core.tables import DICT_CHANGES, Outcome, python_class
+from ..core.typing_rules import COUNTER_OPERATORS, VIEWS, is_blank_dict, is_counter
+from ..values import eager, streams
 from ..values.dict_reads import as_dict
+
+_CHANGING = CHANGING & {*dir(Counter), *dir(OrderedDict)}
 
 
 def peek(body: Builder, node: ast.expr) -> Expr | None:
@@ -36,7 +41,7 @@ def statement(body: Builder, node: ast.stmt) -> list[Stmt] | None:
             kind = partial_type(body, whole, receiver)
             template = "D.pop(K, 0)" if kind.family == "Counter" else "D.pop(K)"
             return _called(body, whole, written(template, node, D=receiver, K=key))
-        case ast.Expr(ast.Call(ast.Attribute(receiver, name)) as call) if DICT_CHANGES.get(name):
+        case ast.Expr(ast.Call(ast.Attribute(receiver, name)) as call) if name in _CHANGING:
             whole = peek(body, receiver)
             return None if whole is None else _called(body, whole, call)
         case ast.AugAssign(target, sign, value) if (
@@ -69,14 +74,36 @@ def partial_type(body: Builder, whole: Expr, node: ast.expr) -> DictType:
     return dicts.type_of(as_dict(body, whole, node))
 
 
-def _outcome(body: Builder, whole: Expr, node: ast.Call) -> tuple[list[Stmt], Expr | None] | None:
+def outcome(body: Builder, whole: Expr, node: ast.Call) -> Outcome | None:
+    """The statements and the value of a method that changes a dict; None if it has no such."""
     method = cast(ast.Attribute, node.func)
-    handler = DICT_CHANGES.get(method.attr)
+    handler = next(DICT_CHANGES.members(python_class(whole.type), method.attr), None)
     return handler(body, whole, method.value, node) if handler else None
 
 
+def updated(
+    body: Builder, whole: Expr, receiver: ast.expr, other: Expr, node: ast.Call, sign: str = ""
+) -> Outcome:
+    """Store the items of another dict; with a sign, add or subtract their values."""
+    out = eager.evaluated(body, [body.expression(receiver)])
+    if is_blank_dict(other.type):
+        return out, None
+    for given in node.args:
+        streams.require_apart(body, given, other, whole)
+    local = body.bind_local("other", other, out, node)
+    if meanings.in_state(body, receiver):  # The state takes copies.
+        body.unit[Aliases].facts[local.name] = frozenset()
+    template = f"for _key, _value in O.items(): D[_key] {sign}= _value"
+    loop = written(template, node, D=receiver, O=meanings.named(body, local, node))
+    out += body.block([loop], None)[0]
+    if meanings.in_state(body, receiver):
+        at = (*meanings.position(body, receiver), RESIZES)
+        sharing.note_store(body, at, whole.type, other, node)
+    return out, None
+
+
 def _called(body: Builder, whole: Expr, node: ast.Call) -> list[Stmt]:
-    done = _outcome(body, whole, node)
+    done = outcome(body, whole, node)
     return (
         done[0] if done else eager.evaluated(body, [body.expression(node)])
     )  # It is refused there.
@@ -86,7 +113,7 @@ def valued(body: Builder, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
     """Translate `d.pop(...)` or `d.popitem()` for its value. Returns None for any other call."""
     match node.func:
         case ast.Attribute(receiver, "pop" | "popitem") if whole := peek(body, receiver):
-            if done := _outcome(body, whole, node):
+            if done := outcome(body, whole, node):
                 return done[0], cast(Expr, done[1])
             body.expression(node)  # It is refused there.
     return None

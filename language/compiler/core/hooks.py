@@ -8,14 +8,15 @@ from enum import Enum
 from typing import Any, NoReturn, TypeVar
 
 from ...base.hooks import hook
-from ...ir.nodes import Binder, Expr, For, Local, Op, Span, Stmt, Var
-from ...ir.types import DictType, RecordType, Type, UnionType
+from ...ir.nodes import Assign, Binder, Expr, For, Local, Op, Span, Stmt, Var
+from ...ir.types import RecordType, Type, UnionType
 from ...ir.unions import family, is_mixed, variant_for
 from ...ir.walk import parts_of
+from ...schema.shape import Shape
 from ...schema.tables import Feature
 from ...syntax import imports
 from ...syntax.forms import HEAP_FUNCTIONS, appends_to_source
-from ...syntax.nodes import Attempt, Comprehending, TooDeep
+from ...syntax.nodes import Attempt, Comprehending
 from ..analysis import loop_elements
 from ..analysis.alias_facts import Facts
 from ..values import blocks
@@ -190,18 +191,6 @@ def run_constructor(
 
 
 @hook("library.counters")
-def counter_operator(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr:
-    """`+`, `-`, `&` or `|`, which keep only positive counts."""
-
-
-@hook("library.counters")
-def signed_counter(body: Builder, value: Expr, node: ast.UnaryOp) -> Expr:
-    """`+c` or `-c`."""
-
-
-@hook("library.counters")
 def compare_counters(body: Builder, op: Op, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`==`, `<=` or `<`. An absent key counts as 0."""
 
@@ -236,23 +225,6 @@ def call_in_try(body: Builder, node: Attempt) -> list[Stmt]:
 @hook("exceptions")
 def unused_result(body: Builder, kind: Type) -> Expr:
     """A value for a result that is never read."""
-
-
-@hook("library.flags")
-def flag_operator(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr:
-    """`|`, `&` or `^`. Of two unknown operands, it is computed on their positions."""
-
-
-@hook("library.flags")
-def inverted_flags(body: Builder, value: Expr, node: ast.expr) -> Expr:
-    """`~value`."""
-
-
-@hook("library.flags")
-def has_flags(body: Builder, whole: Expr, part: Expr, node: ast.expr) -> Expr:
-    """`part in whole`."""
 
 
 @hook(
@@ -299,13 +271,6 @@ def revise_infinity(body: Builder, met: ast.expr) -> NoReturn:
 
 
 @hook("floats")
-def float_operator(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr:
-    """`+`, `-` or `*` with a `float`. A result that is `-inf` or `nan` is a trap."""
-
-
-@hook("floats")
 def sum_of_floats(
     body: Builder, binders: tuple[Binder, ...], value: Expr, node: ast.GeneratorExp
 ) -> Expr:
@@ -348,12 +313,17 @@ def changed_heap(
 
 
 @hook("insertion_order")
-def sees_insertions(body: Builder, node: ast.expr) -> bool:
-    """True if all insertions into a dict can be seen."""
+def has_key_order(body: Builder, name: str, node: ast.expr, root: object) -> bool:
+    """True if the order of a dict that a unit runs over can be known."""
 
 
 @hook("insertion_order")
-def inserted_keys(body: Builder, node: ast.expr) -> Expr | None:
+def rekeying(shape: Shape, name: str, units: Sequence[object]) -> Assign | None:
+    """A store that may add a key to a variable, or remove one."""
+
+
+@hook("insertion_order")
+def ordered_keys(body: Builder, whole: Expr, node: ast.expr) -> Expr | None:
     """The keys of a dict in order. None if that is unknown, or comes from a set."""
 
 
@@ -495,38 +465,9 @@ def operator_from_table(body: Builder, node: ast.Call) -> Expr | None:
     return None
 
 
-@hook("library.ordered_dicts")
-def ordered_items(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -> Expr:
-    """The items in the arguments of `OrderedDict` or `update`; with `keys`, of `fromkeys`."""
-
-
-@hook("library.ordered_dicts")
-def moved_to_end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
-    """The dict after `move_to_end`."""
-
-
-@hook("library.ordered_dicts")
-def key_at_end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
-    """The key that `popitem` removes. An empty dict fails like a read of an absent key."""
-
-
 @hook("order_trials")
 def try_orders(body: Builder, root: N, doubts: Doubts) -> N:
     """A unit with the checks."""
-
-
-@hook("patterns")
-def sequence_pattern(
-    body: Builder, node: ast.MatchSequence, subject: Expr, source: ast.expr
-) -> Matched:
-    """A pattern such as `[a, *rest]`."""
-
-
-@hook("patterns")
-def mapping_pattern(
-    body: Builder, node: ast.MatchMapping, subject: Expr, source: ast.expr
-) -> Matched:
-    """A pattern such as `{"key": value}`."""
 
 
 @hook("patterns")
@@ -539,11 +480,6 @@ def base_class_pattern(
 @hook("recursion")
 def enter_recursion(body: Builder, child: Builder, node: ast.Call) -> None:
     """Count a recursive call, and cut it off if it is beyond the limit."""
-
-
-@hook("recursion")
-def too_deep(body: Builder, node: TooDeep) -> Stmt:
-    """The check that fails in a call beyond the limit."""
 
 
 @hook("recursion")
@@ -710,11 +646,6 @@ def spliced(
     """A sequence after `items[cut] = value` or `del items[cut]`, and the facts of what is new."""
 
 
-@hook("slicing")
-def repeated(body: Builder, items: Expr, times: Expr, node: ast.expr) -> Expr:
-    """`items * times`."""
-
-
 @hook("library.enum_values")
 def member_by_value(body: Builder, members: type[Enum], node: ast.Call) -> Expr:
     """`Color(value)`. A value of no member is a trap."""
@@ -728,10 +659,3 @@ def compare_members(body: Builder, op: Op, left: Expr, right: Expr, node: ast.ex
 @hook("library.enum_values")
 def member_attribute(body: Builder, member: Expr, node: ast.Attribute) -> Expr:
     """`x.name`, `x.value`, or an attribute that `__init__` gives each member."""
-
-
-@hook("bitwise")
-def bitwise_operator(
-    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
-) -> Expr:
-    """An operator on two numbers that the IR does not have."""

@@ -1,6 +1,6 @@
 """The tables in which handlers are looked up. `build/`, `primitives/` and extensions fill them.
 
-A handler of a call may return None for arguments that it does not take: the call is then refused.
+A handler of a call, an operator or a pattern may return None for what it does not take.
 """
 
 from __future__ import annotations
@@ -8,22 +8,36 @@ from __future__ import annotations
 import ast
 from collections import Counter, OrderedDict, defaultdict
 from collections.abc import Callable, Sequence
+from enum import Flag
 from typing import Any, NamedTuple
 
 from ...ir.nodes import Expr, Stmt
-from ...ir.types import BagType, DictType, IntType, MapType, SeqType, SetType, Type, is_string
+from ...ir.types import (
+    BagType,
+    BoolType,
+    DictType,
+    IntType,
+    MapType,
+    SeqType,
+    SetType,
+    Type,
+    is_string,
+)
 from ...runtime.collections import Bag
 from ..analysis.alias_facts import Facts
 from ..registry import Table
 from ..values import blocks
+from . import construct, meanings
 from .builder import Builder, Result
-from .context import Stream
+from .context import Matched, Stream
 from .typing_rules import is_positional
 
 Function = Callable[[Builder, ast.Call, Type | None], Expr | None]
 Method = Callable[[Builder, Expr, str, ast.Call], Expr | None]
+Operator = Callable[[Builder, Any, Expr, Expr, ast.expr], Expr | None]
 Branch = Callable[[Builder, Any, Sequence[ast.stmt], Result], tuple[list[Stmt], bool]]
-DictChange = Callable[[Builder, Expr, ast.expr, ast.Call], tuple[list[Stmt], Expr | None] | None]
+Outcome = tuple[list[Stmt], Expr | None]
+DictChange = Callable[[Builder, Expr, ast.expr, ast.Call], Outcome | None]
 
 
 class Changed(NamedTuple):
@@ -58,8 +72,14 @@ METHODS: Table[tuple[type, str], Method] = Table()
 """Methods that change nothing, by the `python_class` of the receiver and their name."""
 CHANGES: Table[tuple[type, str], InPlace] = Table()
 """Methods that change a `list` or a `set`, in the same way."""
-DICT_CHANGES: Table[str, DictChange] = Table()
-"""Methods that change a dict, by name. They get the dict, and the syntax of its path."""
+DICT_CHANGES: Table[tuple[type, str], DictChange] = Table()
+"""Methods that change a dict, in the same way. They get the dict, and the syntax of its path."""
+OPERATORS: Table[tuple[type, type], Operator] = Table()
+"""Binary operators and `in`, by the `operand_class` of either operand and the class of the sign."""
+SIGNS: Table[tuple[type, type], Callable[[Builder, Expr, ast.UnaryOp], Expr]] = Table()
+"""Unary operators of what is no int, in the same way."""
+PATTERNS: Table[type, Callable[[Builder, Any, Expr, ast.expr], Matched | None]] = Table()
+"""By the class of the pattern. They get the subject and its syntax."""
 
 _CLASSES: dict[type, type] = {
     IntType: int,
@@ -84,9 +104,23 @@ def python_class(kind: Type) -> type:
     )
 
 
-def method_for(cls: type, name: str) -> Method | None:
-    """The handler of a method of a class or of its bases."""
-    return next(filter(None, (METHODS.get((one, name)) for one in cls.__mro__)), None)
+def operand_class(body: Builder, value: Expr) -> type:
+    """The class under which the operators of a value are listed."""
+    if construct.may_be_infinite(value):
+        return float
+    if meanings.is_flag(body, value):
+        return Flag
+    return int if isinstance(value.type, BoolType) else python_class(value.type)
+
+
+def operate(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
+    """Apply the first entry that takes two operands. As in Python, the left one is asked first."""
+    classes = operand_class(body, left), operand_class(body, right)
+    for cls in dict.fromkeys(classes[::-1] if classes[1] is float else classes):
+        for handler in OPERATORS.members(cls, type(sign)):
+            if (made := handler(body, sign, left, right, node)) is not None:
+                return made
+    return None
 
 
 def changes_of(cls: type) -> list[str]:

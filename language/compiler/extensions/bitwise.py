@@ -10,22 +10,27 @@ from ...base.diagnostics import Code
 from ...evaluation.traps import NEGATIVE
 from ...ir.nodes import Apply, Bind, Binder, Comprehension, Const, Expr, Fold, For, Local, Op
 from ...ir.types import BOOL, INT, IntType, SeqType, SetType
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
-from ..values.arithmetic import Steps
+from ..core.tables import OPERATORS
+from ..values.arithmetic import Steps, is_number
 
 _BITWISE = (ast.BitAnd, ast.BitOr, ast.BitXor)
+_REPEATED = (ast.Pow, ast.LShift, ast.RShift)
 _BITS = 64
 
 
-@hooks.bitwise_operator.register
-def binary(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
-    """An operator on two numbers that the IR does not have."""
+@OPERATORS.entry(*((int, sign) for sign in (*_BITWISE, *_REPEATED, ast.MatMult)))
+def _binary(
+    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
+) -> Expr | None:
+    if not (is_number(left) and is_number(right)):
+        return None
     kind = type(sign)
     truths = left.type == right.type == BOOL
     if not (truths and kind in _BITWISE):
         left, right = body.require_int(left, node), body.require_int(right, node)
-    if kind not in (*_BITWISE, ast.Pow, ast.LShift, ast.RShift):
+    if kind is ast.MatMult:
         body.fail(Code.TYPE, "ints have no such operator", node)
     steps = Steps(body, node)
     left, right = steps.held(left), steps.held(right)

@@ -1,38 +1,71 @@
-"""Follows the order in which a function inserts keys into a dict of its own.
+"""Follows the order of a dict's keys: of a variable that keeps them, or of a function's own dict.
 
-A named dict gets a hidden list, to which each store first appends its key. That needs a dict which
+A local dict gets a hidden list, to which each store first appends its key. That needs a dict which
 has no second name and loses no key.
 """
 
 from __future__ import annotations
 
 import ast
+import sys
 from collections import Counter, defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
-from ...ir.nodes import Expr
+from ...ir import dicts
+from ...ir.capacity import has_built_strings, parts
+from ...ir.nodes import Apply, Assign, Bind, Binder, Const, Expr, For, Key, Local, Op, Var
+from ...ir.types import EnumType, NodeType, SeqType
+from ...ir.walk import find
+from ...schema.shape import Shape
+from ...symmetry.order_dependence import permuted
 from ...syntax.scopes import own_statements, parents_in
 from ...syntax.templates import edited, located, written
+from ...values.domains import values_of
 from ..analysis import effects, ordering
-from ..core import hooks, meanings
+from ..core import construct, hooks, ir_paths, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import is_blank
 from ..values import blocks
 from ..variables import revisions
 
+_LABEL = "the keys of "
+
+
 _METHODS = ("get", "keys", "values", "items", "most_common", "total", "elements")
 _READERS = ("len", "list", "tuple", "set", "sorted", "min", "max", "iter", "enumerate", "reversed")
 
 
-@hooks.sees_insertions.register
-def is_followed(body: Builder, node: ast.expr) -> bool:
-    """True if all insertions into a dict can be seen."""
-    return bool(_stores(body, node.id) if isinstance(node, ast.Name) else _first(body, node))
+@hooks.has_key_order.register
+def is_known(body: Builder, name: str, node: ast.expr, root: object) -> bool:
+    """True if the order of a dict that a unit runs over can be known."""
+    if name in body.shape.variables:
+        return _starts_in_order(body, name)
+    seen = _stores(body, node.id) if isinstance(node, ast.Name) else _first(body, node)
+    return bool(seen) and not _takes_nodes(root)
 
 
-@hooks.inserted_keys.register
-def keys(body: Builder, node: ast.expr) -> Expr | None:
+@hooks.rekeying.register
+def rekeying(shape: Shape, name: str, units: Sequence[object]) -> Assign | None:
+    """A store that may add a key to a variable, or remove one."""
+    for root in units:
+        for store in find(root, Assign):
+            if store.place.var == name and not _keeps_keys(shape, store, root):
+                return store
+    return None
+
+
+@hooks.ordered_keys.register
+def ordered_keys(body: Builder, whole: Expr, node: ast.expr) -> Expr | None:
     """The keys of a dict in order. None if that is unknown, or comes from a set."""
+    if not isinstance(whole, Var):
+        return _inserted_keys(body, node)
+    name, key = whole.name, dicts.type_of(whole).key
+    listed = body.shape.universe.key_orders[name] = list(body.shape.variables[name].initial)
+    items = tuple(body.plain_value(one, key, node) for one in listed)
+    return Apply(SeqType(key, len(items)), Op.SEQ, items, label=_LABEL + name)
+
+
+def _inserted_keys(body: Builder, node: ast.expr) -> Expr | None:
     log = _log(body, node) if isinstance(node, ast.Name) else _first(body, node)
     if log is None:
         return None
@@ -165,4 +198,79 @@ def _only_reads(use: ast.AST, parents: Mapping[ast.AST, ast.AST], defaults: bool
             return test is use
     return isinstance(
         parents[use], ast.Starred | ast.Compare | ast.If | ast.For | ast.comprehension | ast.UnaryOp
+    )
+
+
+def _takes_nodes(root: object) -> bool:
+    """True if a unit loops over interchangeable nodes. Keeping that order would cost symmetry."""
+    binders = (loop.binder for loop in find(root, For))
+    return any(permuted(one.type) and construct.is_node_domain(one.source) for one in binders)
+
+
+def _starts_in_order(body: Builder, name: str) -> bool:
+    """True if a variable is declared with a dict whose keys come from no set."""
+    variable = body.shape.variables[name]
+    if variable.unset or getattr(variable.type, "family", "") != "dict":
+        return False
+    if type(variable.initial) is not dict or not variable.initial:
+        return False
+    if any(
+        isinstance(one, NodeType) for one in parts(getattr(variable.type, "key", variable.type))
+    ):
+        return False
+    found = body.sources.class_body(variable.owner)
+    module = sys.modules.get(variable.owner.__module__)
+    scope = {**body.function.__globals__, **getattr(module, "__dict__", {}), **vars(variable.owner)}
+    for statement in reversed(found[0].body) if found else ():
+        match statement:
+            case ast.AnnAssign(ast.Name(own), value=value) | ast.Assign([ast.Name(own)], value):
+                if own == name:
+                    return _is_ordered(value, scope)
+    return False
+
+
+def _is_ordered(node: ast.expr | None, scope: dict[str, object]) -> bool:
+    match node:
+        case ast.Dict(keys):
+            return all(keys)
+        case ast.List(items) | ast.Tuple(items):
+            return not any(isinstance(one, ast.Starred) for one in items)
+        case ast.DictComp(generators=generators):
+            return all(_is_ordered(one.iter, scope) for one in generators)
+        case ast.Constant() | ast.Call(ast.Name("range")):
+            return True
+        case ast.Call(ast.Name("dict" | "zip" | "enumerate" | "durable"), args, keywords):
+            return all(_is_ordered(one, scope) for one in args) and all(k.arg for k in keywords)
+        case ast.Call(ast.Attribute(ast.Name("dict"), "fromkeys"), [source, *_]):
+            return _is_ordered(source, scope)
+        case ast.Name(name):
+            return isinstance(scope.get(name), list | tuple | range | str | dict | type)
+    return False
+
+
+def _keeps_keys(shape: Shape, store: Assign, root: object) -> bool:
+    """True if a store to a plain dict neither adds nor removes a key."""
+    variable, steps = shape.variables[store.place.var], store.place.steps
+    if len(steps) != 1 or not isinstance(steps[0], Key) or dicts.is_absent(store.value):
+        return len(steps) > 1
+    whole, key = Var(variable.type, variable.name), ir_paths.bare(steps[0].key)
+    if isinstance(key, Const) and not isinstance(key.type, EnumType):
+        return key.value in variable.initial
+    if isinstance(key, Const) and isinstance(key.type, EnumType):
+        return shape.universe.member(key.type.name, str(key.value)) in variable.initial
+    for kind in (key.type, dicts.type_of(whole).key):
+        few = dicts.has_slots(kind) and not has_built_strings(kind)
+        if few and all(one in variable.initial for one in values_of(kind, shape.universe)):
+            return True
+    old = store.value  # as in `d[key] += 1`
+    while isinstance(old, Apply) and old.args and not dicts.is_item(old):
+        old = old.args[0]
+    if isinstance(old, Apply) and tuple(map(ir_paths.bare, old.args)) == (whole, key):
+        return True
+    if not isinstance(key, Local) or any(one.name == key.name for one in find(root, Bind)):
+        return False
+    sources = [one.source for one in find(root, Binder) if one.name == key.name]
+    return bool(sources) and all(
+        dicts.owner_of(one) == whole or getattr(one, "label", "") == _LABEL + whole.name
+        for one in sources
     )

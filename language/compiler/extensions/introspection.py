@@ -10,7 +10,7 @@ from types import NoneType
 from ...base.diagnostics import Code
 from ...ir.capacity import Strings
 from ...ir.nodes import Apply, Expr, Op
-from ...ir.types import BOOL, OptionType, Type, UnionType
+from ...ir.types import BOOL, EnumType, OptionType, Type, UnionType, is_string
 from ...ir.unions import INFINITY
 from ...syntax import scopes
 from ...syntax.templates import located
@@ -22,7 +22,7 @@ from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..core.tables import FUNCTIONS
 from ..core.typing_rules import describe
-from ..values import blocks
+from ..values import blocks, eager, enumerations
 
 Cases = dict[type, Expr]
 """The classes that a value may have, each with its test."""
@@ -149,3 +149,15 @@ def _cases(body: Builder, value: Expr, node: ast.expr) -> Cases:
         test = Apply(BOOL, Op.IS, (value,), name=getattr(one, "name", ""))
         cases[cls] = construct.truth(True) if one is kind else test
     return cases
+
+
+@FUNCTIONS.entry(type)
+def _type(body: Builder, node: ast.Call, expected: Type | None) -> Expr | None:
+    if len(node.args) == 1:
+        member = body.expression(node.args[0])
+        if isinstance(member.type, EnumType) and not is_string(member.type):
+            every = enumerations.listed(body, meanings.class_of(body, member.type), node)
+            return eager.after(body, [member], every)
+    if meanings.subject_of(body, node):
+        return hooks.by_class(body, node, lambda cls: body.constant(cls, node))
+    return None

@@ -13,11 +13,12 @@ from ..analysis.narrowing import CONTRADICTION, classes_of, narrow_to
 from ..core import construct, hooks, meanings
 from ..core.builder import Builder
 from ..core.context import Matched
+from ..core.tables import PATTERNS
 from ..core.typing_rules import BLANK_LIST, describe, is_positional, typed_dict
 from ..values import tuples, unions
 
 
-@hooks.sequence_pattern.register
+@PATTERNS.entry(ast.MatchSequence)
 def sequence(body: Builder, node: ast.MatchSequence, subject: Expr, source: ast.expr) -> Matched:
     """A pattern such as `[a, *rest]`."""
     tests, inner = unions.opened_option(body, subject, node)
@@ -47,9 +48,13 @@ def sequence(body: Builder, node: ast.MatchSequence, subject: Expr, source: ast.
     return Matched(tests, names, shown)
 
 
-@hooks.mapping_pattern.register
-def mapping(body: Builder, node: ast.MatchMapping, subject: Expr, source: ast.expr) -> Matched:
-    """A pattern such as `{"key": value}`."""
+@PATTERNS.entry(ast.MatchMapping)
+def mapping(
+    body: Builder, node: ast.MatchMapping, subject: Expr, source: ast.expr
+) -> Matched | None:
+    """A pattern such as `{"key": value}`, without `**rest`."""
+    if node.rest:
+        return None
     tests, inner = unions.opened_option(body, subject, node)
     if not (typed_dict(inner.type) or getattr(inner.type, "family", "") == "dict"):
         body.fail(Code.TYPE, f"{describe(subject.type)} is not a plain dict", node)

@@ -21,8 +21,10 @@ from ..analysis.effects import effects_of
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.context import Skip
+from ..core.tables import STATEMENTS
 from ..core.typing_rules import BLANK_LIST
 from ..functions import assertions
+from ..values.eager import Claims
 
 RECURSION_LIMIT, DEEPEST = 6, 20
 """The default `recursion_limit`, and the largest."""
@@ -58,11 +60,12 @@ def enter(body: Builder, child: Builder, node: ast.Call) -> None:
         child.node = edited(child.node, body=[located(TooDeep(), child.node)])
 
 
-@hooks.too_deep.register
-def trap(body: Builder, node: TooDeep) -> Stmt:
+@STATEMENTS.entry(TooDeep)
+def trap(body: Builder, node: TooDeep) -> list[Stmt]:
     """The check that fails in a call beyond the limit."""
     label = f"{body.shape.while_limits[body.file.path, node.lineno]}{CALLS}{body.node.name}"
-    return assertions.check(body, construct.truth(False), node, TrapKind.LIMIT, label)
+    body.unit[Claims].assertions += 1
+    return [assertions.check(body, construct.truth(False), node, TrapKind.LIMIT, label)]
 
 
 def _least(kind: Type) -> Type:

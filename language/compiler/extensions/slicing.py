@@ -8,15 +8,16 @@ from dataclasses import replace
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.signatures import element_type
-from ...ir.types import SeqType
+from ...ir.types import IntType, SeqType
 from ...syntax import scopes
 from ..analysis import aliases, ordering
 from ..analysis.alias_facts import FROZEN, UNKNOWN, Facts
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.construct import integer, size
+from ..core.tables import OPERATORS
 from ..core.typing_rules import most_elements
-from ..values import blocks, slices, streams
+from ..values import blocks, slices, streams, tuples
 
 
 def _end(block: blocks.Block, node: ast.expr | None) -> Expr | None:
@@ -109,7 +110,16 @@ def _is_none(value: Expr) -> bool:
     return isinstance(value, Const) and value.value is None
 
 
-@hooks.repeated.register
+@OPERATORS.entry((list, ast.Mult), (tuple, ast.Mult))
+def _times(
+    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
+) -> Expr | None:
+    items, times = (right, left) if isinstance(left.type, IntType) else (left, right)
+    if not isinstance(times.type, IntType):
+        return None
+    return repeated(body, tuples.as_sequence(body, items, node), times, node)
+
+
 def repeated(body: Builder, items: Expr, times: Expr, node: ast.expr) -> Expr:
     """`items * times`."""
     block, element = blocks.Block(body, node), element_type(items.type)

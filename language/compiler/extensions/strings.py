@@ -15,7 +15,7 @@ from ...ir.types import Type, is_string, is_tuple
 from ..analysis import class_uses
 from ..core import construct, hooks
 from ..core.builder import Builder
-from ..core.tables import EXPRESSIONS, FUNCTIONS, METHODS
+from ..core.tables import EXPRESSIONS, FUNCTIONS, METHODS, OPERATORS
 from ..core.typing_rules import most_elements
 from ..values import blocks, none_checks, streams
 
@@ -114,3 +114,27 @@ def subscript(body: Builder, text: Expr, node: ast.Subscript) -> Expr:
         return whole[slice(*(next(rest) if end else None for end in ends))]
 
     return applied(body, node, sliced, text, *(body.expression(e) for e in ends if e))
+
+
+_OPERATORS: dict[type, Callable[[Any, Any], Any]] = {
+    ast.Add: operator.add,
+    ast.Mult: operator.mul,
+    ast.Mod: operator.mod,
+}
+
+
+@OPERATORS.entry(*((str, sign) for sign in _OPERATORS))
+def _binary(
+    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
+) -> Expr | None:
+    return applied(body, node, _OPERATORS[type(sign)], left, right)
+
+
+@OPERATORS.entry((str, ast.In))
+def _contains(body: Builder, _: ast.In, part: Expr, whole: Expr, node: ast.expr) -> Expr | None:
+    return applied(body, node, lambda a, b: a in b, part, whole) if is_string(whole.type) else None
+
+
+@METHODS.entry((int, "bit_count"), (int, "bit_length"))
+def _bits(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
+    return call(body, getattr(int, name), node, base)

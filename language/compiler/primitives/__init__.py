@@ -1,8 +1,19 @@
-"""Entries for the built-in functions and methods. Importing the package fills the tables."""
+"""Built-in functions, methods and operators. Importing the package fills the tables."""
 
-from . import dictionaries, folds, lists, numbers, objects, sequences, sets, spec_functions
+from . import (
+    binary_operators,
+    dictionaries,
+    folds,
+    lists,
+    numbers,
+    objects,
+    sequences,
+    sets,
+    spec_functions,
+)
 
 __all__ = [
+    "binary_operators",
     "dictionaries",
     "folds",
     "lists",

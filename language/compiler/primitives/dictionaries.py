@@ -14,21 +14,19 @@ from ...syntax.nodes import Want, add_notes, want_of
 from ...syntax.scopes import parents_in
 from ...syntax.templates import written
 from ..analysis import aliases, callees, narrowing, sharing
-from ..analysis.alias_facts import FROZEN, RESIZES, SAME, VIEW, Aliases
+from ..analysis.alias_facts import FROZEN, SAME, VIEW, Aliases
 from ..analysis.aliases import facts_of, marked, roots_in
 from ..changes import dict_changes, stores
-from ..core import construct, hooks, meanings
+from ..core import construct
 from ..core.builder import Builder
 from ..core.meanings import label_of
-from ..core.tables import DICT_CHANGES, FUNCTIONS, METHODS
-from ..core.typing_rules import VIEWS, is_blank_dict, is_counter
-from ..values import dict_making, dict_reads, eager, streams
+from ..core.tables import DICT_CHANGES, FUNCTIONS, METHODS, Outcome
+from ..core.typing_rules import VIEWS, is_blank_dict
+from ..values import dict_making, dict_reads, eager
 from ..values.dict_reads import as_dict, key_for, of_family
 
-Outcome = tuple[list[Stmt], Expr | None]
 
-
-@DICT_CHANGES.entry("pop")
+@DICT_CHANGES.entry((dict, "pop"))
 def _pop(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
     kind = dict_changes.partial_type(body, whole, receiver)
     if len(node.args) not in (1, 2) or node.keywords:
@@ -54,45 +52,10 @@ def _pop(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outc
     return out, taken
 
 
-@DICT_CHANGES.entry("popitem")
-def _pop_item(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
-    if not dicts.is_ordered(whole.type):
-        return None
-    first: list[Stmt] = []
-    key = body.bind_local(
-        "key", hooks.key_at_end(body, body.expression(receiver), node), first, node
-    )
-    call = written("D.pop(K)", node, D=receiver, K=meanings.named(body, key, node))
-    out, value = cast(tuple[list[Stmt], Expr], _pop(body, whole, receiver, call))
-    return [*first, *out], construct.tuple_display([key, value])
-
-
-@DICT_CHANGES.entry("update", "subtract")
-def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
-    name = cast(ast.Attribute, node.func).attr
-    if name == "subtract" and not is_counter(whole):
-        return None
-    if getattr(whole.type, "family", "") == "Counter":
-        other, sign = dict_making.counted(body, node, None), "+" if name == "update" else "-"
-    elif dicts.is_ordered(whole.type):
-        other, sign = hooks.ordered_items(body, node, dicts.blank(dicts.ORDERED)), ""
-    else:
-        other, sign = dict_making.from_arguments(body, node, whole.type), ""
-    out = eager.evaluated(body, [body.expression(receiver)])
-    if is_blank_dict(other.type):
-        return out, None
-    for given in node.args:
-        streams.require_apart(body, given, other, whole)
-    local = body.bind_local("other", other, out, node)
-    if meanings.in_state(body, receiver):  # The state takes copies.
-        body.unit[Aliases].facts[local.name] = frozenset()
-    template = f"for _key, _value in O.items(): D[_key] {sign}= _value"
-    loop = written(template, node, D=receiver, O=meanings.named(body, local, node))
-    out += body.block([loop], None)[0]
-    if meanings.in_state(body, receiver):
-        at = (*meanings.position(body, receiver), RESIZES)
-        sharing.note_store(body, at, whole.type, other, node)
-    return out, None
+@DICT_CHANGES.entry((dict, "update"))
+def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
+    other = dict_making.from_arguments(body, node, whole.type)
+    return dict_changes.updated(body, whole, receiver, other, node)
 
 
 def _view(body: Builder, whole: Expr, made: Expr, node: ast.Call) -> Expr:
@@ -157,15 +120,7 @@ def _get(body: Builder, whole: Expr, name: str, node: ast.Call) -> Expr | None:
 _KEEPING = ("append", "appendleft", "insert", "setdefault", "get")
 
 
-@DICT_CHANGES.entry("move_to_end")
-def _move_to_end(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
-    if not dicts.is_ordered(whole.type):
-        return None
-    moved = hooks.moved_to_end(body, body.expression(receiver), node)
-    return stores.store(body, receiver, moved, node, gains=frozenset()), None
-
-
-@DICT_CHANGES.entry("clear")
+@DICT_CHANGES.entry((dict, "clear"))
 def _clear(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
     if node.args or node.keywords:
         return None
@@ -173,7 +128,7 @@ def _clear(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Ou
     return stores.store(body, receiver, empty, node), None
 
 
-@DICT_CHANGES.entry("setdefault")
+@DICT_CHANGES.entry((dict, "setdefault"))
 def _setdefault(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome | None:
     if len(node.args) not in (1, 2) or node.keywords:
         return None

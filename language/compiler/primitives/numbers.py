@@ -9,10 +9,10 @@ from ...ir.nodes import Expr, Op
 from ...ir.types import IntType, Type, is_string
 from ..core import construct, hooks
 from ..core.builder import Builder
-from ..core.tables import FUNCTIONS, METHODS
+from ..core.tables import FUNCTIONS
 from ..functions import arguments
 from ..functions.signatures import primitive, without_keywords
-from ..values import arithmetic, enumerations, none_checks
+from ..values import enumerations, none_checks
 from ..values.arithmetic import Steps
 
 
@@ -48,7 +48,7 @@ def _abs(body: Builder, node: ast.Call, number: Expr) -> Expr:
 
 @primitive(pow, IntType, IntType)
 def _pow(body: Builder, node: ast.Call, base: Expr, exponent: Expr) -> Expr:
-    return arithmetic.binary(body, ast.Pow(), base, exponent, node)
+    return body.binary(ast.Pow(), base, exponent, node)
 
 
 @primitive(divmod, IntType, IntType)
@@ -57,8 +57,3 @@ def _divmod(body: Builder, node: ast.Call, *numbers: Expr) -> Expr:
     operands = [steps.held(one) for one in numbers]
     both = [steps.apply(op, *operands) for op in (Op.FLOORDIV, Op.MOD)]
     return steps.result(construct.tuple_display(both, steps.span))
-
-
-@METHODS.entry((int, "bit_count"), (int, "bit_length"))
-def _bits(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
-    return hooks.call_on_scalars(body, getattr(int, name), node, base)

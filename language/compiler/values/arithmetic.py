@@ -6,16 +6,8 @@ import ast
 
 from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
 from ...ir.types import INT, BoolType, IntType, is_subtype
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
-
-ARITHMETIC = {
-    ast.Add: Op.ADD,
-    ast.Sub: Op.SUB,
-    ast.Mult: Op.MUL,
-    ast.FloorDiv: Op.FLOORDIV,
-    ast.Mod: Op.MOD,
-}
 
 
 class Steps:
@@ -69,11 +61,3 @@ def compared(body: Builder, left: Expr, right: Expr, node: ast.expr) -> tuple[Ex
     if is_number(left) and is_number(right):
         return body.require_int(left, node), body.require_int(right, node)
     return left, right
-
-
-def binary(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
-    """A binary operator on two numbers."""
-    if type(sign) not in ARITHMETIC:
-        return hooks.bitwise_operator(body, sign, left, right, node)
-    operands = [body.require_int(one, node) for one in (left, right)]
-    return construct.arithmetic(ARITHMETIC[type(sign)], operands, body.span(node))

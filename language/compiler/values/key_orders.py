@@ -9,37 +9,19 @@ from __future__ import annotations
 
 import ast
 import dataclasses
-import sys
 
 from ...base.diagnostics import Code, Diagnostics
 from ...evaluation.traps import TIE
 from ...ir import dicts
-from ...ir.capacity import KeyOrder, has_built_strings, parts
-from ...ir.nodes import (
-    Apply,
-    Assign,
-    Bind,
-    Binder,
-    Const,
-    Expr,
-    For,
-    Key,
-    Local,
-    Op,
-    Refinement,
-    Var,
-)
-from ...ir.types import DictType, EnumType, NodeType, SeqType
+from ...ir.capacity import KeyOrder
+from ...ir.nodes import Apply, Expr, Refinement, Var
+from ...ir.types import DictType
 from ...ir.walk import find
 from ...schema.shape import Shape
-from ...symmetry.order_dependence import permuted
 from ...syntax.templates import written
-from ...values.domains import values_of
-from ..core import construct, hooks, ir_paths
+from ..core import hooks
 from ..core.builder import Builder
 from . import dict_reads
-
-_LABEL = "the keys of "
 
 
 @dataclasses.dataclass
@@ -62,11 +44,7 @@ def in_order(body: Builder, whole: Expr, node: ast.expr) -> Expr | None:
     if KeyOrder(name) not in body.shape.resolver.rooms.sizes:
         body.unit[Keyed].dicts[name, node] = body
         return None
-    if not isinstance(whole, Var):
-        return hooks.inserted_keys(body, node)
-    listed = body.shape.universe.key_orders[name] = list(body.shape.variables[name].initial)
-    items = tuple(body.plain_value(one, whole.type.key, node) for one in listed)
-    return Apply(SeqType(whole.type.key, len(items)), Op.SEQ, items, label=_LABEL + name)
+    return hooks.ordered_keys(body, whole, node)
 
 
 class Needs:
@@ -88,103 +66,20 @@ class Needs:
         ):
             return
         for (name, node), user in body.unit[Keyed].dicts.items():
-            if name in body.shape.variables:
-                defined = _starts_in_order(user, name)
-            else:
-                defined = hooks.sees_insertions(user, node) and not _takes_nodes(root)
-            self._wanted |= {name} if defined else set()
+            if hooks.has_key_order(user, name, node, root):
+                self._wanted.add(name)
 
     def learn(self, sink: Diagnostics) -> None:
         """Have the spec translated again if a dict can get its order."""
         for name in self._shape.universe.key_orders:
-            if store := self._rekeying(name):  # An error has hidden it the first time.
+            if store := hooks.rekeying(
+                self._shape, name, self._units
+            ):  # An error has hidden it the first time.
                 message = f"this may change the keys of {name}, whose order the spec depends on"
                 sink.error(Code.ORDER, message, store.span, "declare it as an `OrderedDict`")
         for name in sorted(self._wanted):
-            if not self._rekeying(name):
+            if not hooks.rekeying(self._shape, name, self._units):
                 self._shape.resolver.rooms.learn(KeyOrder(name))
-
-    def _rekeying(self, name: str) -> Assign | None:
-        for root in self._units:
-            for store in find(root, Assign):
-                if store.place.var == name and not _keeps_keys(self._shape, store, root):
-                    return store
-        return None
-
-
-def _takes_nodes(root: object) -> bool:
-    """True if a unit loops over interchangeable nodes. Keeping that order would cost symmetry."""
-    binders = (loop.binder for loop in find(root, For))
-    return any(permuted(one.type) and construct.is_node_domain(one.source) for one in binders)
-
-
-def _starts_in_order(body: Builder, name: str) -> bool:
-    """True if a variable is declared with a dict whose keys come from no set."""
-    variable = body.shape.variables[name]
-    if variable.unset or getattr(variable.type, "family", "") != "dict":
-        return False
-    if type(variable.initial) is not dict or not variable.initial:
-        return False
-    if any(
-        isinstance(one, NodeType) for one in parts(getattr(variable.type, "key", variable.type))
-    ):
-        return False
-    found = body.sources.class_body(variable.owner)
-    module = sys.modules.get(variable.owner.__module__)
-    scope = {**body.function.__globals__, **getattr(module, "__dict__", {}), **vars(variable.owner)}
-    for statement in reversed(found[0].body) if found else ():
-        match statement:
-            case ast.AnnAssign(ast.Name(own), value=value) | ast.Assign([ast.Name(own)], value):
-                if own == name:
-                    return _is_ordered(value, scope)
-    return False
-
-
-def _is_ordered(node: ast.expr | None, scope: dict[str, object]) -> bool:
-    match node:
-        case ast.Dict(keys):
-            return all(keys)
-        case ast.List(items) | ast.Tuple(items):
-            return not any(isinstance(one, ast.Starred) for one in items)
-        case ast.DictComp(generators=generators):
-            return all(_is_ordered(one.iter, scope) for one in generators)
-        case ast.Constant() | ast.Call(ast.Name("range")):
-            return True
-        case ast.Call(ast.Name("dict" | "zip" | "enumerate" | "durable"), args, keywords):
-            return all(_is_ordered(one, scope) for one in args) and all(k.arg for k in keywords)
-        case ast.Call(ast.Attribute(ast.Name("dict"), "fromkeys"), [source, *_]):
-            return _is_ordered(source, scope)
-        case ast.Name(name):
-            return isinstance(scope.get(name), list | tuple | range | str | dict | type)
-    return False
-
-
-def _keeps_keys(shape: Shape, store: Assign, root: object) -> bool:
-    """True if a store to a plain dict neither adds nor removes a key."""
-    variable, steps = shape.variables[store.place.var], store.place.steps
-    if len(steps) != 1 or not isinstance(steps[0], Key) or dicts.is_absent(store.value):
-        return len(steps) > 1
-    whole, key = Var(variable.type, variable.name), ir_paths.bare(steps[0].key)
-    if isinstance(key, Const) and not isinstance(key.type, EnumType):
-        return key.value in variable.initial
-    if isinstance(key, Const) and isinstance(key.type, EnumType):
-        return shape.universe.member(key.type.name, str(key.value)) in variable.initial
-    for kind in (key.type, dicts.type_of(whole).key):
-        few = dicts.has_slots(kind) and not has_built_strings(kind)
-        if few and all(one in variable.initial for one in values_of(kind, shape.universe)):
-            return True
-    old = store.value  # as in `d[key] += 1`
-    while isinstance(old, Apply) and old.args and not dicts.is_item(old):
-        old = old.args[0]
-    if isinstance(old, Apply) and tuple(map(ir_paths.bare, old.args)) == (whole, key):
-        return True
-    if not isinstance(key, Local) or any(one.name == key.name for one in find(root, Bind)):
-        return False
-    sources = [one.source for one in find(root, Binder) if one.name == key.name]
-    return bool(sources) and all(
-        dicts.owner_of(one) == whole or getattr(one, "label", "") == _LABEL + whole.name
-        for one in sources
-    )
 
 
 def view(body: Builder, node: ast.expr) -> Expr | None:

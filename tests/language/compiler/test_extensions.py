@@ -81,7 +81,8 @@ def test_a_translation_cannot_depend_on_the_extensions_that_earlier_ones_have_lo
     for table in TABLES:
         for key in list(table):
             extension = home(table.get(key))
-            own_syntax = isinstance(key, type) and (home(key) or key is nodes.KnownName)
+            made_by_one = key in (nodes.KnownName, nodes.TooDeep)
+            own_syntax = isinstance(key, type) and (home(key) or made_by_one)
             assert extension in (None, registry.claimant(key)) or own_syntax, key
 
 

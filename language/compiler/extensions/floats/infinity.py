@@ -22,10 +22,10 @@ from ....syntax.templates import edited, located, written
 from ...core import construct, hooks, meanings
 from ...core.builder import Builder
 from ...core.context import Restart
-from ...core.tables import EXPRESSIONS, FUNCTIONS
+from ...core.tables import EXPRESSIONS, FUNCTIONS, OPERATORS
 from ...core.typing_rules import describe
 from ...functions import arguments
-from ...values import arithmetic, blocks, comprehensions
+from ...values import blocks, comprehensions
 from ...variables import revisions
 
 _LARGE = 2**31 - 1  # TLC has no larger int.
@@ -160,7 +160,7 @@ def _group(body: Builder, node: ast.AST) -> tuple[list[ast.expr], ast.expr | Non
     return [], None
 
 
-@hooks.float_operator.register
+@OPERATORS.entry((float, ast.Add), (float, ast.Sub), (float, ast.Mult))
 def added(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`+`, `-` or `*` with a `float`. A result that is `-inf` or `nan` is a trap."""
     block = blocks.Block(body, node)
@@ -174,7 +174,7 @@ def added(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.
             fine = [finite, construct.negation(known), construct.calculated(Op.LT, 0, factor)]
             block.require(construct.junction(Op.OR, fine), OTHER_TYPE)
     return block.done(
-        block.either(finite, arithmetic.binary(body, sign, a, b, node), Apply(INFINITY, Op.RECORD))
+        block.either(finite, body.binary(sign, a, b, node), Apply(INFINITY, Op.RECORD))
     )
 
 

@@ -10,10 +10,11 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Expr, Op, Stmt
 from ....syntax.templates import written
 from ...analysis import ordering
+from ...changes import dict_changes
 from ...core import hooks, meanings
 from ...core.builder import Builder
 from ...core.context import Constant, Stream
-from ...core.tables import FUNCTIONS, ITERATORS, METHODS
+from ...core.tables import DICT_CHANGES, FUNCTIONS, ITERATORS, METHODS, OPERATORS, SIGNS, Outcome
 from ...core.typing_rules import is_blank_dict, is_counter
 from ...values import blocks, dict_making
 from ...values.streams import folded
@@ -26,7 +27,14 @@ COUNTS: dict[type, str] = {
 }
 
 
-@hooks.counter_operator.register
+@OPERATORS.entry(*((Counter, sign) for sign in COUNTS))
+def _binary(
+    body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr
+) -> Expr | None:
+    both = is_counter(left) and is_counter(right)
+    return combined(body, sign, left, right, node) if both else None
+
+
 def combined(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`+`, `-`, `&` or `|`, which keep only positive counts."""
     count = COUNTS[type(sign)]
@@ -49,7 +57,7 @@ def summed(body: Builder, start: Expr, source: ast.expr, node: ast.expr) -> Expr
     return folded(block, items, start, step)
 
 
-@hooks.signed_counter.register
+@SIGNS.entry((Counter, ast.UAdd), (Counter, ast.USub))
 def signed(body: Builder, value: Expr, node: ast.UnaryOp) -> Expr:
     """`+c` or `-c`."""
     count = "-A[_key]" if isinstance(node.op, ast.USub) else "A[_key]"
@@ -123,6 +131,13 @@ def _method(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None
         case _:
             return None
     return body.expression(written(form, node, D=cast(ast.Attribute, node.func).value))
+
+
+@DICT_CHANGES.entry((Counter, "update"), (Counter, "subtract"))
+def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
+    sign = "+" if cast(ast.Attribute, node.func).attr == "update" else "-"
+    other = dict_making.counted(body, node, None)
+    return dict_changes.updated(body, whole, receiver, other, node, sign)
 
 
 FUNCTIONS.add(Counter, dict_making.counted)

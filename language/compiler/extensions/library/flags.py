@@ -5,50 +5,54 @@ from __future__ import annotations
 import ast
 import operator
 from collections.abc import Callable
+from enum import Flag
 from typing import Any
 
 from ....base.diagnostics import Code
 from ....ir.nodes import Const, Expr
 from ....ir.types import EnumType
 from ....values.enums import members_of
-from ...core import hooks
+from ...core import hooks, meanings
 from ...core.builder import Builder
+from ...core.tables import OPERATORS, SIGNS
 from ...core.typing_rules import describe
-from ...values import arithmetic, blocks
+from ...values import blocks
 
-OPERATORS: dict[type, Callable[[Any, Any], Any]] = {
+_FUNCTIONS: dict[type, Callable[[Any, Any], Any]] = {
     ast.BitOr: operator.or_,
     ast.BitAnd: operator.and_,
     ast.BitXor: operator.xor,
 }
 
 
-@hooks.flag_operator.register
+@OPERATORS.entry(*((Flag, sign) for sign in _FUNCTIONS))
 def combined(body: Builder, sign: ast.operator, left: Expr, right: Expr, node: ast.expr) -> Expr:
     """`|`, `&` or `^`. Of two unknown operands, it is computed on their positions."""
     if left.type != right.type or isinstance(left, Const) or isinstance(right, Const):
-        return hooks.tabulated(body, node, OPERATORS[type(sign)], left, right)
+        return hooks.tabulated(body, node, _FUNCTIONS[type(sign)], left, right)
     assert isinstance(left.type, EnumType)
     every = list(members_of(body.shape.resolver.enums[left.type.name]).values())
     a, b = (hooks.tabulated(body, node, every.index, one) for one in (left, right))
     block = blocks.Block(body, node)
-    position = block.let(arithmetic.binary(body, sign, a, b, node))
+    position = block.let(body.binary(sign, a, b, node))
     return block.done(hooks.constant_at(block, position, every, left.type))
 
 
-@hooks.inverted_flags.register
+@SIGNS.entry((Flag, ast.Invert))
 def inverted(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """`~value`."""
     return hooks.tabulated(body, node, operator.invert, value)
 
 
-@hooks.has_flags.register
-def contains(body: Builder, whole: Expr, part: Expr, node: ast.expr) -> Expr:
+@OPERATORS.entry((Flag, ast.In))
+def contains(body: Builder, _: ast.In, part: Expr, whole: Expr, node: ast.expr) -> Expr | None:
     """`part in whole`."""
+    if not meanings.is_flag(body, whole):
+        return None
     if part.type != whole.type:
         body.fail(
             Code.TYPE, f"{describe(whole.type)} is needed, this is {describe(part.type)}", node
         )
     block = blocks.Block(body, node)
     part = block.let(part)
-    return block.done(block.equal(combined(body, ast.BitAnd(), part, whole, node), part))
+    return block.done(block.equal(body.binary(ast.BitAnd(), part, whole, node), part))

@@ -4,22 +4,23 @@ from __future__ import annotations
 
 import ast
 from collections import OrderedDict
+from typing import cast
 
 from ....base.diagnostics import Code
 from ....ir import dicts
-from ....ir.nodes import Apply, Expr, Op
+from ....ir.nodes import Apply, Expr, Op, Stmt
 from ....ir.types import DictType, MapType, OptionType, Type
 from ....syntax.templates import written
 from ...analysis import aliases
-from ...core import construct, hooks, meanings
+from ...changes import dict_changes, stores
+from ...core import construct, meanings
 from ...core.builder import Builder
-from ...core.tables import FUNCTIONS
+from ...core.tables import DICT_CHANGES, FUNCTIONS, Outcome
 from ...core.typing_rules import is_positional
 from ...functions import arguments
 from ...values import blocks, dict_making, dict_reads, streams
 
 
-@hooks.ordered_items.register
 def made(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -> Expr:
     """The items in the arguments of `OrderedDict` or `update`; with `keys`, of `fromkeys`."""
     result, block = dicts.empty(kind), blocks.Block(body, node)
@@ -67,9 +68,28 @@ def _is_last(body: Builder, given: dict[str, ast.expr]) -> Expr:
     return body.condition(given["last"]) if "last" in given else construct.truth(True)
 
 
-@hooks.moved_to_end.register
-def moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
-    """The dict after `move_to_end`."""
+@DICT_CHANGES.entry((OrderedDict, "update"))
+def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
+    other = made(body, node, dicts.blank(dicts.ORDERED))
+    return dict_changes.updated(body, whole, receiver, other, node)
+
+
+@DICT_CHANGES.entry((OrderedDict, "popitem"))
+def _pop_item(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
+    first: list[Stmt] = []
+    key = body.bind_local("key", _end(body, body.expression(receiver), node), first, node)
+    call = written("D.pop(K)", node, D=receiver, K=meanings.named(body, key, node))
+    out, value = cast(tuple[list[Stmt], Expr], dict_changes.outcome(body, whole, call))
+    return [*first, *out], construct.tuple_display([key, value])
+
+
+@DICT_CHANGES.entry((OrderedDict, "move_to_end"))
+def _move_to_end(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
+    moved = _moved(body, body.expression(receiver), node)
+    return stores.store(body, receiver, moved, node, gains=frozenset()), None
+
+
+def _moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     block, given = blocks.Block(body, node), arguments.given(body, node, "key", "last=")
     key = block.let(dict_reads.key_for(body, dicts.type_of(whole), given["key"]))
     last = block.let(_is_last(body, given))
@@ -81,8 +101,7 @@ def moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     return block.done(dicts.copy(construct.conditional(last, back, front)))
 
 
-@hooks.key_at_end.register
-def end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
+def _end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     """The key that `popitem` removes. An empty dict fails like a read of an absent key."""
     block, key = blocks.Block(body, node), dicts.type_of(whole).key
     last = block.let(_is_last(body, arguments.given(body, node, "last=")))

@@ -1,0 +1,38 @@
+"""`copy.copy` and `copy.deepcopy`."""
+
+from __future__ import annotations
+
+import ast
+import copy
+
+from ....ir.nodes import Expr
+from ....ir.types import Type
+from ...analysis import aliases
+from ...analysis.alias_facts import DEQUE, FROZEN, UNKNOWN, in_variable
+from ...core import meanings
+from ...core.builder import Builder
+from ...core.tables import FUNCTIONS
+from ...functions import arguments
+from ...values import constants
+
+
+@FUNCTIONS.entry(copy.copy, copy.deepcopy)
+def _copied(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    source = arguments.given(body, node, "x")["x"]
+    value = body.expression(source)
+    facts = aliases.facts_of(body.unit, value)
+    kept = facts & {FROZEN, DEQUE}
+    if not aliases.holds_live(value.type):
+        return value
+    if body.called(node) is copy.copy:
+        return aliases.copy_of(body, value, node, kept)
+    # A deep copy keeps the sharing among its own parts. The state has none.
+    if (
+        table := meanings.constant_named(body, source)
+    ) is not None and not constants.repeats_object(table):
+        return aliases.marked(body, value, node, kept)
+    path = aliases.path_of(body.unit, value)
+    inner = aliases.roots_in(facts - aliases.itself(getattr(value, "name", "")))
+    if inner and (path is None or any(not in_variable(at) for at in aliases.positions(path))):
+        kept |= {UNKNOWN}
+    return aliases.marked(body, value, node, kept)
