@@ -225,14 +225,14 @@ class _Check:
         for beyond, steps in search.left_out.items():
             told = counted(steps, "step was left out", "steps were left out")
             yield f"{beyond or 'a bound'}: {told}"
-        rules = self._machine.rules.actions.values()
-        guessed = [
-            f"{one.name}({n})"
-            for one in rules
-            for n in sorted(self._machine.arguments(one).guessed)
-        ]
-        if guessed:
+        every = {
+            name: self._machine.arguments(rule)
+            for name, rule in self._machine.rules.actions.items()
+        }
+        if guessed := [f"{name}({n})" for name, one in every.items() for n in sorted(one.guessed)]:
             yield f"strings other than those that the spec names in {', '.join(guessed)}"
+        if used := [f"{name}({n})" for name, one in every.items() for n in sorted(one.narrowed)]:
+            yield f"failures ahead of the guard for other values than it admits: {', '.join(used)}"
         if self._machine.objects.trials.sampled:
             yield f"every order of a set with more than {PERMUTED} elements: some were tried"
         if not any(one.kind.of_runs for one in search.claims):

@@ -24,6 +24,8 @@ FEW = 24
 MOST = 100_000
 """Values of a parameter, at most, that are tried if no guard narrows them down."""
 
+_INTS = 5000  # values of an int, at most, that are tried in place of reading a guard
+
 Binding = tuple[Frozen, ...]
 
 
@@ -75,6 +77,8 @@ class Arguments:
         self._all: dict[Declared, list[Frozen]] = {}
         self.guessed: set[str] = set()
         """The parameters that have taken the strings which the spec names."""
+        self.narrowed: set[str] = set()
+        """The parameters that a step uses ahead of the guard which has given their values."""
         self._partial: list[Any] = list(product(*map(self._first, rule.parameters.values())))
         self.vary = any(isinstance(one, _Open) for row in self._partial for one in row)
         """True if the bindings depend on the state."""
@@ -174,12 +178,14 @@ class Arguments:
         known |= {
             self._names[at]: thawing.one(one) for at, one in enumerate(partial) if at not in left
         }
-        for at in left:
+        # Code ahead of the guard may fail for one int, so all are tried if that can be done.
+        for at in (at for at, one in left.items() if not (one.span and one.size <= _INTS)):
             try:
                 found = guarded_values(self._rule.function, self._names[at], known, self._changing)
             except GuardError:
                 return [(at, self._others(at, left[at], []))]
             if found is not None:
+                self.narrowed.add(self._names[at])
                 return [(at, self._fitting(left[at], [(thawing, found)]))]
         return []
 

@@ -775,3 +775,11 @@ def test_a_goal_stays_in_reach_by_the_named_actions_alone(by, verdict):
         @always_possible(by={by})
         def home(self): return self.n == 0"""
     assert checked(spec(body)).verdict.value == verdict
+
+
+def test_a_failure_ahead_of_a_guard_is_found_or_mentioned():
+    body = "seen = [1]\nstep go(n: {}): require(10 // (n - 500) < 20); require(n in self.seen)"
+    assert (
+        "ZeroDivisionError" in checked(spec(body.format("Annotated[int, between(0, 999)]"))).reason
+    )
+    assert any("ahead of the guard" in one for one in checked(spec(body.format("int"))).not_checked)

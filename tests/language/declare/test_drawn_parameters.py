@@ -263,7 +263,6 @@ class LessThenIn(Divided):
         (EqualThenDivided, Verdict.HOLDS),
     ],
 )
-@pytest.mark.usefixtures("cpython_may_differ")  # It tries only the values that a guard gives.
 def test_no_value_is_passed_over_for_which_a_guard_has_none(
     spec: type[Spec], verdict: Verdict
 ) -> None:
