@@ -35,9 +35,8 @@ def given(body: Builder, node: ast.Call, *parameters: str) -> dict[str, ast.expr
     found = dict(zip(names[:count], node.args, strict=False))
     wrong = len(node.args) > count and "..." not in names
     for keyword in node.keywords:
-        wrong |= keyword.arg in found or (
-            f"{keyword.arg}=" not in parameters and keyword.arg != "r"
-        )
+        named = f"{keyword.arg}=" in parameters or (keyword.arg == "r" and "r" in parameters)
+        wrong |= keyword.arg in found or not named
         found[keyword.arg or ""] = keyword.value
     missing = any(one.isidentifier() and one not in found for one in parameters)
     if wrong or missing or any(isinstance(one, ast.Starred) for one in node.args):

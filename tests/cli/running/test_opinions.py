@@ -374,3 +374,9 @@ step go(): self.n = 1
 @refines(Still)
 def still(self): return Still(**{"n": self.n})"""
     assert check(body, "--confirm", "none", before=abstract).status == 1
+
+
+@pytest.mark.parametrize("call", ["sorted(self.xs, r=1)[0]", "sum(self.xs, r=1)"])
+def test_a_keyword_of_another_function_is_not_compiled(check, call):
+    ran = check(f"xs: list[int] = [1]\nn: int = 0\nstep go(): self.n = {call}", "--confirm", "none")
+    assert (ran.status, "TypeError" in ran.out) == (2, True)
