@@ -24,7 +24,7 @@ from quorate.language.ir.nodes import Property
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
-from quorate.tests.depth import by_depth, sample
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.elements import COLLECTIONS, ELEMENTS, elements_instance
 from quorate.tests.generated.ir.specs import random_spec
 
@@ -216,7 +216,7 @@ def test_every_model_has_the_successors_that_cpython_computes(name: str) -> None
     semantics, formulas = python.evaluator(), Formulas(instance)
     assert_same_start(instance, semantics)
     states = walked(formulas, semantics, by_depth(12, 40))
-    for state in sample(reversed(states), 2):
+    for state in states[:: -by_depth(6, 5)]:
         assert_same_steps(formulas, semantics, state)
         assert_same_predicates(formulas, semantics, state)
 
