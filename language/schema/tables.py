@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
-from enum import Enum, auto
+from enum import Enum, IntEnum, auto
 from typing import Any
 
 from ..declare.members import AnnotationError
@@ -27,7 +27,7 @@ from ..values.tuples import Row
 from . import hashability
 
 
-class Feature(Enum):
+class Feature(IntEnum):  # Every expression tests for some, and a plain Enum is slow to hash.
     """Something in a spec that the compiler has to look out for in all its units."""
 
     DICTS = auto()  # operations that the pass for dicts encodes

@@ -11,6 +11,27 @@ _BLOCKS = (ast.stmt, ast.match_case, ast.ExceptHandler)
 _SCOPES = (ast.SetComp, ast.ListComp, ast.DictComp, ast.GeneratorExp, ast.Lambda)
 
 
+def children(node: ast.AST) -> list[ast.AST]:
+    """Like `ast.iter_child_nodes`, but faster, and without `Load` and the other contexts."""
+    found: list[ast.AST] = []
+    for name in node._fields:
+        part = getattr(node, name, None)
+        if isinstance(part, list):
+            found += [one for one in part if isinstance(one, ast.AST)]
+        elif isinstance(part, ast.AST) and name != "ctx":
+            found.append(part)
+    return found
+
+
+@lru_cache(maxsize=16384)
+def nodes_in(node: ast.AST) -> Sequence[ast.AST]:
+    """Like `ast.walk`, for syntax that no longer changes. Several analyses share one walk."""
+    found = [node]
+    for one in found:
+        found += children(one)
+    return found
+
+
 @lru_cache(maxsize=1024)
 def assigned_names(function: ast.FunctionDef) -> dict[str, int]:
     """The names a function stores to, with how often. Comprehensions have names of their own."""
@@ -44,7 +65,7 @@ def _stored(node: ast.AST) -> Iterator[str]:
             yield name
             return
     if not isinstance(node, _SCOPES):
-        for child in ast.iter_child_nodes(node):
+        for child in children(node):
             yield from _stored(child)
     else:
         yield from (one.target.id for one in ast.walk(node) if isinstance(one, ast.NamedExpr))
@@ -116,7 +137,7 @@ def key_of(node: ast.expr) -> str | None:
     """A key for flow typing: names, attributes and subscripts of them; else None."""
     match node:
         case ast.Name():
-            return ast.unparse(node)
+            return node.id
         case ast.Attribute(value=inner):
             return ast.unparse(node) if key_of(inner) else None
         case ast.Subscript(value=inner, slice=ast.Name() | ast.Constant() | ast.Attribute()):

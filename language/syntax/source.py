@@ -61,7 +61,7 @@ class SourceFile:
         return Span(self.path, line, start + 1, end_line, end + 1)
 
     def _characters(self, line: int, offset: int) -> int:
-        if not 0 < line <= len(self.lines):
+        if not 0 < line <= len(self.lines) or self.lines[line - 1].isascii():
             return offset
         return len(self.lines[line - 1].encode()[:offset].decode(errors="replace"))
 

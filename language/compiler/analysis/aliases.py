@@ -41,7 +41,7 @@ from ...ir.types import (
     per_object,
 )
 from ...ir.walk import inner_types, locals_bound, locals_read, parts_of, state_read
-from ...syntax.scopes import assigned_names
+from ...syntax.scopes import assigned_names, nodes_in
 from ..core.builder import Builder
 from ..core.context import Unit
 from ..core.typing_rules import is_address, without_none
@@ -456,7 +456,7 @@ def _stored_values(function: ast.FunctionDef, name: str) -> tuple[ast.expr, ...]
 
 
 def _stores(function: ast.FunctionDef, name: str) -> Iterator[ast.expr]:
-    for node in ast.walk(function):
+    for node in nodes_in(function):
         match node:
             case ast.Assign(targets=[ast.Name(id=target)], value=value) if target == name:
                 yield value

@@ -31,6 +31,7 @@ CHANGING = frozenset({
 })  # fmt: skip
 """Methods that change a collection in place."""
 _CHANGING_FIRST = bisect.insort_left, bisect.insort_right, *HEAP_FUNCTIONS
+_ACTING, _PATHS = (ast.Call, ast.NamedExpr), (ast.Attribute, ast.Subscript)
 _STEERING = declarations.choose, declarations.require, declarations.within
 
 
@@ -101,9 +102,9 @@ def position_of(node: ast.expr) -> Effect:
 def _candidates(node: ast.AST) -> tuple[ast.AST, ...]:
     return tuple(
         part
-        for part in ast.walk(node)
-        if isinstance(part, ast.Call | ast.NamedExpr)
-        or (isinstance(part, ast.Attribute | ast.Subscript) and type(part.ctx) is not ast.Load)
+        for part in scopes.nodes_in(node)
+        if isinstance(part, _ACTING)
+        or (isinstance(part, _PATHS) and type(part.ctx) is not ast.Load)
     )
 
 
@@ -194,7 +195,7 @@ def record_methods(body: Builder, name: str) -> dict[str, FunctionType]:
 
 @lru_cache(maxsize=1024)
 def _nested(function: ast.FunctionDef) -> tuple[ast.FunctionDef, ...]:
-    return tuple(n for n in ast.walk(function) if isinstance(n, ast.FunctionDef))[1:]
+    return tuple(n for n in scopes.nodes_in(function) if isinstance(n, ast.FunctionDef))[1:]
 
 
 def _of_helper(
@@ -214,7 +215,7 @@ def _of_helper(
 def _is_private(function: ast.FunctionDef, name: object) -> bool:
     """True if a local only ever holds collections that the function itself creates."""
     values = []
-    for node in ast.walk(function):
+    for node in scopes.nodes_in(function):
         match node:
             case ast.Assign(targets=[target]) | ast.AnnAssign(target=target) if node.value:
                 if name in (getattr(one, "id", "") for one in getattr(target, "elts", [target])):

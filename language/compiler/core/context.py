@@ -111,11 +111,10 @@ class Unit:
 
     def __getitem__(self, kind: type[S]) -> S:
         """The state of an analysis. It starts anew in each round, unless it is `Lasting`."""
-        try:
-            return self._states[kind]  # type: ignore[no-any-return]
-        except KeyError:
-            made = self._states[kind] = kind()
-            return made
+        found: S | None = self._states.get(kind)
+        if found is None:
+            found = self._states[kind] = kind()
+        return found
 
     def follow(self) -> None:
         """Have the next round follow what locals hold, store by store and round by round."""
