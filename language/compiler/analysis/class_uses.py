@@ -15,7 +15,7 @@ from ...base.diagnostics import Code
 from ...declare.computed import parts_of
 from ...ir.capacity import parts
 from ...ir.nodes import Expr, Refinement, Span
-from ...ir.types import DictType, MapType, SeqType, SetType, Type, is_mutable, is_tuple, per_object
+from ...ir.types import DictType, MapType, SeqType, SetType, Type, is_mutable, per_object
 from ...ir.unions import is_tagged
 from ...ir.walk import inner_types
 from ...schema.hashability import ADVICE, freezes
@@ -24,22 +24,10 @@ from ...syntax.scopes import parents_in
 from ..core import hooks
 from ..core.builder import Builder
 from ..core.context import Skip, Unit
+from . import class_flow
 from .alias_facts import GROWS, RESIZES, Position
 from .aliases import is_range
-from .class_flow import (
-    EACH,
-    EITHER_SET,
-    KEY,
-    SCALARS,
-    Boxed,
-    ClassFlow,
-    ClassOrigins,
-    Facts,
-    declared,
-    meets,
-    outermost,
-    part,
-)
+from .class_flow import EACH, EITHER_SET, KEY, SCALARS, Boxed, ClassFlow, ClassOrigins, Facts
 
 _VIEWS = "dict_keys", "dict_values", "dict_items"
 _SEQUENCES = frozenset({"list", "tuple", "deque", "dict_values"})
@@ -94,7 +82,9 @@ def joined(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
     """Note `left + right`."""
 
     def use(flow: ClassFlow) -> None:
-        pairs = product(*(sorted(outermost(flow.of(one)), key=_spelling) for one in (left, right)))
+        pairs = product(
+            *(sorted(class_flow.outermost(flow.of(one)), key=_spelling) for one in (left, right))
+        )
         for one, other in pairs:
             _require_same(body, one, other, "Python does not join {}", node)
 
@@ -114,7 +104,7 @@ def rebound(body: Builder, old: Expr, node: ast.AugAssign) -> None:
     """Note a `|=` or its kind that is translated as making a new set."""
 
     def use(flow: ClassFlow) -> None:
-        if EITHER_SET in outermost(flow.of(old)):
+        if EITHER_SET in class_flow.outermost(flow.of(old)):
             refuse_in_place(body, node)
 
     if Feature.MIXED in body.shape.resolver.features:
@@ -154,13 +144,13 @@ def searched(body: Builder, item: Expr, whole: Expr, node: ast.expr) -> None:
         refuse_counters(body, item, whole, node)
     if any(_has_sequences(item.type, one) for one in inner_types(whole.type)):
         body.unit[Uses].checks.append(
-            lambda flow: _compare(body, flow.of(item), part(flow.of(whole), EACH), node)
+            lambda flow: _compare(body, flow.of(item), class_flow.part(flow.of(whole), EACH), node)
         )
 
 
 def _compare(body: Builder, left: Facts, right: Facts, node: ast.expr) -> None:
     for (here, one), (there, other) in product(sorted(left, key=str), sorted(right, key=str)):
-        if len(here) == len(there) and all(map(meets, here, there)):
+        if len(here) == len(there) and all(map(class_flow.meets, here, there)):
             _require_same(body, one, other, "this compares {}, which are never equal", node)
 
 
@@ -180,7 +170,9 @@ def _may_lack_hash(kind: Type) -> bool:
 
 
 def _is_builtin(flow: ClassFlow, whole: Expr | None) -> bool:
-    return whole is None or not outermost(flow.of(whole)).isdisjoint(("set", "frozenset"))
+    return whole is None or not class_flow.outermost(flow.of(whole)).isdisjoint(
+        ("set", "frozenset")
+    )
 
 
 def hashed(
@@ -204,9 +196,9 @@ def all_hashed(body: Builder, items: Expr, node: ast.expr, whole: Expr | None = 
 
     def use(flow: ClassFlow) -> None:
         if _is_builtin(flow, whole):
-            _require_hash(body, part(flow.of(items), step), node)
+            _require_hash(body, class_flow.part(flow.of(items), step), node)
             for one in inner:
-                _note_tagged(body, one, part(flow.of(items), step), node)
+                _note_tagged(body, one, class_flow.part(flow.of(items), step), node)
 
     if any(map(_may_lack_hash, inner)):
         body.unit[Uses].checks.append(use)
@@ -255,7 +247,7 @@ def indexed(body: Builder, value: Expr, node: ast.expr) -> None:
         body.fail(Code.TYPE, "this has no elements by position", node, advice)
 
     def use(flow: ClassFlow) -> None:
-        if "dict_values" in outermost(flow.of(value)):
+        if "dict_values" in class_flow.outermost(flow.of(value)):
             refuse()
 
     if isinstance(value.type, SetType | DictType):
@@ -290,9 +282,9 @@ def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) 
     def use(flow: ClassFlow) -> None:
         new = [one for one in flow.of(value) if one[0] or not in_place]
         for (here, one), (there, other) in product(
-            sorted(declared(kind), key=str), sorted(new, key=str)
+            sorted(class_flow.declared(kind), key=str), sorted(new, key=str)
         ):
-            alike = len(here) == len(there) and all(map(meets, here, there))
+            alike = len(here) == len(there) and all(map(class_flow.meets, here, there))
             if alike and one != other and any({one, other} <= group for group in _CONVERTIBLE):
                 if not inferred:
                     line = body.span(node).line
@@ -303,7 +295,7 @@ def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) 
                 advice = f"write `{one}(...)`, or give {name} a {other} from the start"
                 body.fail(Code.TYPE, message, node, advice)
 
-    plain = not in_place and any(one in _SEQUENCES for _, one in declared(kind))
+    plain = not in_place and any(one in _SEQUENCES for _, one in class_flow.declared(kind))
     if inferred or plain:
         body.unit[Uses].checks.append(use)
 
@@ -313,15 +305,3 @@ def _has_range(body: Builder, name: str, stored: ast.AST) -> bool:
     if isinstance(stored, ast.expr) and is_range(body, stored):
         return True
     return any(isinstance(one, range) for one in parts_of(body.shape.variables[name].initial))
-
-
-def formatted(body: Builder, value: Expr, node: ast.expr) -> None:
-    """Note a value that becomes part of a string."""
-
-    def use(flow: ClassFlow) -> None:
-        if "NamedTuple" in outermost(flow.of(value)):
-            message = "a NamedTuple cannot be part of a string"
-            body.fail(Code.SUBSET, message, node, "name its fields")
-
-    if is_tuple(value.type):
-        body.unit[Uses].checks.append(use)

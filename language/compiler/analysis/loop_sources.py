@@ -26,20 +26,8 @@ from ..core import construct, hooks, ir_paths, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
 from ..values import blocks, none_checks
-from . import aliases, ordering, sharing
-from .alias_facts import (
-    GROWS,
-    RESIZES,
-    VIEW,
-    Aliases,
-    Fact,
-    LocalRoot,
-    Position,
-    Root,
-    has_other_name,
-    in_variable,
-    local_of,
-)
+from . import alias_facts, aliases, ordering, sharing
+from .alias_facts import GROWS, RESIZES, VIEW, Aliases, Fact, LocalRoot, Position, Root
 from .effects import CHOICE, effects_of
 from .ordering import Orders
 
@@ -49,7 +37,7 @@ def _live_path(body: Builder, value: Expr) -> Expr | None:
     path = aliases.path_of(body.unit, value)
     if path is None or not isinstance(path.type, SeqType | SetType):
         return None
-    local = any(not in_variable(at) for at in aliases.positions(path))
+    local = any(not alias_facts.in_variable(at) for at in aliases.positions(path))
     return path if local or path.type.spelled else None
 
 
@@ -61,7 +49,7 @@ def _unfollowed(body: Builder, value: Expr) -> Iterator[Root]:
     facts -= aliases.itself(path.name) if isinstance(path, Local) else frozenset()
     if VIEW in facts:
         yield from aliases.roots_in(facts)
-    if not isinstance(value.type, SeqType) or not has_other_name(facts):
+    if not isinstance(value.type, SeqType) or not alias_facts.has_other_name(facts):
         return
     known = {at[0] for at in aliases.positions(path)} if aliases.path_of(unit, value) else set()
     for root in aliases.roots_in(facts) - known:
@@ -247,7 +235,7 @@ class Watch:
                 if moved or (at[:-1] == way and (not self.indexed or "since" in notes(self.node))):
                     return True
                 # A list that is popped from its container is still the one that the loop reads.
-                if len(at) > 1 and local_of(at[0]).startswith("taken") and len(way) > 1:
+                if len(at) > 1 and alias_facts.local_of(at[0]).startswith("taken") and len(way) > 1:
                     return True
         return at[0] in self.lazy or (len(at) > 1 and at[0] in self.shared)
 

@@ -12,7 +12,8 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Op
 from ...ir.signatures import element_type
 from ...ir.types import Type, is_string, is_tuple
-from ..analysis import class_uses
+from ..analysis import class_flow, class_uses
+from ..analysis.class_flow import ClassFlow
 from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.tables import EXPRESSIONS, FUNCTIONS, METHODS, OPERATORS
@@ -25,7 +26,7 @@ def applied(body: Builder, node: ast.expr, function: Callable[..., Any], *values
     """A function of scalars and tuples of scalars."""
     block = blocks.Block(body, node)
     for one in values:
-        class_uses.formatted(body, one, node)
+        _note_formatted(body, one, node)
     held = [block.let(one) for one in values]
     parts = [construct.fields_of(one) if is_tuple(one.type) else [one] for one in held]
 
@@ -138,3 +139,15 @@ def _contains(body: Builder, _: ast.In, part: Expr, whole: Expr, node: ast.expr)
 @METHODS.entry((int, "bit_count"), (int, "bit_length"))
 def _bits(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr:
     return call(body, getattr(int, name), node, base)
+
+
+def _note_formatted(body: Builder, value: Expr, node: ast.expr) -> None:
+    """Note a value that becomes part of a string."""
+
+    def use(flow: ClassFlow) -> None:
+        if "NamedTuple" in class_flow.outermost(flow.of(value)):
+            message = "a NamedTuple cannot be part of a string"
+            body.fail(Code.SUBSET, message, node, "name its fields")
+
+    if is_tuple(value.type):
+        body.unit[class_uses.Uses].checks.append(use)

@@ -16,6 +16,7 @@ from typing import Any, TypeVar, cast
 
 from ...base.diagnostics import Code
 from ...evaluation.traps import TIE, may_overflow
+from ...ir import walk
 from ...ir.analysis.commutativity import Rounds, Touched, is_key_of
 from ...ir.analysis.definedness import FITS, Known
 from ...ir.analysis.order_conditions import Claim, claim_of
@@ -45,16 +46,6 @@ from ...ir.nodes import (
     Stmt,
 )
 from ...ir.types import BOOL, INT, BagType, DictType, SeqType, SetType, strings
-from ...ir.walk import (
-    conjuncts,
-    find,
-    has_choice,
-    locals_bound,
-    locals_read,
-    mapped,
-    rewritten,
-    statements_of,
-)
 from ...symmetry.order_dependence import loops_in
 from ..analysis import aliases
 from ..analysis.ordering import Orders
@@ -87,7 +78,7 @@ def judged(body: Builder, root: N, doubts: Doubts) -> N:
                     filters[id(loop)] = _preparing(body, claim)(test)
 
     def visit(node: Any) -> Any:
-        made = mapped(node, visit)
+        made = walk.mapped(node, visit)
         if id(node) in filters:
             made = replace(made, binder=construct.where(made.binder, filters[id(node)]))
         return (*checks[id(node)], made) if id(node) in checks else made
@@ -142,8 +133,8 @@ def _is_unconditional(touched: Touched, loop: For) -> bool:
     """True if every round changes the same place, and none looks at it."""
     stops = stops_of(loop)
     return not touched.reads and all(
-        loop.binder.name not in locals_read(one.keys)
-        and all(part in stops for test in one.guards for part in conjuncts(test))
+        loop.binder.name not in walk.locals_read(one.keys)
+        and all(part in stops for test in one.guards for part in walk.conjuncts(test))
         for one in touched.writes
     )
 
@@ -153,12 +144,12 @@ def _picks(loop: For, claim: Claim, rounds: Rounds) -> bool:
     if claim.same or not claim.tests:
         return bool(claim.same)
     if not can_try(loop):
-        return not any(one.change is Change.APPEND for one in find(loop.body, Mutate)) or bool(
+        return not any(one.change is Change.APPEND for one in walk.find(loop.body, Mutate)) or bool(
             stops_of(loop)
         )
-    tests = conjuncts(cast(If, loop.body[-1]).condition)
+    tests = walk.conjuncts(cast(If, loop.body[-1]).condition)
     held = tuple(one for one in tests if one not in claim.tests)
-    if any(one.op not in (Op.NOT, Op.IS_NONE) for one in find(held, Apply)):
+    if any(one.op not in (Op.NOT, Op.IS_NONE) for one in walk.find(held, Apply)):
         return False
     changed = [one for one in rounds.touched.values() if one.writes]
     return bool(held) or all(map(_is_only_stored, changed))
@@ -166,7 +157,7 @@ def _picks(loop: For, claim: Claim, rounds: Rounds) -> bool:
 
 def _may_hide(loop: For, carried: frozenset[str], known: Known) -> bool:
     """True if one round may disable the step, and another may fail other than for lack of room."""
-    if all(construct.is_true(not_disabling(one)) for one in statements_of(loop.body)):
+    if all(construct.is_true(not_disabling(one)) for one in walk.statements_of(loop.body)):
         return False
 
     def roomy(node: Apply | Mutate) -> Apply | Mutate:
@@ -176,7 +167,7 @@ def _may_hide(loop: For, carried: frozenset[str], known: Known) -> bool:
         wide = node.op is Op.COERCE and node.type == INT and may_overflow(node.args[0])
         return replace(node, label=FITS) if wide else node
 
-    return Rounds(rewritten(loop, Apply | Mutate, roomy), carried, known).may_fail()
+    return Rounds(walk.rewritten(loop, Apply | Mutate, roomy), carried, known).may_fail()
 
 
 def _wears_out(touched: Touched, rounds: Rounds) -> bool:
@@ -220,7 +211,7 @@ def _agreeing(
 ) -> Iterator[tuple[Stmt, list[Stmt]]]:
     """Checks that all rounds which store to a name store the same value."""
     first, stored = blocks.Block(body, source), None
-    for stmt in statements_of(loop.body):
+    for stmt in walk.statements_of(loop.body):
         if isinstance(stmt, Assign | Bind) and store_of(stmt)[0] == name:
             kind = stmt.type if isinstance(stmt, Bind) else stmt.place.type
             stored = stored or first.empty(kind, 1)
@@ -242,7 +233,7 @@ def _simplified(loop: For, filled: frozenset[str]) -> For:
     `filled` is a union, because that list is loose afterwards.
     """
     own = Local(loop.binder.type, loop.binder.name)
-    tests = [one.args for one in find(loop.body, Apply) if one.op is Op.CONTAINS]
+    tests = [one.args for one in walk.find(loop.body, Apply) if one.op is Op.CONTAINS]
     asked = [bare(whole) for whole, item in tests if bare(item) == own]
 
     def simple(node: Any) -> Any:
@@ -268,7 +259,7 @@ def _simplified(loop: For, filled: frozenset[str]) -> For:
                         return replace(node, value=replace(new, op=Op.WITH, args=args))
         return node
 
-    return rewritten(loop, Index | Apply | Mutate | Bind, simple)
+    return walk.rewritten(loop, Index | Apply | Mutate | Bind, simple)
 
 
 def _is_mutable(record: Expr) -> bool:
@@ -281,7 +272,9 @@ def _preparing(body: Builder, claim: Claim) -> Callable[[Expr], Expr]:
 
     def prepared(value: Expr) -> Expr:
         made = Do(value.type, claim.binds, value) if claim.binds else value
-        return rewritten(made, Local | Bind, lambda n: replace(n, name=names.get(n.name, n.name)))
+        return walk.rewritten(
+            made, Local | Bind, lambda n: replace(n, name=names.get(n.name, n.name))
+        )
 
     return prepared
 
@@ -305,13 +298,13 @@ def _watched(body: Builder, loop: For, claim: Claim, source: ast.expr) -> list[S
 
 def changes_bag(stmt: Stmt) -> bool:
     """True if a statement may change a bag. The IR cannot do that to a copy."""
-    changes = (one for one in statements_of((stmt,)) if isinstance(one, Mutate))
+    changes = (one for one in walk.statements_of((stmt,)) if isinstance(one, Mutate))
     return any(isinstance(one.place.type, BagType) for one in changes)
 
 
 def can_try(stmt: Stmt) -> bool:
     """True if a statement can run in every order."""
-    return not (has_choice((stmt,)) or changes_bag(stmt))
+    return not (walk.has_choice((stmt,)) or changes_bag(stmt))
 
 
 def stops_of(loop: For) -> list[Expr]:
@@ -319,9 +312,9 @@ def stops_of(loop: For) -> list[Expr]:
     found: list[Expr] = []
     match loop.body:
         case (If(test, then, ()),):
-            for part in conjuncts(test):
+            for part in walk.conjuncts(test):
                 flag = construct.negation(part)
-                if not isinstance(flag, Local) or flag.name not in locals_bound(then):
+                if not isinstance(flag, Local) or flag.name not in walk.locals_bound(then):
                     break
                 found.append(part)
     return found

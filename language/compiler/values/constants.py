@@ -10,12 +10,12 @@ from typing import Any
 
 from ...base.diagnostics import Code
 from ...declare.computed import parts_of
-from ...declare.records import has_identity, own_method, spelling
+from ...declare.records import has_identity, own_method
 from ...ir.nodes import Expr
 from ...ir.types import EnumType, is_string
 from ..core import hooks, meanings
 from ..core.builder import Builder
-from ..core.typing_rules import COLLECTIONS, is_object, is_table
+from ..core.typing_rules import COLLECTIONS, is_object
 
 
 @dataclasses.dataclass
@@ -40,16 +40,6 @@ def note_objects(body: Builder, value: object, node: ast.expr) -> bool:
 def _admitting(value: object) -> Iterator[object]:
     walked = is_object(value) or (isinstance(value, COLLECTIONS) and not isinstance(value, range))
     return filter(is_object, parts_of(value) if walked else ())
-
-
-def repeats_object(value: object) -> bool:
-    """True if a constant holds a mutable object in two places."""
-    fixed = tuple, frozenset, range
-    parts = (one for one in parts_of(value) if is_table(one) and not isinstance(one, fixed))
-    mutable = [
-        one for one in parts if isinstance(one, COLLECTIONS) or spelling(type(one)) == "mutable"
-    ]
-    return len(set(map(id, mutable))) < len(mutable)
 
 
 def declaration(name: str, value: Any) -> str:

@@ -39,7 +39,7 @@ from ...syntax.templates import written
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.alias_facts import Aliases
 from ..analysis.aliases import may_be_live
-from ..core import construct, hooks, meanings
+from ..core import construct, hooks
 from ..core.builder import Builder
 from ..core.typing_rules import (
     BLANK_LIST,
@@ -251,7 +251,7 @@ def plain(body: Builder, value: Any, kind: DictType, node: ast.expr) -> Expr:
     return Apply(kind, Op.RECORD, args, span=body.span(node))
 
 
-def _mapping(body: Builder, node: ast.expr, expected: Type | None) -> Expr | None:
+def mapping(body: Builder, node: ast.expr, expected: Type | None) -> Expr | None:
     """An argument that is a dict or a map; None for any other collection."""
     lazy = isinstance(node, ast.Call) and getattr(node.func, "attr", "") in ("values", "items")
     if lazy or body.is_lazy(node):
@@ -274,7 +274,7 @@ def from_arguments(body: Builder, node: ast.Call, expected: Type | None) -> Expr
     if not node.args:
         return more
     (source,) = node.args
-    found = _mapping(body, source, expected)
+    found = mapping(body, source, expected)
     if found is None:
         whole = written("{_key: _value for _key, _value in S}", node, S=source)
         match source:
@@ -283,28 +283,6 @@ def from_arguments(body: Builder, node: ast.Call, expected: Type | None) -> Expr
         found = as_dict(body, body.translate(whole, wanted_type(expected)), source)
     found = dicts.copy(of_family(found, "dict"))
     return merged(body, found, more, node) if node.keywords else found
-
-
-def counted(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
-    """The Counter of the arguments of `Counter(...)`, `update(...)` or `subtract(...)`."""
-    if node.keywords and not node.args:
-        given = meanings.named(body, from_arguments(body, node, None), node)
-        node = ast.copy_location(ast.Call(node.func, [given], []), node)
-    if len(node.args) > 1 or node.keywords:
-        body.fail(Code.CALL, f"{ast.unparse(node.func)}() takes one collection here", node)
-    start = with_default(body, "Counter", 0, expected, node)
-    if not node.args:
-        return start
-    (source,) = node.args
-    if (found := _mapping(body, source, None)) is not None:
-        kind = dicts.type_of(found)
-        counts = dicts.dict_of(kind.key, INT, kind.capacity, kind.family, kind.default)
-        return dicts.copy(of_family(body.coerce(found, counts, source), "Counter", 0))
-    lazy = isinstance(source, ast.GeneratorExp)
-    whole: Any = source if lazy else written("(_key for _key in S)", node, S=source)
-    with body.binders_of(whole.generators) as binders:
-        key = key_for(body, dicts.type_of(start), whole.elt)
-        return gathered(body, start, binders, key, None, node)
 
 
 def with_default(

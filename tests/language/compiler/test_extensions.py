@@ -109,3 +109,10 @@ def test_a_built_in_function_is_one_entry_for_each_signature(monkeypatch):
 
 def test_an_extension_is_missing_if_its_folder_is():
     assert not registry.load("no_folder.heaps")
+
+
+def test_an_operator_loads_the_extension_that_claims_it_and_no_other():
+    steps = "self.x = self.x * 2", "self.x = self.x ^ 1", "self.xs = 2 * self.xs"
+    script = "from quorate.tests.generated.sources import instance_of\n"
+    script += "".join(f"instance_of({source(step)!r}); loaded()\n" for step in steps)
+    assert output_of(script) == ["[]", "['bitwise']", "['bitwise', 'slicing']"]

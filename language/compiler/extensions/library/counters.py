@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import ast
 from collections import Counter
-from typing import cast
+from typing import Any, cast
 
 from ....base.diagnostics import Code
+from ....ir import dicts
 from ....ir.nodes import Expr, Op, Stmt
+from ....ir.types import INT, Type
 from ....syntax.templates import written
 from ...analysis import ordering
 from ...changes import dict_changes
@@ -17,6 +19,7 @@ from ...core.context import Constant, Stream
 from ...core.tables import DICT_CHANGES, FUNCTIONS, ITERATORS, METHODS, OPERATORS, SIGNS, Outcome
 from ...core.typing_rules import is_blank_dict, is_counter
 from ...values import blocks, dict_making
+from ...values.dict_reads import key_for, of_family
 from ...values.streams import folded
 
 COUNTS: dict[type, str] = {
@@ -136,8 +139,30 @@ def _method(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None
 @DICT_CHANGES.entry((Counter, "update"), (Counter, "subtract"))
 def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
     sign = "+" if cast(ast.Attribute, node.func).attr == "update" else "-"
-    other = dict_making.counted(body, node, None)
+    other = _counted(body, node, None)
     return dict_changes.updated(body, whole, receiver, other, node, sign)
 
 
-FUNCTIONS.add(Counter, dict_making.counted)
+def _counted(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    """The Counter of the arguments of `Counter(...)`, `update(...)` or `subtract(...)`."""
+    if node.keywords and not node.args:
+        given = meanings.named(body, dict_making.from_arguments(body, node, None), node)
+        node = ast.copy_location(ast.Call(node.func, [given], []), node)
+    if len(node.args) > 1 or node.keywords:
+        body.fail(Code.CALL, f"{ast.unparse(node.func)}() takes one collection here", node)
+    start = dict_making.with_default(body, "Counter", 0, expected, node)
+    if not node.args:
+        return start
+    (source,) = node.args
+    if (found := dict_making.mapping(body, source, None)) is not None:
+        kind = dicts.type_of(found)
+        counts = dicts.dict_of(kind.key, INT, kind.capacity, kind.family, kind.default)
+        return dicts.copy(of_family(body.coerce(found, counts, source), "Counter", 0))
+    lazy = isinstance(source, ast.GeneratorExp)
+    whole: Any = source if lazy else written("(_key for _key in S)", node, S=source)
+    with body.binders_of(whole.generators) as binders:
+        key = key_for(body, dicts.type_of(start), whole.elt)
+        return dict_making.gathered(body, start, binders, key, None, node)
+
+
+FUNCTIONS.add(Counter, _counted)
