@@ -173,13 +173,13 @@ language.frontend.build:MAX_BINDINGS = language.compiler.declarations.parameters
 language.frontend.build:REPAIRS = language.declare.claims:REPAIRS
 language.frontend.cached > language.compiler.extensions.library.caches
 language.frontend.calls > language.compiler.build.calls
-language.frontend.calls:Builtin = language.compiler.core.tables:Function
+language.frontend.calls:Builtin = language.compiler.dispatch.tables:Function
 language.frontend.calls:LONGEST = language.compiler.values.ranges:LONGEST
-language.frontend.calls:arguments = language.compiler.functions.arguments:exactly
+language.frontend.calls:arguments = language.compiler.values.arguments:exactly
 language.frontend.catching > language.compiler.extensions.exceptions.catching
 language.frontend.class_flow > language.compiler.analysis.class_flow
-language.frontend.class_uses > language.compiler.analysis.class_uses
-language.frontend.classes > language.compiler.analysis.classes
+language.frontend.class_uses > language.compiler.checks.class_uses
+language.frontend.classes > language.compiler.checks.classes
 language.frontend.closures > language.compiler.extensions.closures
 language.frontend.collection_methods > language.compiler.primitives.lists
 language.frontend.comprehensions > language.compiler.build.displays language.compiler.values.comprehensions
@@ -229,15 +229,15 @@ language.frontend.initial > language.compiler.values.initial
 language.frontend.inlining > language.compiler.analysis.callees language.compiler.analysis.narrowing language.compiler.core.builder language.compiler.functions.inlining language.syntax.scopes language.compiler.variables.local_variables
 language.frontend.insertions > language.compiler.extensions.insertion_order
 language.frontend.introspection > language.compiler.extensions.introspection
-language.frontend.iteration > language.compiler.analysis.loop_sources
+language.frontend.iteration > language.compiler.changes.loop_sources
 language.frontend.key_orders > language.compiler.values.key_orders
 language.frontend.lambdas > language.compiler.extensions.closures
-language.frontend.lasting > language.compiler.analysis.identity
+language.frontend.lasting > language.compiler.checks.identity
 language.frontend.levels > language.compiler.extensions.linked_records
 language.frontend.library > language.compiler.extensions.library.operator_functions
 language.frontend.links > language.compiler.changes.links
 language.frontend.loops > language.compiler.build.loops
-language.frontend.lowering > language.compiler.values.blocks
+language.frontend.lowering > language.compiler.dispatch.blocks
 language.frontend.managers > language.compiler.extensions.context_managers
 language.frontend.matching > language.compiler.build.matching language.compiler.core.context
 language.frontend.members > language.compiler.values.members
@@ -259,7 +259,7 @@ language.frontend.ordered_dicts > language.compiler.extensions.library.ordered_d
 language.frontend.ordering > language.compiler.analysis.ordering
 language.frontend.parameters > language.compiler.declarations.parameters
 language.frontend.passing > language.compiler.functions.passing
-language.frontend.places > language.compiler.build.statements language.compiler.changes.places language.compiler.core.tables
+language.frontend.places > language.compiler.build.statements language.compiler.changes.places language.compiler.dispatch.tables
 language.frontend.places:CHANGES = language.compiler.changes.places:MUTATIONS
 language.frontend.properties > language.compiler.declarations.properties language.declare.claims
 language.frontend.raising > language.compiler.extensions.exceptions.raising
@@ -269,17 +269,17 @@ language.frontend.receivers > language.compiler.extensions.addresses.receivers
 language.frontend.recursion > language.compiler.extensions.recursion
 language.frontend.references > language.compiler.changes.references
 language.frontend.refinement > language.compiler.declarations.refinement
-language.frontend.refusals > language.compiler.core.refusals
+language.frontend.refusals > language.compiler.dispatch.refusals
 language.frontend.returns > language.compiler.functions.returns
 language.frontend.retyping > language.compiler.variables.retyping
 language.frontend.revisions > language.compiler.variables.revisions
 language.frontend.scopes > language.syntax.scopes
 language.frontend.scopes:written_variables = language.ir.walk:state_written
-language.frontend.searches > language.compiler.passes.searches
+language.frontend.searches > language.compiler.functions.searches
 language.frontend.selection > language.compiler.values.selection
 language.frontend.sequencing > language.compiler.changes.sequencing
 language.frontend.set_loops > language.compiler.passes.set_loops
-language.frontend.sharing > language.compiler.analysis.sharing
+language.frontend.sharing > language.compiler.checks.sharing
 language.frontend.slices > language.compiler.values.slices
 language.frontend.sliding > language.compiler.extensions.library.bounded_deques
 language.frontend.source > language.syntax.source
@@ -293,7 +293,7 @@ language.frontend.subscripts > language.compiler.build.subscripts
 language.frontend.syntax > language.syntax.templates
 language.frontend.tables > language.compiler.values.constants
 language.frontend.tabulation > language.compiler.extensions.tabulation
-language.frontend.targets > language.compiler.variables.targets
+language.frontend.targets > language.compiler.values.targets
 language.frontend.text_operations > language.compiler.extensions.strings
 language.frontend.texts > language.compiler.values.texts
 language.frontend.ties > language.compiler.extensions.order_trials.ties

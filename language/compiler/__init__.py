@@ -1,4 +1,4 @@
 """The compiler: a spec class to typed IR, with diagnostics.
 
-Start reading at `translation.py`, then `driver.py`, `core/builder.py` and `core/tables.py`.
+Start reading at `translation.py`, then `driver.py`, `core/builder.py` and `dispatch/tables.py`.
 """

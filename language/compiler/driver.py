@@ -26,13 +26,13 @@ from ..schema.tables import Feature
 from ..spec import Spec
 from ..syntax.source import Sources
 from ..syntax.wrappers import is_helper
-from .analysis import class_uses, identity
-from .analysis.class_uses import Uses
 from .analysis.ordering import Orders
 from .build.visitor import Declared
-from .core import hooks
+from .checks import class_uses, identity
+from .checks.class_uses import Uses
 from .core.builder import Builder
 from .core.context import Doubts, Restart, Skip, TooLarge, Unit
+from .dispatch import hooks
 from .passes import dict_encoding, early_stops, set_loops
 from .values import key_orders
 

@@ -151,7 +151,7 @@ def _is_state(value: Any, held: Values, used: bool) -> bool:
     if value is None:
         return used
     if type(value) in (list, dict) and any(has_identity(type(one)) for one in parts_of(value)):
-        return used  # Another place may share these objects: see `compiler/analysis/identity.py`.
+        return used  # Another place may share these objects: see `compiler/checks/identity.py`.
     if type(value) in (list, set) and not value:  # As a constant, it has no type of elements.
         return any(one is not int for one in elements(held))
     return isinstance(value, Each | InitialValue | dataclasses.Field)

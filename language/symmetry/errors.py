@@ -28,7 +28,7 @@ def explained(found: Dependence) -> Diagnostic:
     written = None if found.loop is None else _written(found.loop.span, trouble.span)
     if not trouble.kept or written is None:
         name = re.sub(r"_\d+$", "", trouble.name)  # a second local of that name has a number
-        name = "this list" if name == "held" else name  # a local of `compiler/values/blocks.py`
+        name = "this list" if name == "held" else name  # a local of `compiler/dispatch/blocks.py`
         message = f"{name} may depend on the order of the {nodes}, which are unordered"
         advice = "use a set, any(...), all(...), or the sum, min or max of plain numbers"
         return Diagnostic(Code.ORDER, message, found.span, advice)

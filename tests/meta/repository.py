@@ -64,7 +64,6 @@ COMPILER = re.compile(
 HANDLER = re.compile(
     r"quorate\.language\.compiler\.(build\.(?!visitor)|primitives\.|extensions\.(library\.)?)\w+"
 )
-TANGLED = {"language.compiler"}  # Its modules form no circle, but its folders do.
 CLAIM = re.compile(r" *@(invariant|step_property|always_\w+|eventually\w*|leads_to)\b")
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 
@@ -269,7 +268,7 @@ def one_way(root: Path) -> list[str]:
         # A protocol's `adapter.py` and `adapters/` are one part.
         ours, theirs = (name.replace(".adapters", ".adapter").split(".") for name in pair)
         at = next((at for at, (a, b) in enumerate(zip(ours, theirs, strict=False)) if a != b), None)
-        if at and ours[1] not in NOT_SHIPPED and ".".join(ours[1:at]) not in TANGLED:
+        if at and ours[1] not in NOT_SHIPPED:
             between.append((".".join(ours[: at + 1]), ".".join(theirs[: at + 1])))
     return _circles(between)
 
@@ -430,7 +429,7 @@ def dead_modules(root: Path) -> list[str]:
             models = re.findall(r'\[model\]\nname = "(.*)"', path.read_text(encoding="utf-8"))
             used |= {f"implementations.{adapter_of(one)}".partition(":")[0] for one in models}
     # These load extensions by name.
-    for name in ("compiler.core.hooks", "compiler.extensions", "syntax.rewrites"):
+    for name in ("compiler.dispatch.hooks", "compiler.dispatch.registry", "syntax.rewrites"):
         if path := files.get(f"language.{name}"):
             words = re.findall(r'"([\w.]+)"', path.read_text(encoding="utf-8"))
             used |= {f"language.compiler.extensions.{word}" for word in words}

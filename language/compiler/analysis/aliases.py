@@ -42,11 +42,7 @@ from ...ir.types import (
 )
 from ...ir.walk import inner_types, locals_bound, locals_read, parts_of, state_read
 from ...syntax.scopes import assigned_names, nodes_in
-from ..core.builder import Builder
-from ..core.context import Unit
-from ..core.typing_rules import is_address, without_none
-from . import class_flow, ordering
-from .alias_facts import (
+from ..core.alias_facts import (
     CHANGEABLE,
     DEQUE,
     FROZEN,
@@ -70,6 +66,10 @@ from .alias_facts import (
     is_link,
     local_of,
 )
+from ..core.builder import Builder
+from ..core.context import Unit
+from ..core.typing_rules import is_address, without_none
+from . import class_flow, ordering
 from .ordering import Orders
 
 _NONE: Facts = frozenset()

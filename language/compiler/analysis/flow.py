@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from ...ir.types import Type
+from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.typing_rules import join
-from .alias_facts import Aliases
 
 
 def _copies(known: Aliases) -> tuple[dict[Any, Any], ...]:

@@ -14,11 +14,11 @@ from dataclasses import dataclass, field
 
 from ...ir.nodes import Expr, Local
 from ...syntax.templates import root_of
+from ..core.alias_facts import Position, Token
 from ..core.builder import Builder
 from ..core.context import Unit
 from ..core.ir_paths import bare, path_of
 from . import aliases
-from .alias_facts import Position, Token
 
 
 @dataclass

@@ -17,9 +17,9 @@ from ...ir.nodes import Apply, Bind, Binder, Comprehension, Do, Expr, Local, Op,
 from ...ir.types import OptionType, SeqType, SetType, Type, is_tuple, per_object
 from ...ir.walk import find
 from ...syntax import idioms
+from ..core.alias_facts import CONVERTED, Aliases, Order
 from ..core.builder import Builder
 from ..core.context import LoopKey, Unit
-from .alias_facts import CONVERTED, Aliases, Order
 
 _LOOSE, _FIXED = frozenset({Order.LOOSE}), frozenset({Order.FIXED})
 _COUNTED, _NATIVE = frozenset({Order.COUNTED}), frozenset({Order.LOOSE, Order.NATIVE})

@@ -15,9 +15,9 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Local
 from ...ir.types import IntType, Type
 from ...syntax.scopes import assigned_in
+from ..core.alias_facts import Aliases, is_link
 from ..core.builder import Builder
 from ..core.context import Meaning, Unit
-from .alias_facts import Aliases, is_link
 
 SHORT = 32
 """Rounds of a loop that is followed to its end."""

@@ -20,11 +20,12 @@ from ...ir.types import (
     is_string,
 )
 from ...ir.unions import is_mixed
-from ..core import construct, hooks, meanings
+from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
-from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import describe, is_table, join
+from ..dispatch import hooks
+from ..dispatch.tables import EXPRESSIONS
 from ..functions.inlining import property_value
 from ..values import eager, members, none_checks
 

@@ -16,14 +16,15 @@ from ...syntax.templates import edited
 from ...syntax.wrappers import is_helper, uncached
 from ..analysis import callees
 from ..analysis.callees import method_of
-from ..core import construct, hooks, meanings, refusals
+from ..core import construct, meanings
 from ..core.builder import Builder, Closure, Intrinsic, Target
 from ..core.context import Constant
 from ..core.meanings import require_known
-from ..core.tables import EXPRESSIONS, FUNCTIONS, ITERATORS, METHODS, python_class
 from ..core.typing_rules import VIEWS, describe, is_positional, typed_dict
-from ..functions import arguments, passing
-from ..values import entries, fields, members, none_checks, records
+from ..dispatch import hooks, refusals
+from ..dispatch.tables import EXPRESSIONS, FUNCTIONS, ITERATORS, METHODS, python_class
+from ..functions import passing
+from ..values import arguments, entries, fields, members, none_checks, records
 
 
 @EXPRESSIONS.entry(ast.Call)

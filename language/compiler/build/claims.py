@@ -12,7 +12,7 @@ from ..analysis.narrowing import contradictory, learn
 from ..changes import sequencing
 from ..core import construct
 from ..core.builder import Builder
-from ..core.tables import STATEMENTS
+from ..dispatch.tables import STATEMENTS
 from ..functions import assertions
 from ..values.eager import Claims
 

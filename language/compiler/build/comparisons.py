@@ -29,13 +29,15 @@ from ...ir.unions import INFINITY, is_mixed, is_tagged
 from ...schema.tables import Feature
 from ...syntax import idioms
 from ...syntax.scopes import is_none
-from ..analysis import callees, class_uses, ordering
+from ..analysis import callees, ordering
 from ..analysis.aliases import is_range
-from ..core import construct, hooks, meanings
+from ..checks import class_uses
+from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.meanings import untyped_field
-from ..core.tables import EXPRESSIONS, operate
 from ..core.typing_rules import describe, fits, is_counter, is_positional, join, typed_dict
+from ..dispatch import hooks
+from ..dispatch.tables import EXPRESSIONS, operate
 from ..values import (
     arithmetic,
     dict_reads,

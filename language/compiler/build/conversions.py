@@ -25,10 +25,12 @@ from ...ir.types import (
 )
 from ...ir.unions import NUMBERS, family, variant_for
 from ...schema.tables import Feature
-from ..analysis import aliases, class_flow, sharing
-from ..core import construct, hooks, meanings
+from ..analysis import aliases, class_flow
+from ..checks import sharing
+from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe, fits, has_blank, is_positional, join, typed_dict
+from ..dispatch import hooks
 from ..values import enumerations, none_checks, texts, tuples, unions
 from ..values.dict_making import with_item
 from ..variables.empty_collections import converted

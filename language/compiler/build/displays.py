@@ -23,8 +23,8 @@ from ...syntax import scopes
 from ..analysis import aliases, ordering
 from ..core import construct
 from ..core.builder import Builder
-from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import BLANK_LIST, is_blank, is_blank_dict
+from ..dispatch.tables import EXPRESSIONS
 from ..functions import passing
 from ..values import comprehensions, dict_making, tuples, unions
 from ..values.comprehensions import as_set

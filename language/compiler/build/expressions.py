@@ -17,16 +17,18 @@ from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.scopes import assigned_names
 from ...values.tuples import is_record_class
-from ..analysis import aliases, class_uses, classes, narrowing, ordering
-from ..analysis.alias_facts import Aliases
+from ..analysis import aliases, narrowing, ordering
 from ..analysis.effects import is_changed
 from ..analysis.ordering import Orders
 from ..changes.links import current
-from ..core import construct, hooks, meanings, refusals
+from ..checks import class_uses, classes
+from ..core import construct, meanings
+from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.context import Constant, Lost, SpecObject
-from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import is_table
+from ..dispatch import hooks, refusals
+from ..dispatch.tables import EXPRESSIONS
 from ..values import constants, eager, enumerations, fields, none_checks, ranges
 from ..values.eager import Claims
 from ..values.node_order import members

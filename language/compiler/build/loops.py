@@ -18,21 +18,23 @@ from ...syntax import scopes
 from ...syntax.nodes import Limit
 from ...syntax.scopes import assigned_in
 from ...syntax.templates import edited, located
-from ..analysis import aliases, loop_elements, loop_sources, narrowing
+from ..analysis import aliases, loop_elements, narrowing
 from ..analysis.aliases import note_element
 from ..analysis.effects import CHOICE, effects_of
 from ..analysis.flow import Flow
 from ..analysis.ordering import Orders
 from ..analysis.widening import passes
-from ..core import construct, hooks, meanings
+from ..changes import loop_sources
+from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Loop, Lost, Skip
-from ..core.tables import BRANCHES, STATEMENTS
 from ..core.typing_rules import most_elements
-from ..functions import assertions, returns
-from ..passes import searches
+from ..dispatch import hooks
+from ..dispatch.tables import BRANCHES, STATEMENTS
+from ..functions import assertions, returns, searches
+from ..values import targets
 from ..values.comprehensions import element_type
-from ..variables import local_variables, targets
+from ..variables import local_variables
 
 _TRUE, _FALSE = construct.truth(True), construct.truth(False)
 

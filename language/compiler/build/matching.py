@@ -10,14 +10,16 @@ from ...ir.nodes import Apply, Const, Expr, If, Local, Op, Stmt
 from ...ir.types import BOOL, EnumType, OptionType, RecordType, Type, UnionType, is_tuple
 from ...ir.unions import is_variant
 from ...syntax.scopes import assigned_in, assigned_names, key_of
-from ..analysis import aliases, class_uses, ordering
+from ..analysis import aliases, ordering
 from ..analysis.flow import Flow
 from ..analysis.narrowing import CONTRADICTION, classes_of, forget, narrow_to
-from ..core import construct, hooks, meanings
+from ..checks import class_uses
+from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Lost, Matched
-from ..core.tables import BRANCHES, PATTERNS, STATEMENTS
 from ..core.typing_rules import describe
+from ..dispatch import hooks
+from ..dispatch.tables import BRANCHES, PATTERNS, STATEMENTS
 from ..values import texts, unions
 from ..variables.local_variables import rebindable
 

@@ -10,17 +10,19 @@ from ...ir.types import BOOL, DictType, OptionType, RecordType, SeqType, Type, i
 from ...ir.unions import is_mixed
 from ...syntax import idioms
 from ...syntax.scopes import is_none
-from ..analysis import aliases, class_uses, ordering
-from ..analysis.alias_facts import FROZEN
+from ..analysis import aliases, ordering
 from ..analysis.narrowing import contradictory, learn
-from ..core import construct, hooks, meanings, refusals, tables
+from ..checks import class_uses
+from ..core import construct, meanings
+from ..core.alias_facts import FROZEN
 from ..core.builder import Builder
 from ..core.construct import where
 from ..core.meanings import declines, described
-from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import BLANK_SET, join
+from ..dispatch import hooks, refusals, tables
+from ..dispatch.blocks import Block
+from ..dispatch.tables import EXPRESSIONS
 from ..values import arithmetic, eager, entries, enumerations, none_checks, tuples, unions
-from ..values.blocks import Block
 from ..values.comprehensions import as_set
 
 

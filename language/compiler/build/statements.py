@@ -16,8 +16,7 @@ from ...syntax import idioms, scopes
 from ...syntax.idioms import is_only_tested
 from ...syntax.nodes import Attempt
 from ...syntax.scopes import assigned_in, assigned_names, tested_in
-from ..analysis import aliases, class_uses, narrowing, ordering
-from ..analysis.alias_facts import UNKNOWN, Aliases
+from ..analysis import aliases, narrowing, ordering
 from ..analysis.aliases import may_be_live, note_element
 from ..analysis.callees import helper_of
 from ..analysis.effects import ANYWHERE, own_effects
@@ -25,17 +24,20 @@ from ..analysis.flow import Flow
 from ..analysis.narrowing import contradictory, learn
 from ..changes import dict_changes, edits, sequencing, stores
 from ..changes.places import assign, lose_volatile, mutate, place
-from ..core import construct, hooks, meanings, refusals
+from ..checks import class_uses
+from ..core import construct, meanings
+from ..core.alias_facts import UNKNOWN, Aliases
 from ..core.builder import Builder, Result
 from ..core.context import Constant, Skip
 from ..core.meanings import declines, require_known
-from ..core.tables import BRANCHES, PROCEDURES, STATEMENTS
 from ..core.typing_rules import fits
+from ..dispatch import hooks, refusals
+from ..dispatch.tables import BRANCHES, PROCEDURES, STATEMENTS
 from ..functions import assertions, returns
 from ..functions.inlining import inline_procedure
-from ..values import constants, eager, streams
+from ..values import constants, eager, streams, targets
 from ..values.comprehensions import element_type, set_comprehension
-from ..variables import empty_collections, retyping, targets
+from ..variables import empty_collections, retyping
 
 
 def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[list[Stmt], bool]:

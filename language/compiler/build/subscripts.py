@@ -8,14 +8,16 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.types import DictType, EnumType, IntType, MapType, OptionType, RecordType, SeqType, Type
 from ...syntax.scopes import is_none
-from ..analysis import aliases, class_uses, ordering
-from ..analysis.alias_facts import DEQUE
+from ..analysis import aliases, ordering
 from ..analysis.ordering import Orders
-from ..core import construct, hooks
+from ..checks import class_uses
+from ..core import construct
+from ..core.alias_facts import DEQUE
 from ..core.builder import Builder
 from ..core.meanings import label_for, label_of
-from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import describe, is_positional, join
+from ..dispatch import hooks
+from ..dispatch.tables import EXPRESSIONS
 from ..values import constants, enumerations, fields, none_checks, tuples
 from ..values.dict_reads import item
 from ..values.selection import single

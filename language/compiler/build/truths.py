@@ -29,10 +29,11 @@ from ...ir.unions import is_mixed
 from ...syntax.scopes import is_none
 from ..analysis.callees import helper_of
 from ..analysis.narrowing import contradictory, learn, narrowed
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
-from ..core.tables import EXPRESSIONS
 from ..core.typing_rules import describe, join
+from ..dispatch import hooks
+from ..dispatch.tables import EXPRESSIONS
 
 
 def condition(body: Builder, node: ast.expr) -> Expr:

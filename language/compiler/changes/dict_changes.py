@@ -11,13 +11,14 @@ from ...ir import dicts
 from ...ir.nodes import Expr, Stmt
 from ...ir.types import DictType, MapType
 from ...syntax.templates import written
-from ..analysis import sharing
-from ..analysis.alias_facts import RESIZES, Aliases
 from ..analysis.effects import CHANGING, effects_of, position_of
-from ..core import hooks, meanings
+from ..checks import sharing
+from ..core import meanings
+from ..core.alias_facts import RESIZES, Aliases
 from ..core.builder import Builder
-from ..core.tables import DICT_CHANGES, Outcome, python_class
 from ..core.typing_rules import COUNTER_OPERATORS, VIEWS, is_blank_dict, is_counter
+from ..dispatch import hooks
+from ..dispatch.tables import DICT_CHANGES, Outcome, python_class
 from ..values import eager, streams
 from ..values.dict_reads import as_dict
 

@@ -21,8 +21,8 @@ from ...ir.walk import find, locals_bound, statements_of
 from ...schema.tables import Feature
 from ...syntax.templates import edited, noted, written
 from ..analysis import aliases
-from ..analysis.alias_facts import SAME
 from ..core import ir_paths, meanings
+from ..core.alias_facts import SAME
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
 from . import dict_changes

@@ -16,15 +16,16 @@ from ...ir.types import DictType, MapType, SeqType, SetType, is_mutable, is_tupl
 from ...syntax import templates
 from ...syntax.nodes import notes
 from ...syntax.templates import located, root_of, with_root
-from ..analysis import aliases, class_uses, loop_elements, narrowing, ordering
-from ..analysis.alias_facts import FROZEN, GROWS, RESIZES, Aliases, has_other_name
+from ..analysis import aliases, loop_elements, narrowing, ordering
 from ..analysis.callees import helper_of
 from ..analysis.effects import CHANGING, own_effects
-from ..core import hooks, meanings
+from ..checks import class_uses
+from ..core import meanings
+from ..core.alias_facts import FROZEN, GROWS, RESIZES, Aliases, has_other_name
 from ..core.builder import Builder
 from ..core.typing_rules import describe
-from ..functions import arguments
-from ..values import blocks, constants, none_checks
+from ..dispatch import blocks, hooks
+from ..values import arguments, constants, none_checks
 from . import in_place, links, places, stores
 
 Plain = Callable[[Builder, ast.stmt], list[Stmt]]

@@ -10,15 +10,15 @@ from ...ir.nodes import Apply, Expr, Op, Stmt
 from ...ir.types import SeqType, SetType, is_subtype
 from ...syntax.nodes import notes
 from ...syntax.templates import written
-from ..analysis import aliases, loop_sources
-from ..analysis.alias_facts import DEQUE
-from ..core import construct, hooks, meanings
+from ..analysis import aliases
+from ..core import construct, meanings
+from ..core.alias_facts import DEQUE
 from ..core.builder import Builder
-from ..core.tables import CHANGES, changes_of, python_class
 from ..core.typing_rules import describe
-from ..functions import arguments
-from ..values import blocks, ranges, streams
-from . import places, stores
+from ..dispatch import blocks, hooks
+from ..dispatch.tables import CHANGES, changes_of, python_class
+from ..values import arguments, ranges, streams
+from . import loop_sources, places, stores
 
 
 def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], Expr | None] | None:

@@ -13,9 +13,9 @@ from ...syntax.nodes import Want
 from ...syntax.scopes import parents_in
 from ...syntax.templates import edited, located, noted, root_of, with_root
 from ..analysis import aliases
-from ..analysis.alias_facts import FROZEN, SAME, STORED, Aliases, has_other_name
 from ..analysis.loop_elements import LoopElements
 from ..core import meanings
+from ..core.alias_facts import FROZEN, SAME, STORED, Aliases, has_other_name
 from ..core.builder import Builder
 from ..core.context import SpecObject
 from ..core.typing_rules import typed_dict

@@ -40,14 +40,16 @@ from ...ir.types import (
 from ...runtime.frozen import Each
 from ...schema.shape import VariableShape
 from ...schema.tables import Feature
-from ..analysis import aliases, class_uses, narrowing, ordering, sharing
-from ..analysis.alias_facts import ITEM, RESIZES, Aliases, Position
+from ..analysis import aliases, narrowing, ordering
 from ..analysis.narrowing import forget_variable
-from ..core import construct, refusals
+from ..checks import class_uses, sharing
+from ..core import construct
+from ..core.alias_facts import ITEM, RESIZES, Aliases, Position
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
-from ..core.tables import changes_of, python_class
 from ..core.typing_rules import describe, typed_dict
+from ..dispatch import refusals
+from ..dispatch.tables import changes_of, python_class
 from ..values import constants, dict_reads, fields, none_checks
 from ..values.comprehensions import element_type
 from ..variables import revisions

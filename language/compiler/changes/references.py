@@ -15,9 +15,9 @@ from ...syntax import idioms, scopes, templates
 from ...syntax.scopes import assigned_names, parents_in
 from ...syntax.templates import edited, located, noted
 from ..analysis import aliases, effects
-from ..analysis.alias_facts import Aliases
 from ..analysis.effects import effects_of
 from ..core import construct, meanings
+from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.context import Picked
 

@@ -18,8 +18,7 @@ from ...schema.tables import Feature
 from ...syntax import idioms, scopes
 from ...syntax.nodes import Comprehending, notes
 from ...syntax.templates import N, edited, located, standing_for
-from ..analysis import callees, effects, loop_sources, sharing
-from ..analysis.alias_facts import Aliases, Facts
+from ..analysis import callees, effects
 from ..analysis.aliases import elements_of, itself, may_be_live, roots_in
 from ..analysis.callees import helper_of
 from ..analysis.effects import (
@@ -31,13 +30,16 @@ from ..analysis.effects import (
     own_effects,
     position_of,
 )
-from ..core import construct, hooks, meanings
+from ..checks import sharing
+from ..core import construct, meanings
+from ..core.alias_facts import Aliases, Facts
 from ..core.builder import Builder
 from ..core.context import Constant, Skip
+from ..dispatch import hooks
 from ..functions import assertions
 from ..functions.inlining import inline_effects
 from ..values import entries, none_checks
-from . import dict_changes, dict_loops, edits, links, places, references
+from . import dict_changes, dict_loops, edits, links, loop_sources, places, references
 
 
 def valued(body: Builder, node: ast.expr) -> tuple[list[Stmt], Expr] | None:

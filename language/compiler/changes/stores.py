@@ -11,13 +11,15 @@ from ...ir.nodes import Apply, Expr, Local, Op, Path, Stmt
 from ...ir.types import DictType, MapType, RecordType, SeqType, Type, is_mutable
 from ...syntax.scopes import attributes_in
 from ...syntax.templates import edited, root_of
-from ..analysis import aliases, narrowing, ordering, sharing
-from ..analysis.alias_facts import RESIZES, UNKNOWN, Aliases, Facts, LocalRoot, Position
+from ..analysis import aliases, narrowing, ordering
 from ..analysis.loop_elements import LoopElements
+from ..checks import sharing
 from ..core import meanings
+from ..core.alias_facts import RESIZES, UNKNOWN, Aliases, Facts, LocalRoot, Position
 from ..core.builder import Builder
 from ..core.typing_rules import describe, join
-from ..values import blocks, dict_making, fields, slices
+from ..dispatch import blocks
+from ..values import dict_making, fields, slices
 from . import links, places
 from .places import assign, place
 

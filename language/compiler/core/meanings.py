@@ -20,7 +20,7 @@ from ...schema.tables import Feature
 from ...syntax.scopes import assigned_names, own_statements
 from ...syntax.templates import root_of
 from ...values.mutable_records import original
-from ..analysis.alias_facts import ITEM, LocalRoot, Position
+from .alias_facts import ITEM, LocalRoot, Position
 from .builder import Builder
 from .context import Constant, Formula, SpecObject
 from .typing_rules import describe, is_table

@@ -19,9 +19,10 @@ from ...syntax import scopes
 from ...syntax.scopes import assigned_in, assigned_names, without_docstring
 from ..build import visitor
 from ..build.visitor import Visitor
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
 from ..core.context import Skip, SpecObject, Unit
+from ..dispatch import hooks
 from ..driver import Driver
 from ..functions import returns
 from ..functions.inlining import open_body, value_of

@@ -12,7 +12,7 @@ from ...ir.nodes import Apply, Bind, Binder, Comprehension, Const, Expr, Fold, F
 from ...ir.types import BOOL, INT, IntType, SeqType, SetType
 from ..core import construct
 from ..core.builder import Builder
-from ..core.tables import OPERATORS
+from ..dispatch.tables import OPERATORS
 from ..values.arithmetic import Steps, is_number
 
 _BITWISE = (ast.BitAnd, ast.BitOr, ast.BitXor)

@@ -11,12 +11,11 @@ from ...ir.nodes import Expr, Stmt
 from ...syntax import imports
 from ...syntax.nodes import notes
 from ...syntax.scopes import assigned_names
-from ..core import hooks
 from ..core.builder import Builder, Closure
 from ..core.context import Constant
-from ..core.tables import STATEMENTS
-from ..functions import arguments
-from ..values import blocks
+from ..dispatch import blocks, hooks
+from ..dispatch.tables import STATEMENTS
+from ..values import arguments
 
 _PARTS = "body", "orelse", "finalbody"
 

@@ -6,8 +6,8 @@ import ast
 
 from ...syntax.nodes import Comprehending
 from ...syntax.templates import cloned, edited, located
-from ..core import hooks
 from ..core.builder import Builder
+from ..dispatch import hooks
 
 
 @hooks.collecting_loop.register

@@ -16,8 +16,8 @@ from ...syntax.nodes import KnownName
 from ...syntax.templates import cloned
 from ..core import construct
 from ..core.builder import Builder
-from ..core.tables import EXPRESSIONS
-from ..values import blocks
+from ..dispatch import blocks
+from ..dispatch.tables import EXPRESSIONS
 
 
 @lru_cache(maxsize=256)

@@ -28,9 +28,10 @@ from ...ir.types import (
     strings,
     tuple_of,
 )
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_SET, COLLECTIONS, LARGEST, describe, is_table, join
+from ..dispatch import hooks
 from ..values import constants, fields
 
 

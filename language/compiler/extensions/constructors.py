@@ -16,11 +16,10 @@ from ...ir.types import RecordType
 from ...syntax import scopes
 from ...syntax.templates import cloned, edited, located
 from ..analysis import aliases
-from ..analysis.alias_facts import Aliases
-from ..core import hooks
+from ..core.alias_facts import Aliases
 from ..core.builder import Builder, Intrinsic, Target
 from ..core.context import Constant
-from ..values import blocks
+from ..dispatch import blocks, hooks
 
 _ASSEMBLE = "_assemble_"
 

@@ -25,11 +25,11 @@ from ...syntax.templates import cloned, edited, located, noted, written
 from ..analysis import aliases, callees
 from ..analysis.effects import effects_of, own_effects
 from ..analysis.ordering import Orders
-from ..core import construct, hooks, meanings
+from ..core import construct, meanings
 from ..core.builder import Builder, Target
-from ..core.tables import EXPRESSIONS
+from ..dispatch import blocks, hooks
+from ..dispatch.tables import EXPRESSIONS
 from ..functions import inlining, passing
-from ..values import blocks
 from ..variables import revisions
 
 _TAKING_ALL = list, tuple, set, frozenset, dict, deque, sorted, sum, min, max, Set, Seq, choose

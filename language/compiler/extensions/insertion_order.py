@@ -22,10 +22,10 @@ from ...syntax.scopes import own_statements, parents_in
 from ...syntax.templates import edited, located, written
 from ...values.domains import values_of
 from ..analysis import effects, ordering
-from ..core import construct, hooks, ir_paths, meanings
+from ..core import construct, ir_paths, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import is_blank
-from ..values import blocks
+from ..dispatch import blocks, hooks
 from ..variables import revisions
 
 _LABEL = "the keys of "

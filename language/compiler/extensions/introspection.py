@@ -17,12 +17,13 @@ from ...syntax.templates import located
 from ...values.mutable_records import original
 from ...values.tuples import field_names, is_record_class
 from ..analysis import aliases
-from ..core import construct, hooks, meanings
+from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
-from ..core.tables import FUNCTIONS
 from ..core.typing_rules import describe
-from ..values import blocks, eager, enumerations
+from ..dispatch import blocks, hooks
+from ..dispatch.tables import FUNCTIONS
+from ..values import eager, enumerations
 
 Cases = dict[type, Expr]
 """The classes that a value may have, each with its test."""

@@ -8,9 +8,9 @@ from ...ir.nodes import Apply, Const, Expr, Op
 from ...ir.types import BOOL, OptionType, RecordType, SeqType, Type, class_name
 from ...schema.recursive_records import is_end
 from ...schema.tables import Feature
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
-from ..values import blocks
+from ..dispatch import blocks, hooks
 
 
 def _inner(kind: Type) -> Type:

@@ -10,9 +10,9 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Bind, Const, Expr, Local, Stmt, Var
 from ...ir.types import BoolType, IntType, is_string
 from ...syntax.templates import edited, located
-from ..core import hooks
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
+from ..dispatch import hooks
 from ..functions import assertions
 
 

@@ -41,11 +41,13 @@ from ...ir.unions import (
 )
 from ...schema import payloads, union_annotations
 from ...syntax.templates import edited, located
-from ..analysis import class_uses, ordering
-from ..core import construct, hooks
+from ..analysis import ordering
+from ..checks import class_uses
+from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank
-from ..values import blocks, none_checks, tuples
+from ..dispatch import blocks, hooks
+from ..values import none_checks, tuples
 
 _CLASSES = {SETS: frozenset, SEQUENCES: tuple, DICTS: dict}
 

@@ -10,11 +10,12 @@ from ...ir.types import SeqType, UnionType
 from ...ir.unions import variant_for
 from ...syntax.templates import written
 from ..analysis.narrowing import CONTRADICTION, classes_of, narrow_to
-from ..core import construct, hooks, meanings
+from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Matched
-from ..core.tables import PATTERNS
 from ..core.typing_rules import BLANK_LIST, describe, is_positional, typed_dict
+from ..dispatch import hooks
+from ..dispatch.tables import PATTERNS
 from ..values import tuples, unions
 
 

@@ -18,11 +18,12 @@ from ...syntax.templates import edited, located
 from ..analysis import aliases, callees
 from ..analysis.callees import Inlined
 from ..analysis.effects import effects_of
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
 from ..core.context import Skip
-from ..core.tables import STATEMENTS
 from ..core.typing_rules import BLANK_LIST
+from ..dispatch import hooks
+from ..dispatch.tables import STATEMENTS
 from ..functions import assertions
 from ..values.eager import Claims
 

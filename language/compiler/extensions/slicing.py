@@ -11,13 +11,14 @@ from ...ir.signatures import element_type
 from ...ir.types import IntType, SeqType
 from ...syntax import scopes
 from ..analysis import aliases, ordering
-from ..analysis.alias_facts import FROZEN, UNKNOWN, Facts
-from ..core import construct, hooks
+from ..core import construct
+from ..core.alias_facts import FROZEN, UNKNOWN, Facts
 from ..core.builder import Builder
 from ..core.construct import integer, size
-from ..core.tables import OPERATORS
 from ..core.typing_rules import most_elements
-from ..values import blocks, slices, streams, tuples
+from ..dispatch import blocks, hooks
+from ..dispatch.tables import OPERATORS
+from ..values import slices, streams, tuples
 
 
 def _end(block: blocks.Block, node: ast.expr | None) -> Expr | None:

@@ -22,10 +22,11 @@ from ...values.tuples import field_names
 from ..analysis import aliases
 from ..analysis.effects import effects_of, record_methods
 from ..changes import links
-from ..core import construct, hooks, meanings
+from ..core import construct, meanings
 from ..core.builder import Builder, Target
 from ..core.context import SpecObject
-from ..values import blocks, members, none_checks
+from ..dispatch import blocks, hooks
+from ..values import members, none_checks
 
 _OPERATORS: dict[type, str] = {
     ast.Add: "add", ast.Sub: "sub", ast.Mult: "mul", ast.FloorDiv: "floordiv", ast.Mod: "mod",

@@ -12,13 +12,15 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Op
 from ...ir.signatures import element_type
 from ...ir.types import Type, is_string, is_tuple
-from ..analysis import class_flow, class_uses
+from ..analysis import class_flow
 from ..analysis.class_flow import ClassFlow
-from ..core import construct, hooks
+from ..checks import class_uses
+from ..core import construct
 from ..core.builder import Builder
-from ..core.tables import EXPRESSIONS, FUNCTIONS, METHODS, OPERATORS
 from ..core.typing_rules import most_elements
-from ..values import blocks, none_checks, streams
+from ..dispatch import blocks, hooks
+from ..dispatch.tables import EXPRESSIONS, FUNCTIONS, METHODS, OPERATORS
+from ..values import none_checks, streams
 
 
 @hooks.apply_to_scalars.register

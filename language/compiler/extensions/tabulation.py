@@ -30,10 +30,11 @@ from ...ir.types import (
     strings,
 )
 from ...ir.unions import is_variant
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import describe
-from ..values import blocks, node_order
+from ..dispatch import blocks, hooks
+from ..values import node_order
 
 MOST = 4096
 """Combinations of operands, at most."""

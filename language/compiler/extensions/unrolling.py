@@ -12,9 +12,9 @@ from collections.abc import Collection
 from ...base.diagnostics import Code
 from ...ir.nodes import Bind, Const, For, If, Stmt
 from ...ir.walk import has_choice, locals_bound
-from ..core import hooks
 from ..core.builder import Builder
 from ..core.typing_rules import most_elements
+from ..dispatch import hooks
 
 MOST_WAYS = 128
 DEEPEST = 24

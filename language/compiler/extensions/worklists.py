@@ -20,14 +20,15 @@ from ...ir.walk import locals_bound, rewritten
 from ...syntax import scopes
 from ...syntax.scopes import assigned_in, own_statements, parents_in
 from ...syntax.templates import cloned
-from ..analysis import aliases, loop_sources
-from ..analysis.alias_facts import Aliases, has_other_name
+from ..analysis import aliases
 from ..analysis.effects import effects_of
 from ..analysis.ordering import Orders
-from ..core import construct, hooks, meanings
+from ..changes import loop_sources
+from ..core import construct, meanings
+from ..core.alias_facts import Aliases, has_other_name
 from ..core.builder import Builder
+from ..dispatch import blocks, hooks
 from ..passes import early_stops
-from ..values import blocks
 
 
 @hooks.computes_closure.register

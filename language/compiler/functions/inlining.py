@@ -22,13 +22,13 @@ from ...syntax.scopes import assigned_names, is_none
 from ...syntax.source import SourceError, Sources, WrapperError
 from ...syntax.wrappers import is_helper
 from ..analysis import aliases, callees, narrowing
-from ..analysis.alias_facts import Aliases, has_other_name, in_variable
 from ..analysis.callees import Inlined
 from ..analysis.class_flow import keep_class
 from ..analysis.effects import effects_of
-from ..core import hooks
+from ..core.alias_facts import Aliases, has_other_name, in_variable
 from ..core.builder import Builder, Closure, Target
 from ..core.context import Constant, Meaning, Skip, SpecObject, TooLarge, Unit
+from ..dispatch import hooks
 from ..values import tuples
 from ..variables import optionals
 from . import passing

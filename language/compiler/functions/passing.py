@@ -14,11 +14,11 @@ from ...syntax.nodes import notes
 from ...syntax.scopes import assigned_in, parents_in
 from ...syntax.templates import edited
 from ..analysis import aliases, effects
-from ..analysis.alias_facts import Root
 from ..analysis.effects import OfSpec, effects_of, position_of
-from ..core import hooks
+from ..core.alias_facts import Root
 from ..core.builder import Builder
 from ..core.context import Constant, Keywords
+from ..dispatch import hooks
 from ..values import entries, streams
 from ..variables import revisions
 

@@ -14,14 +14,14 @@ from ...syntax import scopes
 from ...syntax.nodes import Abandon, TooDeep
 from ...syntax.scopes import is_none, own_statements
 from ...syntax.templates import located
-from ..analysis.alias_facts import Aliases
 from ..analysis.callees import Inlined
-from ..core import construct, hooks
+from ..core import construct
+from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.context import Skip
-from ..passes import searches
+from ..dispatch import hooks
 from ..values.eager import Claims
-from . import assertions
+from . import assertions, searches
 
 _UNUSED = Const(BOOL, False)
 """The result of a helper that has raised, until its type is known."""

@@ -11,10 +11,9 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Expr
 from ...ir.types import IntType, Type
 from ..core.builder import Builder
-from ..core.tables import FUNCTIONS, Function
 from ..core.typing_rules import describe
-from ..values import none_checks
-from . import arguments
+from ..dispatch.tables import FUNCTIONS, Function
+from ..values import arguments, none_checks
 
 Primitive = Callable[..., Expr]
 """Takes the builder, the call, and the value of each argument."""

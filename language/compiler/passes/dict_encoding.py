@@ -56,10 +56,11 @@ from ...ir.unions import content, family, is_mixed, variant_for
 from ...ir.walk import mapped, parts_of
 from ...schema.tables import Feature
 from ..changes import dict_loops
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import fits, is_blank, join
-from ..values import blocks, unions
+from ..dispatch import blocks, hooks
+from ..values import unions
 
 N = TypeVar("N")
 

@@ -53,7 +53,7 @@ from ..core import construct
 from ..core.builder import Builder
 from ..core.context import Doubts, loop_key
 from ..core.ir_paths import bare, store_of
-from ..values import blocks
+from ..dispatch import blocks
 
 N = TypeVar("N")
 

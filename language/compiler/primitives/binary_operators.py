@@ -8,9 +8,10 @@ from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import DictType, MapType, SeqType, SetType
 from ..core import construct
 from ..core.builder import Builder
-from ..core.tables import OPERATORS
 from ..core.typing_rules import is_positional, join
-from ..values import arithmetic, blocks, dict_making, ranges, tuples
+from ..dispatch import blocks
+from ..dispatch.tables import OPERATORS
+from ..values import arithmetic, dict_making, ranges, tuples
 
 ARITHMETIC: dict[type, Op] = {
     ast.Add: Op.ADD,

@@ -13,15 +13,16 @@ from ...syntax import idioms, scopes
 from ...syntax.nodes import Want, add_notes, want_of
 from ...syntax.scopes import parents_in
 from ...syntax.templates import written
-from ..analysis import aliases, callees, narrowing, sharing
-from ..analysis.alias_facts import FROZEN, SAME, VIEW, Aliases
+from ..analysis import aliases, callees, narrowing
 from ..analysis.aliases import facts_of, marked, roots_in
 from ..changes import dict_changes, stores
+from ..checks import sharing
 from ..core import construct
+from ..core.alias_facts import FROZEN, SAME, VIEW, Aliases
 from ..core.builder import Builder
 from ..core.meanings import label_of
-from ..core.tables import DICT_CHANGES, FUNCTIONS, METHODS, Outcome
 from ..core.typing_rules import VIEWS, is_blank_dict
+from ..dispatch.tables import DICT_CHANGES, FUNCTIONS, METHODS, Outcome
 from ..values import dict_making, dict_reads, eager
 from ..values.dict_reads import as_dict, key_for, of_family
 

@@ -22,14 +22,15 @@ from ...ir.types import (
 )
 from ...ir.unions import INFINITY, content, family
 from ...syntax.templates import edited
-from ..analysis import aliases, callees, class_uses
-from ..core import construct, hooks, meanings
+from ..analysis import aliases, callees
+from ..checks import class_uses
+from ..core import construct, meanings
 from ..core.builder import Builder
-from ..core.tables import FUNCTIONS
 from ..core.typing_rules import describe, is_counter, is_positional
-from ..functions import arguments
+from ..dispatch import blocks, hooks
+from ..dispatch.tables import FUNCTIONS
 from ..functions.signatures import without_keywords
-from ..values import blocks, comprehensions, eager, none_checks, selection, streams
+from ..values import arguments, comprehensions, eager, none_checks, selection, streams
 
 
 def _length(body: Builder, collection: Expr, node: ast.Call) -> Expr:

@@ -5,15 +5,17 @@ from __future__ import annotations
 import ast
 
 from ...ir.nodes import Apply, Expr, Op
-from ..analysis import aliases, loop_sources, ordering, sharing
-from ..analysis.alias_facts import DEQUE, FROZEN
-from ..core import construct, hooks
+from ..analysis import aliases, ordering
+from ..changes import loop_sources
+from ..checks import sharing
+from ..core import construct
+from ..core.alias_facts import DEQUE, FROZEN
 from ..core.builder import Builder
 from ..core.construct import calculated, integer, size
-from ..core.tables import CHANGES, METHODS, Changed, InPlace
 from ..core.typing_rules import most_elements
-from ..functions import arguments
-from ..values import blocks, selection, slices, streams, tuples
+from ..dispatch import blocks, hooks
+from ..dispatch.tables import CHANGES, METHODS, Changed, InPlace
+from ..values import arguments, selection, slices, streams, tuples
 
 
 def _popped(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Changed:

@@ -7,12 +7,12 @@ import ast
 from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Op
 from ...ir.types import IntType, Type, is_string
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
-from ..core.tables import FUNCTIONS
-from ..functions import arguments
+from ..dispatch import hooks
+from ..dispatch.tables import FUNCTIONS
 from ..functions.signatures import primitive, without_keywords
-from ..values import enumerations, none_checks
+from ..values import arguments, enumerations, none_checks
 from ..values.arithmetic import Steps
 
 

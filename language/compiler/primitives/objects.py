@@ -13,11 +13,10 @@ from ..analysis import aliases, narrowing
 from ..analysis.narrowing import classes_of
 from ..core import construct
 from ..core.builder import Builder
-from ..core.tables import FUNCTIONS
 from ..core.typing_rules import describe
-from ..functions import arguments
+from ..dispatch.tables import FUNCTIONS
 from ..functions.signatures import without_keywords
-from ..values import eager, records, unions
+from ..values import arguments, eager, records, unions
 
 
 @without_keywords(isinstance)

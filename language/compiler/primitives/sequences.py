@@ -10,14 +10,14 @@ from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import OptionType, SeqType, Type
 from ...runtime.collections import Seq
 from ..analysis import aliases, ordering
-from ..analysis.alias_facts import CONVERTED, DEQUE, FROZEN, UNKNOWN, Facts
 from ..core import construct
+from ..core.alias_facts import CONVERTED, DEQUE, FROZEN, UNKNOWN, Facts
 from ..core.builder import Builder
-from ..core.tables import FUNCTIONS
 from ..core.typing_rules import BLANK_LIST
-from ..functions import arguments
+from ..dispatch import blocks
+from ..dispatch.tables import FUNCTIONS
 from ..functions.signatures import without_keywords
-from ..values import blocks, initial, ranges, selection, streams
+from ..values import arguments, initial, ranges, selection, streams
 
 
 @FUNCTIONS.entry(list, tuple, collections.deque)

@@ -11,18 +11,19 @@ from ...ir.types import BagType, IntType, SetType, Type
 from ...runtime.collections import Bag, Set
 from ...syntax.forms import SET_FUNCTIONS
 from ...syntax.templates import edited, written
-from ..analysis import aliases, callees, class_uses, ordering
-from ..analysis.alias_facts import DEQUE, FROZEN
+from ..analysis import aliases, callees, ordering
+from ..checks import class_uses
 from ..core import construct, meanings
+from ..core.alias_facts import DEQUE, FROZEN
 from ..core.builder import Builder
 from ..core.construct import integer
 from ..core.context import Stream
-from ..core.tables import CHANGES, FUNCTIONS, METHODS, Changed, InPlace
 from ..core.typing_rules import BLANK_SET
-from ..functions import arguments
-from ..functions.arguments import ANY_COUNT
+from ..dispatch import blocks
+from ..dispatch.tables import CHANGES, FUNCTIONS, METHODS, Changed, InPlace
 from ..functions.signatures import without_keywords
-from ..values import blocks, initial, ranges, streams
+from ..values import arguments, initial, ranges, streams
+from ..values.arguments import ANY_COUNT
 from ..values.comprehensions import as_set, set_comprehension
 
 

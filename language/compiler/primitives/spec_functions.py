@@ -11,15 +11,15 @@ from ...ir.nodes import Apply, Expr, Op, Require, Stmt
 from ...ir.types import BOOL, DictType, MapType, Type
 from ...schema.tables import Feature
 from ..analysis import aliases
-from ..analysis.alias_facts import FROZEN
 from ..analysis.narrowing import learn
-from ..core import construct, hooks
+from ..core import construct
+from ..core.alias_facts import FROZEN
 from ..core.builder import Builder
-from ..core.tables import PROCEDURES
 from ..core.typing_rules import describe, join
-from ..functions import arguments
+from ..dispatch import hooks
+from ..dispatch.tables import PROCEDURES
 from ..functions.signatures import without_keywords
-from ..values import dict_making, eager, initial
+from ..values import arguments, dict_making, eager, initial
 
 
 @without_keywords(declarations.empty)

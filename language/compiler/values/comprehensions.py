@@ -26,12 +26,11 @@ from ...ir.types import (
 from ...ir.unions import NUMBERS
 from ..analysis import aliases, ordering
 from ..analysis.narrowing import learn
-from ..core import construct, hooks, meanings
+from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_SET, describe, is_blank, most_elements
-from ..variables import targets
+from ..dispatch import blocks, hooks
 from . import (
-    blocks,
     constants,
     dict_reads,
     eager,
@@ -39,6 +38,7 @@ from . import (
     key_orders,
     none_checks,
     streams,
+    targets,
     tuples,
 )
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import dataclasses
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
@@ -13,16 +12,11 @@ from ...declare.computed import parts_of
 from ...declare.records import has_identity, own_method
 from ...ir.nodes import Expr
 from ...ir.types import EnumType, is_string
-from ..core import hooks, meanings
+from ..checks.sharing import ConstantObjects
+from ..core import meanings
 from ..core.builder import Builder
 from ..core.typing_rules import COLLECTIONS, is_object
-
-
-@dataclasses.dataclass
-class ConstantObjects:
-    """The plain classes of the constants that one round reads."""
-
-    classes: set[str] = dataclasses.field(default_factory=set)
+from ..dispatch import hooks
 
 
 def note_objects(body: Builder, value: object, node: ast.expr) -> bool:

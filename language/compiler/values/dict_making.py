@@ -37,9 +37,9 @@ from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.templates import written
 from ..analysis import aliases, narrowing, ordering
-from ..analysis.alias_facts import Aliases
 from ..analysis.aliases import may_be_live
-from ..core import construct, hooks
+from ..core import construct
+from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.typing_rules import (
     BLANK_LIST,
@@ -50,7 +50,8 @@ from ..core.typing_rules import (
     is_blank_dict,
     typed_dict,
 )
-from . import blocks, dict_reads, entries, fields, none_checks, unions
+from ..dispatch import blocks, hooks
+from . import dict_reads, entries, fields, none_checks, unions
 from .dict_reads import after, as_dict, held, key_for, of_family
 
 

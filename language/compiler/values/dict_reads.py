@@ -25,11 +25,13 @@ from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.nodes import notes
 from ...syntax.templates import written
-from ..analysis import class_uses, narrowing
+from ..analysis import narrowing
+from ..checks import class_uses
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank_dict, join
-from . import blocks, eager
+from ..dispatch import blocks
+from . import eager
 
 
 def as_dict(body: Builder, whole: Expr, node: ast.expr) -> Expr:

@@ -19,8 +19,8 @@ from ...ir.types import DictType
 from ...ir.walk import find
 from ...schema.shape import Shape
 from ...syntax.templates import written
-from ..core import hooks
 from ..core.builder import Builder
+from ..dispatch import hooks
 from . import dict_reads
 
 

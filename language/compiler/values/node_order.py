@@ -12,7 +12,7 @@ from ...runtime.collections import Nodes
 from ..analysis import ordering
 from ..core import construct
 from ..core.builder import Builder
-from . import blocks
+from ..dispatch import blocks
 
 
 def require_order(body: Builder, sort: Sort) -> None:

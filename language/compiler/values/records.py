@@ -16,10 +16,11 @@ from ...syntax.scopes import is_none
 from ...syntax.templates import edited, written
 from ...values.tuples import field_names
 from ..analysis import aliases
-from ..core import construct, hooks, meanings
+from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_positional
-from . import blocks, eager, none_checks, tuples
+from ..dispatch import blocks, hooks
+from . import eager, none_checks, tuples
 
 
 def made(body: Builder, cls: type, node: ast.Call) -> Expr:

@@ -33,12 +33,12 @@ from ...syntax.scopes import parents_in
 from ...syntax.templates import edited
 from ..analysis import aliases, ordering
 from ..analysis.ordering import Orders
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
 from ..core.context import Stream
 from ..core.typing_rules import is_positional
-from ..functions import arguments
-from . import blocks, comprehensions, slices, streams
+from ..dispatch import blocks, hooks
+from . import arguments, comprehensions, slices, streams
 
 
 def _key(

@@ -7,11 +7,11 @@ import ast
 from ...ir.nodes import Comprehension, Expr, Fold, Op
 from ...ir.types import IntType
 from ..analysis import aliases
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
 from ..core.construct import integer, size
 from ..core.typing_rules import most_elements
-from . import blocks
+from ..dispatch import blocks, hooks
 
 
 def from_front(block: blocks.Block, items: Expr, index: Expr) -> Expr:

@@ -15,17 +15,18 @@ from ...ir.analysis.definedness import Known, defined
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Var
 from ...ir.signatures import element_type
 from ...ir.types import BOOL, BagType, IntType, SeqType, SetType, Type
-from ..analysis import aliases, class_flow, class_uses, ordering
-from ..analysis.alias_facts import FROZEN
+from ..analysis import aliases, class_flow, ordering
 from ..analysis.class_flow import ClassOrigins
+from ..checks import class_uses
 from ..core import construct, meanings
+from ..core.alias_facts import FROZEN
 from ..core.builder import Builder
 from ..core.construct import size
 from ..core.context import Constant, SpecObject, Stream
-from ..core.tables import ITERATORS
 from ..core.typing_rules import is_blank, is_counter, is_positional, most_elements
-from ..functions import arguments
-from . import blocks
+from ..dispatch import blocks
+from ..dispatch.tables import ITERATORS
+from . import arguments
 
 _ARRANGEMENTS = {id(itertools.combinations): math.comb, id(itertools.permutations): math.perm}
 

@@ -15,7 +15,8 @@ from ..analysis import ordering
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_LIST, describe, fits, is_positional
-from . import blocks, eager, none_checks, unions
+from ..dispatch import blocks
+from . import eager, none_checks, unions
 
 
 def _all_parts(whole: Expr) -> Sequence[Expr]:

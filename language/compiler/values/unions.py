@@ -23,9 +23,10 @@ from ...ir.types import (
 )
 from ...ir.unions import BOOLS, is_mixed, is_variant, variant_for
 from ...schema.tables import Feature
-from ..core import construct, hooks
+from ..core import construct
 from ..core.builder import Builder
 from ..core.typing_rules import is_blank, join
+from ..dispatch import hooks
 
 
 def wrapped(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:

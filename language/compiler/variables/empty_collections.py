@@ -28,7 +28,7 @@ from ..core import construct
 from ..core.builder import Builder
 from ..core.context import Constant, Lasting, Restart
 from ..core.typing_rules import has_blank, is_blank, join
-from ..values import blocks
+from ..dispatch import blocks
 
 
 @dataclasses.dataclass

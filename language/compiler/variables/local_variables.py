@@ -12,10 +12,11 @@ from ...syntax import scopes
 from ...syntax.scopes import assigned_in
 from ..analysis import aliases, narrowing
 from ..analysis.aliases import note_alias
-from ..core import hooks, meanings
+from ..core import meanings
 from ..core.builder import Builder
 from ..core.context import SpecObject
 from ..core.typing_rules import describe, has_blank, is_address
+from ..dispatch import hooks
 from ..values import unions
 from . import optionals, retyping, revisions
 from .empty_collections import typed

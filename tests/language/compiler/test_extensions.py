@@ -9,8 +9,9 @@ import pytest
 
 from quorate.language import SpecErrors
 from quorate.language.base.hooks import Hook, load
-from quorate.language.compiler import extensions, registry
-from quorate.language.compiler.core import construct, hooks, tables
+from quorate.language.compiler import extensions
+from quorate.language.compiler.core import construct
+from quorate.language.compiler.dispatch import hooks, registry, tables
 from quorate.language.compiler.extensions import library
 from quorate.language.compiler.functions import signatures
 from quorate.language.ir.text.printer import print_ir

@@ -9,9 +9,10 @@ from ....ir.types import DictType, MapType, SetType
 from ....syntax.nodes import notes
 from ....syntax.scopes import assigned_in
 from ...analysis import aliases, loop_elements
-from ...analysis.alias_facts import Aliases
-from ...core import hooks, meanings
+from ...core import meanings
+from ...core.alias_facts import Aliases
 from ...core.builder import Builder
+from ...dispatch import hooks
 
 
 @hooks.loop_element.register

@@ -32,14 +32,15 @@ from ....ir.types import (
 from ....syntax.nodes import Want, notes, want_of
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, narrowing
-from ...analysis.alias_facts import SAME
-from ...analysis.identity import note_identity
-from ...analysis.sharing import may_be_twice
-from ...core import construct, hooks, meanings
+from ...checks.identity import note_identity
+from ...checks.sharing import may_be_twice
+from ...core import construct, meanings
+from ...core.alias_facts import SAME
 from ...core.builder import Builder
 from ...core.context import Restart
 from ...core.typing_rules import ADDRESS_TAG, is_address, without_none
-from ...values import blocks, eager
+from ...dispatch import blocks, hooks
+from ...values import eager
 from ...variables.empty_collections import ElementTypes
 from ...variables.optionals import OptionalTypes
 

@@ -9,8 +9,9 @@ from ....ir.nodes import Apply, Expr, Op, Stmt
 from ....ir.types import BOOL, OptionType, UnionType
 from ....syntax.templates import edited, located, root_of
 from ...analysis.effects import effects_of, own_effects, record_methods
-from ...core import hooks, meanings
+from ...core import meanings
 from ...core.builder import Builder
+from ...dispatch import hooks
 from ...values import eager, none_checks
 
 

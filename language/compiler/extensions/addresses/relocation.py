@@ -17,12 +17,14 @@ from ....ir.types import DictType, SeqType, is_mutable
 from ....syntax.nodes import Want, notes
 from ....syntax.scopes import assigned_in
 from ....syntax.templates import edited, located, noted, written
-from ...analysis import aliases, sharing
-from ...analysis.alias_facts import ITEM, SAME, UNLINKED, Aliases, local_of
+from ...analysis import aliases
 from ...analysis.effects import effects_of
 from ...changes import links
-from ...core import hooks, ir_paths, meanings
+from ...checks import sharing
+from ...core import ir_paths, meanings
+from ...core.alias_facts import ITEM, SAME, UNLINKED, Aliases, local_of
 from ...core.builder import Builder
+from ...dispatch import hooks
 
 _CLOSED, _OPENED = "K - 1 if P < K else K", "K + 1 if P <= K else K"
 """The index of element K after a removal, and after an insertion, at P."""

@@ -31,9 +31,9 @@ from ...analysis.effects import (
     own_effects,
     record_methods,
 )
-from ...core import hooks
 from ...core.builder import Builder
 from ...core.context import Lasting
+from ...dispatch import hooks
 
 _RANKING = sorted, min, max
 _OF_FIRST = (

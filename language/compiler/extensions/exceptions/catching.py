@@ -22,10 +22,11 @@ from ....syntax.scopes import assigned_names
 from ....syntax.templates import edited, located, noted
 from ...analysis import callees
 from ...analysis.effects import effects_of
-from ...core import construct, hooks
+from ...core import construct
 from ...core.builder import Builder, Target
 from ...core.meanings import require_known
-from ...core.tables import BRANCHES, STATEMENTS
+from ...dispatch import hooks
+from ...dispatch.tables import BRANCHES, STATEMENTS
 from ...functions import assertions, inlining
 from . import raising
 

@@ -33,9 +33,9 @@ from ....syntax.wrappers import is_helper, uncached
 from ....values.mutable_records import original
 from ....values.tuples import is_record_class
 from ...analysis.effects import effects_of
-from ...core import hooks
 from ...core.builder import Builder
 from ...core.context import SpecObject
+from ...dispatch import hooks
 
 Classes = tuple[type, ...]
 

@@ -21,12 +21,12 @@ from ....ir.types import Type
 from ....syntax import idioms
 from ....syntax.scopes import assigned_names, parents_in
 from ....syntax.templates import written
-from ...core import construct, hooks, meanings
+from ...core import construct, meanings
 from ...core.builder import Builder
 from ...core.context import Constant, Formula
-from ...core.tables import FUNCTIONS
-from ...functions import arguments
-from ...values import blocks
+from ...dispatch import blocks, hooks
+from ...dispatch.tables import FUNCTIONS
+from ...values import arguments
 from . import quotients
 
 MOST = 20_000

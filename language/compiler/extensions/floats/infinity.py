@@ -19,13 +19,13 @@ from ....ir.unions import INFINITY, INTS, NUMBERS
 from ....schema import union_annotations
 from ....syntax.scopes import parents_in
 from ....syntax.templates import edited, located, written
-from ...core import construct, hooks, meanings
+from ...core import construct, meanings
 from ...core.builder import Builder
 from ...core.context import Restart
-from ...core.tables import EXPRESSIONS, FUNCTIONS, OPERATORS
 from ...core.typing_rules import describe
-from ...functions import arguments
-from ...values import blocks, comprehensions
+from ...dispatch import blocks, hooks
+from ...dispatch.tables import EXPRESSIONS, FUNCTIONS, OPERATORS
+from ...values import arguments, comprehensions
 from ...variables import revisions
 
 _LARGE = 2**31 - 1  # TLC has no larger int.

@@ -9,8 +9,9 @@ from typing import Any
 from ....evaluation.traps import NO_NUMBER
 from ....ir.nodes import Expr, Op
 from ....ir.types import IntType, is_subtype
-from ...core import construct, hooks, meanings
+from ...core import construct, meanings
 from ...core.builder import Builder
+from ...dispatch import hooks
 
 _EXACT = IntType(-(2**52), 2**52)
 """Ints that a float holds exactly, with a bit to spare."""

@@ -21,10 +21,10 @@ from ...core import construct
 from ...core.builder import Builder
 from ...core.construct import size
 from ...core.context import Stream
-from ...core.tables import ITERATORS
 from ...core.typing_rules import most_elements
-from ...functions import arguments
-from ...values import blocks, streams
+from ...dispatch import blocks
+from ...dispatch.tables import ITERATORS
+from ...values import arguments, streams
 
 MOST_ARRANGED = 720
 """Combinations or permutations whose length is not a constant, at most."""

@@ -13,9 +13,9 @@ from ....syntax.templates import edited, located
 from ...core import construct, meanings
 from ...core.construct import integer, size
 from ...core.context import Stream
-from ...core.tables import ITERATORS
-from ...functions import arguments
-from ...values import blocks, streams
+from ...dispatch import blocks
+from ...dispatch.tables import ITERATORS
+from ...values import arguments, streams
 from . import endless, positional
 
 

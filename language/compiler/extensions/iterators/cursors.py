@@ -14,11 +14,12 @@ from ....syntax.forms import appends_to_source
 from ....syntax.scopes import assigned_in, parents_in
 from ....syntax.templates import located, written
 from ...analysis import aliases
-from ...analysis.alias_facts import DEQUE, UNKNOWN
-from ...core import hooks, meanings
+from ...core import meanings
+from ...core.alias_facts import DEQUE, UNKNOWN
 from ...core.builder import Builder
-from ...functions import arguments, passing
-from ...values import blocks, streams
+from ...dispatch import blocks, hooks
+from ...functions import passing
+from ...values import arguments, streams
 from ...variables import revisions
 from . import endless
 

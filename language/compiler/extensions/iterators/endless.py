@@ -16,13 +16,14 @@ from ....evaluation.traps import ENDLESS
 from ....ir.nodes import Binder, Expr, Op
 from ....syntax.templates import edited, located, written
 from ...analysis import aliases
-from ...analysis.alias_facts import UNKNOWN
-from ...core import construct, hooks, meanings
+from ...core import construct, meanings
+from ...core.alias_facts import UNKNOWN
 from ...core.builder import Builder
 from ...core.context import Stream
-from ...core.tables import ITERATORS
-from ...functions import arguments, passing
-from ...values import blocks, streams
+from ...dispatch import blocks, hooks
+from ...dispatch.tables import ITERATORS
+from ...functions import passing
+from ...values import arguments, streams
 
 
 class Indexed(NamedTuple):

@@ -11,13 +11,14 @@ from ....ir.types import BOOL
 from ....syntax import scopes
 from ....syntax.nodes import add_notes
 from ....syntax.scopes import parents_in
-from ...analysis import class_uses
+from ...checks import class_uses
 from ...core import construct
 from ...core.builder import Builder
 from ...core.context import Stream
-from ...core.tables import ITERATORS
-from ...functions import arguments, passing
-from ...values import blocks, streams
+from ...dispatch import blocks
+from ...dispatch.tables import ITERATORS
+from ...functions import passing
+from ...values import arguments, streams
 
 
 @ITERATORS.entry(itertools.groupby)

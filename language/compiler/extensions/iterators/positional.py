@@ -14,13 +14,13 @@ from ....ir.types import BOOL, IntType, OptionType
 from ....syntax import scopes
 from ....syntax.templates import written
 from ...analysis import aliases
-from ...core import construct, hooks, meanings
+from ...core import construct, meanings
 from ...core.builder import Builder
 from ...core.context import Constant, Stream
-from ...core.tables import ITERATORS
 from ...core.typing_rules import is_positional, most_elements
-from ...functions import arguments
-from ...values import blocks, streams
+from ...dispatch import blocks, hooks
+from ...dispatch.tables import ITERATORS
+from ...values import arguments, streams
 from . import arrangements, endless
 
 MOST_FACTORS = 8

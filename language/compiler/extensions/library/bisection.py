@@ -8,13 +8,14 @@ import bisect
 from ....ir.nodes import Expr, Op, Stmt
 from ....ir.types import Type
 from ....syntax.templates import edited, located
-from ...analysis import aliases, class_uses
+from ...analysis import aliases
+from ...checks import class_uses
 from ...core import construct, meanings
 from ...core.builder import Builder
-from ...core.tables import FUNCTIONS, PROCEDURES
 from ...core.typing_rules import most_elements
-from ...functions import arguments
-from ...values import blocks, streams
+from ...dispatch import blocks
+from ...dispatch.tables import FUNCTIONS, PROCEDURES
+from ...values import arguments, streams
 
 
 def _bisected(body: Builder, node: ast.Call, *, left: bool) -> Expr:

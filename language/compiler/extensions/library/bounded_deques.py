@@ -11,9 +11,9 @@ from ....ir.types import RecordType, SeqType
 from ....syntax.imports import global_named
 from ....syntax.scopes import parents_in
 from ....syntax.templates import written
-from ...core import hooks
 from ...core.builder import Builder
 from ...core.context import Restart, SpecObject
+from ...dispatch import hooks
 
 _OPPOSITE = {"append": "popleft", "appendleft": "pop"}
 _METHODS = (*_OPPOSITE, "pop", "popleft", "clear", "count", "index", "remove", "reverse", "rotate")

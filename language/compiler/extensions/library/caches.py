@@ -11,11 +11,11 @@ from ....ir.capacity import parts
 from ....ir.nodes import Expr
 from ....ir.walk import inner_types
 from ...analysis import aliases
-from ...analysis.alias_facts import SAME, UNKNOWN
 from ...analysis.effects import own_effects
-from ...core import hooks
+from ...core.alias_facts import SAME, UNKNOWN
 from ...core.builder import Builder, Target
 from ...core.context import SpecObject
+from ...dispatch import hooks
 from ...functions.inlining import child_body, value_of_call
 
 

@@ -10,12 +10,12 @@ from ....declare.records import spelling
 from ....ir.nodes import Expr
 from ....ir.types import Type
 from ...analysis import aliases
-from ...analysis.alias_facts import DEQUE, FROZEN, UNKNOWN, in_variable
 from ...core import meanings
+from ...core.alias_facts import DEQUE, FROZEN, UNKNOWN, in_variable
 from ...core.builder import Builder
-from ...core.tables import FUNCTIONS
 from ...core.typing_rules import COLLECTIONS, is_table
-from ...functions import arguments
+from ...dispatch.tables import FUNCTIONS
+from ...values import arguments
 
 
 @FUNCTIONS.entry(copy.copy, copy.deepcopy)

@@ -13,12 +13,21 @@ from ....ir.types import INT, Type
 from ....syntax.templates import written
 from ...analysis import ordering
 from ...changes import dict_changes
-from ...core import hooks, meanings
+from ...core import meanings
 from ...core.builder import Builder
 from ...core.context import Constant, Stream
-from ...core.tables import DICT_CHANGES, FUNCTIONS, ITERATORS, METHODS, OPERATORS, SIGNS, Outcome
 from ...core.typing_rules import is_blank_dict, is_counter
-from ...values import blocks, dict_making
+from ...dispatch import blocks, hooks
+from ...dispatch.tables import (
+    DICT_CHANGES,
+    FUNCTIONS,
+    ITERATORS,
+    METHODS,
+    OPERATORS,
+    SIGNS,
+    Outcome,
+)
+from ...values import dict_making
 from ...values.dict_reads import key_for, of_family
 from ...values.streams import folded
 

@@ -14,8 +14,9 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op
 from ....ir.types import BOOL, EnumType, IntType, SeqType, is_string
 from ....values.enums import members_of
-from ...core import construct, hooks
+from ...core import construct
 from ...core.builder import Builder
+from ...dispatch import hooks
 from ...values import enumerations, texts
 
 _PYTHON: dict[Op, tuple[Callable[[Any, Any], Any], ...]] = {

@@ -12,11 +12,11 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Const, Expr
 from ....ir.types import EnumType
 from ....values.enums import members_of
-from ...core import hooks, meanings
+from ...core import meanings
 from ...core.builder import Builder
-from ...core.tables import OPERATORS, SIGNS
 from ...core.typing_rules import describe
-from ...values import blocks
+from ...dispatch import blocks, hooks
+from ...dispatch.tables import OPERATORS, SIGNS
 
 _FUNCTIONS: dict[type, Callable[[Any, Any], Any]] = {
     ast.BitOr: operator.or_,

@@ -16,15 +16,15 @@ from ....syntax import scopes
 from ....syntax.imports import global_named
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, ordering
-from ...analysis.alias_facts import DEQUE
-from ...core import construct, hooks, meanings
+from ...core import construct, meanings
+from ...core.alias_facts import DEQUE
 from ...core.builder import Builder
 from ...core.construct import integer, size
 from ...core.context import Stream
-from ...core.tables import FUNCTIONS, ITERATORS
 from ...core.typing_rules import is_blank, is_positional, most_elements
-from ...functions import arguments
-from ...values import blocks, selection, slices, streams
+from ...dispatch import blocks, hooks
+from ...dispatch.tables import FUNCTIONS, ITERATORS
+from ...values import arguments, selection, slices, streams
 
 _METHODS: dict[Any, str] = {
     heapq.heappush: "append",

@@ -9,12 +9,12 @@ from typing import Any
 from ....ir.nodes import Expr, Op
 from ....ir.types import Type
 from ....syntax.templates import edited, written
-from ...core import construct, hooks
+from ...core import construct
 from ...core.builder import Builder
 from ...core.context import Constant
-from ...core.tables import FUNCTIONS
-from ...functions import arguments
-from ...values import blocks
+from ...dispatch import blocks, hooks
+from ...dispatch.tables import FUNCTIONS
+from ...values import arguments
 
 _OPERATORS: dict[Any, str] = {
     operator.add: "A + B", operator.sub: "A - B", operator.mul: "A * B", operator.mod: "A % B",

@@ -15,10 +15,10 @@ from ...analysis import aliases
 from ...changes import dict_changes, stores
 from ...core import construct, meanings
 from ...core.builder import Builder
-from ...core.tables import DICT_CHANGES, FUNCTIONS, Outcome
 from ...core.typing_rules import is_positional
-from ...functions import arguments
-from ...values import blocks, dict_making, dict_reads, streams
+from ...dispatch import blocks
+from ...dispatch.tables import DICT_CHANGES, FUNCTIONS, Outcome
+from ...values import arguments, dict_making, dict_reads, streams
 
 
 def made(body: Builder, node: ast.Call, kind: DictType, *, keys: bool = False) -> Expr:

@@ -16,10 +16,10 @@ from ....syntax.forms import SET_FUNCTIONS
 from ...analysis import ordering
 from ...core import construct, ir_paths
 from ...core.builder import Builder
-from ...core.tables import FUNCTIONS
 from ...core.typing_rules import most_elements
-from ...functions import arguments
-from ...values import blocks, streams
+from ...dispatch import blocks
+from ...dispatch.tables import FUNCTIONS
+from ...values import arguments, streams
 
 _COMMUTING = Op.UNION, Op.INTERSECTION, Op.MIN, Op.MAX, Op.ADD, Op.MUL
 

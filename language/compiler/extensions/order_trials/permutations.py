@@ -36,9 +36,9 @@ from ...core.builder import Builder
 from ...core.construct import calculated
 from ...core.context import LoopKey, loop_key
 from ...core.typing_rules import most_elements
+from ...dispatch import blocks
 from ...passes import set_loops
 from ...passes.set_loops import can_try
-from ...values import blocks
 from . import copies
 from .copies import (
     ENDING,

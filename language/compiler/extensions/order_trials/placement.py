@@ -12,9 +12,10 @@ from ....ir.nodes import Action, Bind, Binder, Choose, Do, For, If, Local, Refin
 from ....ir.types import BOOL, SeqType
 from ....ir.walk import has_choice, locals_bound, locals_read, mapped, statements_of
 from ...analysis.ordering import Orders
-from ...core import construct, hooks
+from ...core import construct
 from ...core.builder import Builder
 from ...core.context import Doubts, loop_key
+from ...dispatch import hooks
 from ...passes import set_loops
 from ...passes.set_loops import can_try
 from . import permutations, ties

@@ -24,14 +24,13 @@ from ...ir.nodes import Span
 from ...ir.types import Type
 from ...schema.hashability import ADVICE
 from ...schema.shape import Shape
+from ..core.alias_facts import Aliases, Root, local_of
 from ..core.builder import Builder
 from ..core.context import Unit
 from ..core.typing_rules import is_table
-from ..values.constants import ConstantObjects
 from . import sharing
-from .alias_facts import Aliases, Root, local_of
 from .class_uses import Uses
-from .sharing import Stores
+from .sharing import ConstantObjects, Stores
 
 _ANEW = "build each value anew: `[[] for _ in ...]`, `copy.deepcopy(...)`, or a line for each"
 _BY_KEY = "keep the object in one place and its key or index in the other, or store a copy"

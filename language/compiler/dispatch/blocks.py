@@ -27,8 +27,8 @@ from ...ir.nodes import (
 from ...ir.signatures import element_type
 from ...ir.types import IntType, SeqType, SetType, Type
 from ..analysis import aliases, ordering
-from ..analysis.alias_facts import Aliases
 from ..core import construct
+from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.typing_rules import join, most_elements
 

@@ -7,8 +7,9 @@ from typing import Any, NoReturn
 
 from ...base.diagnostics import Code
 from ...syntax.nodes import notes
-from . import hooks, meanings
-from .builder import Builder
+from ..core import meanings
+from ..core.builder import Builder
+from . import hooks
 
 _CHANCE = "a check tries every outcome, and leaves none to chance"
 _CLOCK = (

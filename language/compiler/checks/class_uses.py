@@ -21,13 +21,22 @@ from ...ir.walk import inner_types
 from ...schema.hashability import ADVICE, freezes
 from ...schema.tables import Feature
 from ...syntax.scopes import parents_in
-from ..core import hooks
+from ..analysis import class_flow
+from ..analysis.aliases import is_range
+from ..analysis.class_flow import (
+    EACH,
+    EITHER_SET,
+    KEY,
+    SCALARS,
+    Boxed,
+    ClassFlow,
+    ClassOrigins,
+    Facts,
+)
+from ..core.alias_facts import GROWS, RESIZES, Position
 from ..core.builder import Builder
 from ..core.context import Skip, Unit
-from . import class_flow
-from .alias_facts import GROWS, RESIZES, Position
-from .aliases import is_range
-from .class_flow import EACH, EITHER_SET, KEY, SCALARS, Boxed, ClassFlow, ClassOrigins, Facts
+from ..dispatch import hooks
 
 _VIEWS = "dict_keys", "dict_values", "dict_items"
 _SEQUENCES = frozenset({"list", "tuple", "deque", "dict_values"})

@@ -20,16 +20,18 @@ from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.nodes import Want, notes, want_of
 from ...syntax.templates import edited, located, noted
-from ..changes import links
-from ..changes.dict_loops import Walks
-from ..core import construct, hooks, ir_paths, meanings
+from ..analysis import aliases, ordering
+from ..analysis.effects import CHOICE, effects_of
+from ..analysis.ordering import Orders
+from ..checks import sharing
+from ..core import alias_facts, construct, ir_paths, meanings
+from ..core.alias_facts import GROWS, RESIZES, VIEW, Aliases, Fact, LocalRoot, Position, Root
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
-from ..values import blocks, none_checks
-from . import alias_facts, aliases, ordering, sharing
-from .alias_facts import GROWS, RESIZES, VIEW, Aliases, Fact, LocalRoot, Position, Root
-from .effects import CHOICE, effects_of
-from .ordering import Orders
+from ..dispatch import blocks, hooks
+from ..values import none_checks
+from . import links
+from .dict_loops import Walks
 
 
 def _live_path(body: Builder, value: Expr) -> Expr | None:

@@ -15,9 +15,10 @@ from ...ir.nodes import Expr
 from ...ir.types import DictType, MapType, RecordType, SeqType, SetType
 from ...runtime.collections import Map, Seq, Set
 from ...syntax.forms import SET_FUNCTIONS
+from ..analysis import class_flow
+from ..analysis.class_flow import OWN, Origin
 from ..core.builder import Builder
-from . import class_flow, class_uses
-from .class_flow import OWN, Origin
+from . import class_uses
 from .class_uses import Uses
 
 TRACKED = frozenset({SeqType, SetType, RecordType, DictType, MapType})

@@ -30,12 +30,8 @@ from ...ir.types import (
     per_object,
 )
 from ...syntax.scopes import parents_in
-from ..core.builder import Builder
-from ..core.context import Unit
-from ..core.ir_paths import bare, path_of
-from ..core.typing_rules import has_blank
-from . import aliases, class_uses, loop_elements
-from .alias_facts import (
+from ..analysis import aliases, loop_elements
+from ..core.alias_facts import (
     GROWS,
     ITEM,
     RESIZES,
@@ -53,6 +49,11 @@ from .alias_facts import (
     in_variable,
     local_of,
 )
+from ..core.builder import Builder
+from ..core.context import Unit
+from ..core.ir_paths import bare, path_of
+from ..core.typing_rules import has_blank
+from . import class_uses
 
 Forms = frozenset[str]
 
@@ -71,6 +72,13 @@ class Stores:
     homes: dict[Token, dict[Position, int]] = dataclasses.field(default_factory=dict)
     # The new and old forms of the values that were rebuilt.
     conversions: set[tuple[Forms, Forms]] = dataclasses.field(default_factory=set)
+
+
+@dataclasses.dataclass
+class ConstantObjects:
+    """The plain classes of the constants that one round reads."""
+
+    classes: set[str] = dataclasses.field(default_factory=set)
 
 
 def _variants(kind: Type) -> tuple[Type, ...]:

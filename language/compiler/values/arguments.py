@@ -17,7 +17,7 @@ from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Constant
 from ..core.typing_rules import describe, is_blank
-from ..values import constants
+from . import constants
 
 
 def exactly(body: Builder, node: ast.Call, count: int) -> list[ast.expr]:

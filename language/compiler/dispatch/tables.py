@@ -24,13 +24,13 @@ from ...ir.types import (
     is_string,
 )
 from ...runtime.collections import Bag
-from ..analysis.alias_facts import Facts
-from ..registry import Table
-from ..values import blocks
-from . import construct, meanings
-from .builder import Builder, Result
-from .context import Matched, Stream
-from .typing_rules import is_positional
+from ..core import construct, meanings
+from ..core.alias_facts import Facts
+from ..core.builder import Builder, Result
+from ..core.context import Matched, Stream
+from ..core.typing_rules import is_positional
+from . import blocks
+from .registry import Table
 
 Function = Callable[[Builder, ast.Call, Type | None], Expr | None]
 Method = Callable[[Builder, Expr, str, ast.Call], Expr | None]

@@ -9,11 +9,12 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Bind, Const, Expr, If, Local, Op, Stmt
 from ...ir.types import INT, OptionType, RecordType, SeqType
 from ...ir.unions import is_mixed, is_tagged
-from ..analysis.alias_facts import Aliases
-from ..core import construct, hooks
+from ..core import construct
+from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_address, is_positional
-from ..values import none_checks, tuples
+from ..dispatch import hooks
+from . import none_checks, tuples
 
 Store = Callable[[Builder, ast.expr, Expr, ast.expr], list[Stmt]]
 _UNPACKED = "None is unpacked into {}"

@@ -18,12 +18,12 @@ from ...syntax import imports
 from ...syntax.forms import HEAP_FUNCTIONS, appends_to_source
 from ...syntax.nodes import Attempt, Comprehending
 from ..analysis import loop_elements
-from ..analysis.alias_facts import Facts
-from ..values import blocks
-from . import meanings
-from .builder import Builder, Closure, Target
-from .context import Doubts, Matched
-from .typing_rules import has_default, without_none
+from ..core import meanings
+from ..core.alias_facts import Facts
+from ..core.builder import Builder, Closure, Target
+from ..core.context import Doubts, Matched
+from ..core.typing_rules import has_default, without_none
+from . import blocks
 
 N = TypeVar("N")
 
