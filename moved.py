@@ -464,9 +464,18 @@ def _add_old_claims(loaded: str) -> None:
     words = importlib.import_module("quorate.language.declare.declarations")
     for old, name, new in _CLAIMS:
         if loaded in (old, new) and (spec := vars(sys.modules.get(old, sys)).get(name)):
-            for key, claim in vars(importlib.import_module(new)).items():
-                if words.mark_of(claim) and words.subject_of(claim) == name:
-                    setattr(spec, words.given_name(claim) or key, claim)
+            claims = {
+                words.given_name(claim) or key: claim
+                for key, claim in vars(importlib.import_module(new)).items()
+                if words.mark_of(claim) and words.subject_of(claim) == name
+            }
+            # Listings and results show the promises before the lemmas and witnesses.
+            for key, claim in list(vars(spec).items()):
+                if (mark := words.mark_of(claim)) and mark.role == "property":
+                    delattr(spec, key)
+                    claims.setdefault(key, claim)
+            for key, claim in claims.items():
+                setattr(spec, key, claim)
 
 
 class _Changed(SourceFileLoader):
