@@ -30,6 +30,8 @@ R = TypeVar("R")
 
 _START = Label("start", Kind.INTERNAL)
 _NO_OPINION = DeclarationError, DeclarationErrors, UsageError
+# Raised by `index`, `remove`, `next` or unpacking, which the IR spells with other operations.
+_LOWERED = ValueError.__name__, StopIteration.__name__
 _FIRST = {OptionType: "None", IntType: "0", BoolType: "False", SetType: "set()", SeqType: "[]"}
 
 
@@ -187,7 +189,11 @@ class Reference:
 
     def _told(self, theirs: Trap, own: object) -> Trap:
         """The evaluator's trap, in CPython's words where those have values in them."""
-        if not isinstance(own, Trap) or own.kind is not theirs.kind:
+        if not isinstance(own, Trap):
+            return theirs
+        if own.subject in _LOWERED and theirs.kind in (TrapKind.EMPTY, TrapKind.INDEX):
+            return replace(theirs, message=own.message)
+        if own.kind is not theirs.kind:
             return theirs
         if own.subject == KeyError.__name__:
             key = own.message.partition(": ")[2]

@@ -85,6 +85,10 @@ def test_a_result_says_that_its_counterexample_differs_under_cpython() -> None:
         ("self.n += 7", "n would be 7"),
         ("self.n = self.log[4]", "log has 0 elements: there is no index 4"),
         ("self.n = {1: 2}[self.n]", "has no key 0"),
+        ("self.log.remove(self.n)", "0 is not in list"),
+        ("self.n = self.log.index(2)", "2 is not in list"),
+        ("self.n, _ = self.log", "not enough values to unpack"),
+        ("self.n = next(one for one in self.log if one)", "StopIteration in line"),
     ],
 )
 def test_a_trap_has_the_values_that_cpython_saw(statement, words) -> None:
