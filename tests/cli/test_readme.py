@@ -12,7 +12,7 @@ from quorate.tests.cli.specs import write
 
 def without_measurements(text: str) -> str:
     """The output less what differs from run to run and from machine to machine."""
-    return re.sub(r"[\d.]+ s \([\d,]+/s\), \d+ MiB", "...", text)
+    return re.sub(r"[\d.]+ s \([\d,]+/s\), [\d.]+ [MG]iB", "...", text)
 
 
 def test_the_spec_and_its_counterexample(quorate: Quorate, monkeypatch) -> None:

@@ -24,7 +24,7 @@ DOCS = Path(__file__).parents[2] / "docs"
 BLOCK = re.compile(
     r"(?:<!-- (?:file|spec): (\S+) -->\n)?^```(\w+)\n(.*?)^```", re.DOTALL | re.MULTILINE
 )
-MEASURED = re.compile(r"\d[\d.,]* ?(?:s|MiB|steps/s|/s)\b")
+MEASURED = re.compile(r"\d[\d.,]* ?(?:s|[MG]iB|steps/s|/s)\b")
 
 
 def files(page: str) -> Iterator[tuple[str, str]]:
