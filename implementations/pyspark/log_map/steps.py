@@ -39,6 +39,8 @@ def survey(lines: Numbered, given: Mapping[str, Setting]) -> tuple[Numbered, Map
         line, task = gap
         later = next((step for number, step in steps if number > line), {})
         later["unmodelled"] = f"events of task {task} that Spark may have dropped under load"
+    if steps and application.is_guessed and not any(isinstance(one, JobEnd) for _, one in found):
+        steps[0][1]["unmodelled"] = "an unfinished job whose stages the log does not describe"
     if steps and first:
         steps[0][1]["unmodelled"] = f"a log that begins with job {first}"
     return steps, {**given, **application.parameters()}
@@ -80,7 +82,10 @@ class _Application:
         self._sources = int(given.get("sources") or MOST)
         infos = (one.info for _, one in log if isinstance(one, StageEvent))
         is_stripped = all(one.parents is None for one in infos)
-        if tasks and is_stripped and not any(isinstance(one, JobStart) for _, one in log):
+        lacks_job = is_stripped and not any(isinstance(one, JobStart) for _, one in log)
+        self.is_guessed = lacks_job and "stages" not in given
+        """True if the last stage that has run is taken for the last of the job."""
+        if tasks and lacks_job:
             count = max(int(given.get("stages") or 1), *(one.stage + 1 for one in tasks))
             stages = [Info.of({"Stage ID": one}) for one in range(_modelled(count, "stages"))]
             self._announce(JobStart(None, stages))

@@ -99,3 +99,11 @@ def test_a_live_run_is_valid_and_equals_ours(job, kill, tmp_path, monkeypatch):
     assert processes.main([*options, "ours"]) == 0
     for one in Path("ours").glob("part-*"):
         assert one.read_bytes() == Path("theirs", one.name).read_bytes()
+
+
+def test_the_beginning_of_a_healthy_log_without_lineage_is_not_rejected(tmp_path):
+    log = tmp_path / "half.ndjson"
+    log.write_text("".join(RECORDED.read_text().splitlines(keepends=True)[:25]))
+    options = "--model", "batch-spark-jobs", "--map", "spark"
+    result = CliRunner().invoke(app, ["validate", str(log), *options])
+    assert (result.exit_code, "an unfinished job" in result.stdout) == (3, True)
