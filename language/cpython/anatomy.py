@@ -28,7 +28,7 @@ ATOMS = (
 """Classes whose objects are the same if they are equal."""
 BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
 """Classes whose equal objects can be told apart, such as 0.0 and -0.0."""
-_LANGUAGE = __package__.rpartition(".")[0]
+LANGUAGE = __package__.rpartition(".")[0]
 _SCALARS = int, str, bytes, float
 _PLAIN = {int, str, Text, type(None)}
 _IMMUTABLE_TYPE = 1 << 8  # the flag of classes that are written in C
@@ -50,7 +50,7 @@ def kind_of(cls: type) -> Any:
 @lru_cache(maxsize=4096)
 def open_base(cls: type) -> Any:
     """The immutable base of a class whose objects can take attributes; `object` for a dataclass."""
-    ours = cls.__module__.startswith(_LANGUAGE) or issubclass(cls, Enum | Node)
+    ours = cls.__module__.startswith(LANGUAGE) or issubclass(cls, Enum | Node)
     if ours or not cls.__dictoffset__ or "__dataclass_params__" in vars(cls):
         return None
     if is_frozen(cls):

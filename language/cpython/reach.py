@@ -20,9 +20,7 @@ from ..base.kinds import Span
 from ..base.patches import original_vars
 from ..declare.computed import Computed
 from ..declare.declarations import mark_of
-from .anatomy import attributes_of, can_change, is_written_in_python
-
-_LANGUAGE = __package__.rpartition(".")[0]
+from .anatomy import LANGUAGE, attributes_of, can_change, is_written_in_python
 
 _CHANCE = "chance", "write `choose(...)`, which tries every value"
 _TIME = "the time", "keep a variable `now` that an action advances"
@@ -113,7 +111,7 @@ class Reach:
         """False for Python's library, the language, and packages that are merely installed."""
         top = (module or "").partition(".")[0]
         file = getattr(sys.modules.get(module or ""), "__file__", None) or ""
-        if f"{module}.".startswith(f"{_LANGUAGE}.") or top == "builtins":
+        if f"{module}.".startswith(f"{LANGUAGE}.") or top == "builtins":
             return False
         return top in self._homes or not (top in sys.stdlib_module_names or "-packages" in file)
 
@@ -277,14 +275,14 @@ def _forbidden(value: Any) -> tuple[str, tuple[str, str]] | None:
 
 def _is_foreign_object(value: object) -> bool:
     """True for an object of a library that consists of its attributes, such as a sentinel."""
-    of_language = type(value).__module__.startswith((_LANGUAGE, "typing", "dataclasses"))
+    of_language = type(value).__module__.startswith((LANGUAGE, "typing", "dataclasses"))
     plain = is_written_in_python(value) or type(value) is SimpleNamespace
     return plain and not (of_language or _is_routine(value))
 
 
 def _is_mutable_in_c(value: object) -> bool:
     """True for a lock, an array, a context variable and their like."""
-    declares = type(value).__module__.startswith((_LANGUAGE, "typing", "types", "dataclasses"))
+    declares = type(value).__module__.startswith((LANGUAGE, "typing", "types", "dataclasses"))
     return can_change(value) and not (declares or _is_routine(value) or is_written_in_python(value))
 
 
