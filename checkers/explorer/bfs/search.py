@@ -19,6 +19,7 @@ _SLICE = 0.05  # seconds that kernels run before Python looks around
 _QUANTUM = 1 << 14  # states that a worker expands in the first call of the kernels
 _FEW = 64  # states left to the limit that one worker alone may add
 _EVERY = 0.2  # seconds between reports of progress
+_DEEP = 10_000  # levels from which on their sizes take too long to list in every report
 
 
 class Reason(Enum):
@@ -38,6 +39,7 @@ class Progress:
     """Figures of a running search. `frontier` counts the states still to expand on this level.
     `unreduced` is that of the result. `stage` says what is done once all states are found.
     `growing` names what has no bounds and keeps growing, and `growth_limits` would stop it.
+    `levels` are the sizes of the finished levels. `engine_bytes` is the peak of the engine's data.
     """
 
     distinct: int
@@ -51,6 +53,8 @@ class Progress:
     stage: str = ""
     growing: tuple[str, ...] = ()
     growth_limits: Mapping[str, str] = field(default_factory=dict)
+    levels: tuple[int, ...] = ()
+    engine_bytes: int = 0
 
 
 @dataclass(frozen=True)
@@ -362,6 +366,8 @@ class Search:
                 memory_bytes=peak_memory(),
                 seconds=now - self._started,
                 stage=stage,
+                levels=tuple(self._levels()[: figures.depth]) if figures.depth < _DEEP else (),
+                engine_bytes=figures.engine_bytes,
             )
         )
 

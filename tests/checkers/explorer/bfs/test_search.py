@@ -267,6 +267,15 @@ def test_progress_says_what_is_done_after_the_search(monkeypatch: pytest.MonkeyP
     assert "always possible: 0 states of 288 visited" in stages
 
 
+def test_progress_has_the_finished_levels(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(search_module, "_EVERY", -1.0)
+    seen: list[Progress] = []
+    result = explore(instance(7), properties=[], progress=seen.append)
+    assert any(0 < len(figures.levels) < result.depth for figures in seen)
+    assert all(figures.levels == result.levels[: figures.depth] for figures in seen)
+    assert 0 < seen[-1].engine_bytes <= result.engine_bytes
+
+
 def test_progress_is_reported_while_searching() -> None:
     seen: list[Progress] = []
     explore(instance(10), properties=[], time_limit=1.2, progress=seen.append)
