@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -19,6 +20,7 @@ from ..running.result_json import document, unanswered
 from ..running.results import status_of
 from ..running.saving import say_unsaved
 from ..terminal.options import (
+    ClusterOption,
     ConfirmOption,
     FlawOption,
     InstanceOption,
@@ -62,6 +64,7 @@ def command(
     property_: PropertyOption = None,
     engine: Annotated[str, text_option("ENGINE", _ENGINE_HELP, "--engine")] = "explore",
     workers: WorkersOption = 1,
+    cluster: ClusterOption = None,
     symmetry: Annotated[
         bool | None,
         typer.Option("--symmetry/--no-symmetry", help="Count states up to renaming of nodes."),
@@ -91,9 +94,8 @@ def command(
     found, settings = select(named, instance, set_, flaw, property_, symmetry=symmetry, shown=True)
     settings = settings.with_partial_order(partial_order)
     against = against and counterpart(against, named, found)
-    limits = Limits(
-        workers, max_states, max_depth, time_limit, k, runs, seed, against, confirm=confirm
-    )
+    limits = Limits(workers, max_states, max_depth, time_limit, k, runs, seed, against)
+    limits = replace(limits, confirm=confirm, cluster=cluster)
     return check(found, settings, engine=engine, limits=limits, trace_dir=trace_dir, json=json)
 
 

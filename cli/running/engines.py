@@ -29,6 +29,7 @@ class Limits:
     `k` is for k-induction. `runs`, `seed` and `against` (an implementation) are for random runs.
     `memory_bytes` limits the explorer's data and defaults to a share of the machine's memory.
     `confirm` has the seconds of the second opinion; see `opinions.budget`.
+    `cluster` is the address of a Ray cluster; see `connection.joined`.
     """
 
     workers: int = 1
@@ -41,6 +42,7 @@ class Limits:
     against: str | None = None
     memory_bytes: int | None = None
     confirm: float | None = None
+    cluster: str | None = None
 
 
 def require_options(engine: str, settings: Settings, limits: Limits) -> None:
@@ -62,6 +64,7 @@ def require_options(engine: str, settings: Settings, limits: Limits) -> None:
         "--runs": limits.runs is not None,
         "--seed": limits.seed is not None,
         "--against": limits.against is not None,
+        "--cluster": limits.cluster is not None,
     }
     for option, is_given in given.items():
         if is_given and option not in accepted:
