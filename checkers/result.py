@@ -207,6 +207,7 @@ class CheckResult:
     14. `not_compiled` says why the compiler left a spec to CPython. `second_opinion` is that of
         CPython on a compiled spec; commands add it. `at_capacity`: a limit of compiled code, such
         as the length of a list, has ended the search.
+    15. `cut_short`: a limit or an interrupt has ended a search of all states before its end.
     """
 
     engine: str
@@ -246,6 +247,11 @@ class CheckResult:
     at_capacity: bool = False
     not_compiled: str = ""
     second_opinion: SecondOpinion | None = None
+    cut_short: bool = False
+
+    def never_taken(self) -> list[str]:
+        """The actions without a step; none where the search had no time to reach them."""
+        return [] if self.cut_short else [name for name, n in self.coverage.items() if not n]
 
     def is_open_for(self, names: Iterable[str]) -> bool:
         """True if the reason is about one of these properties, and not a limit of the search."""

@@ -131,6 +131,7 @@ class _Check:
             left_out={beyond or "a bound": steps for beyond, steps in search.left_out.items()},
             growing=tuple(sorted(growing)),
             growth_limits=growing,
+            cut_short=bool(reason),
         )
 
     def _decide(self) -> None:

@@ -15,7 +15,7 @@ from ...language.cpython.machine import Cut, Machine, Step
 from ...language.cpython.rules import Claim
 from ...language.cpython.snapshots import NestingError, Snapshot
 from ...language.values.labels import Label, Trap, Trapped
-from ..memory import free_memory
+from ..memory import free_memory, peak_memory
 from ..result import INTERRUPTED
 
 OUTSIDE = -1
@@ -148,7 +148,7 @@ class Search:
             if free < min(_RESERVE, self._free / 2) or self._free - free > (
                 limits.memory or 0.8 * self._free
             ):
-                raise LimitReached(NO_MEMORY)
+                raise LimitReached(f"{NO_MEMORY} at {peak_memory() >> 20:,} MiB")
             self.on_look()
 
     def _start(self) -> None:

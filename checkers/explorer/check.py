@@ -442,6 +442,7 @@ class Check:
             proposed_bounds=self.proposed,
             growing=tuple(sorted(growing)),
             growth_limits=growing,
+            cut_short=reason not in (Reason.COMPLETE, Reason.FOUND),
         )
 
     def _verdict(self, reason: Reason) -> tuple[Verdict, str]:

@@ -57,7 +57,7 @@ def python_graph(
         steps += [(numbers.setdefault(to, len(numbers)), label) for label, to in edges.leaving]  # type: ignore[arg-type]
         first.append(len(steps))
     full = max_states is not None and len(search.states) > max_states
-    limit = Reason.MAX_STATES if full else Reason.MEMORY if stop == NO_MEMORY else Reason.TIME_LIMIT
+    limit = Reason.MAX_STATES if full else Reason.MEMORY if NO_MEMORY in stop else Reason.TIME_LIMIT
     actions = list(machine.rules.actions)
     return _Listed(
         instance,

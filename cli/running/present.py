@@ -237,7 +237,7 @@ def _coverage(result: CheckResult) -> Iterator[Text]:
     digits = max(len(f"{times:,}") for times in result.coverage.values())
     for name, times in result.coverage.items():
         yield Text(f"  {name:<{width}}  {times:>{digits},}")
-    idle = [name for name, times in result.coverage.items() if not times]
+    idle = result.never_taken()
     if idle and not result.skipped_steps:
         actions = idle[0] if len(idle) == 1 else f"{len(idle)} actions"
         yield Text(f"  warning: {actions} never taken", style="yellow")

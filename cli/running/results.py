@@ -213,8 +213,7 @@ def not_checked_by(
         pass  # lassos are looked for after a complete search
     elif not result.any_value and any(violation.trace for violation in result.violations):
         notes.append(f"states beyond depth {result.depth}: the search stops at the first violation")
-    idle = [action for action, times in result.coverage.items() if not times]
-    if idle:
+    if idle := result.never_taken():
         never = "enabled in no visited state" if result.skipped_steps else "never taken"
         notes.append(f"actions {never}: {', '.join(idle)}")
     if model.flaws and not settings.flaws:

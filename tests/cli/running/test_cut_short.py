@@ -1,0 +1,125 @@
+"""A search that ends at a limit names it, and does not warn of actions that it has not reached."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.cpython import search as plain_search
+from quorate.checkers.explorer.bfs import search
+from quorate.cli.commands import check
+from quorate.cli.terminal.progress import Progress
+from quorate.tests.cli.conftest import Quorate, Ran
+
+SPEC = """
+from typing import Annotated
+from quorate.language import *
+
+class Far(Spec):
+    top: int = parameter(4000)
+    x: Annotated[int, between(0, 4000)] = 0
+    y: Annotated[int, between(0, 4000)] = 0
+
+    @action
+    def right(self) -> None:
+        require(self.x < self.top)
+        self.x += 1
+
+    @action
+    def up(self) -> None:
+        require(self.y < self.top)
+        self.y += 1
+
+    @action
+    def arrive(self) -> None:
+        require(self.x + self.y == 8000)
+        self.x = 0
+"""
+MANIFEST = """
+[model]
+name = "far"
+spec = "far:Far"
+title = "Far"
+
+[[instances]]
+name = "whole"
+parameters = { top = 4000 }
+"""
+both_engines = pytest.mark.parametrize("engine", ["explore", "python"])
+
+
+@pytest.fixture(autouse=True)
+def _spec(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
+    Path("far.py").write_text(SPEC, encoding="utf-8")
+    monkeypatch.setattr(search, "_EVERY", -1.0)
+    monkeypatch.setattr(plain_search, "_LOOK_EVERY", -1.0)
+
+
+def checked(quorate: Quorate, engine: str, *words: object) -> Ran:
+    return quorate("check", "far.py:Far", "--engine", engine, "--json", "out.json", *words)
+
+
+def require_named(ran: Ran, reason: str) -> None:
+    text = Path("out.json").read_text(encoding="utf-8")
+    found = json.loads(text)
+    assert (ran.status, found["coverage"]["arrive"]) == (3, 0)
+    assert reason in found["reason"]
+    assert f"inconclusive: {found['reason']}" in " ".join(ran.out.split())
+    assert "never taken" not in ran.out + text
+
+
+@both_engines
+@pytest.mark.parametrize(
+    ("option", "value", "reason"),
+    [
+        ("--max-states", 10, "the limit of 10 states"),
+        ("--max-depth", 3, "the limit of depth 3"),
+        ("--time-limit", 0.001, "the limit of 0.001 seconds"),
+    ],
+)
+def test_a_limit(quorate: Quorate, engine: str, option: str, value: float, reason: str) -> None:
+    require_named(checked(quorate, engine, option, value), reason)
+
+
+@both_engines
+def test_memory(quorate: Quorate, engine: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    run = check.run
+
+    def with_little(*given, limits, **named):
+        return run(*given, limits=replace(limits, memory_bytes=16 << 20), **named)
+
+    free = iter(range(1 << 40, 0, -(1 << 20)))
+    monkeypatch.setattr(plain_search, "free_memory", lambda: next(free))
+    monkeypatch.setattr(check, "run", with_little)
+    require_named(checked(quorate, engine), "memory limit")
+
+
+@both_engines
+def test_an_interrupt(quorate: Quorate, engine: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    def interrupt(*_: object) -> None:
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(Progress, "show", interrupt)
+    monkeypatch.setattr(Progress, "say", interrupt)
+    require_named(checked(quorate, engine), "interrupted")
+
+
+@both_engines
+def test_a_complete_search_still_warns(quorate: Quorate, engine: str) -> None:
+    ran = checked(quorate, engine, "--set", "top=2")
+    assert "warning: arrive never taken" in ran.out
+    assert "actions never taken: arrive" in Path("out.json").read_text(encoding="utf-8")
+
+
+def test_ci(quorate: Quorate) -> None:
+    Path("manifest.toml").write_text(MANIFEST, encoding="utf-8")
+    project = '[tool.quorate]\nmanifests = ["."]\nmax_states = 10\n'
+    Path("pyproject.toml").write_text(project, encoding="utf-8")
+    ran = quorate("ci", "--no-cache", "--json", "out.json", "--markdown", "out.md")
+    assert ran.status == 3, ran.out + ran.err
+    for text in (ran.out, Path("out.json").read_text("utf-8"), Path("out.md").read_text("utf-8")):
+        assert "the limit of 10 states was reached" in text
+        assert "never taken" not in text
