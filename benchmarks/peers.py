@@ -1,0 +1,150 @@
+"""The explorer beside SPIN and TLC, where they are installed: one worker each, in one run.
+
+    python -m quorate.benchmarks.peers [--rounds N] [--small]
+
+Runs take turns, the best of each counts, and all must find the same number of states. Nobody checks
+a property. The explorer and SPIN are timed without their compilers. TLC is so much slower that it
+gets smaller instances, and its time includes the start of Java. `QUORATE_TLC` is as for `tlc`.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import NamedTuple
+
+from ..checkers.explorer import explore
+from ..cli.catalog.registry import find
+from ..cli.catalog.settings import assignments, settle
+from ..cli.commands.export import module_of
+from ..cli.running.instances import build
+from ..language import Instance
+from ..language.tla.module import Module
+from . import promela, tlc
+from .measure import prepare
+
+_PAN = "-O3 -march=native -w -DSAFETY -DNOREDUCE -DNOFAIR -DNOCLAIM -DNOBOUNDCHECK -DNOCOMP"
+"""The fastest options of those tried. `-DBFS` and other hash functions are slower."""
+_LARGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}  # the explorer asks for them, too
+_TLC_SECONDS = 600.0
+
+
+class Case(NamedTuple):
+    """A built-in model with its parameters and number of states, and the same in Promela."""
+
+    model: str
+    parameters: dict[str, int]
+    states: int
+    promela: str
+
+
+class Run(NamedTuple):
+    """The figures of one search."""
+
+    states: int
+    seconds: float
+    memory_bytes: float | None = None
+
+
+def commit(rms: int) -> Case:
+    """Two-phase commit."""
+    states = 6**rms + 4**rms + 2**rms
+    return Case("two-phase-commit", {"rms": rms}, states, promela.two_phase_commit(rms))
+
+
+def paxos(ballots: int) -> Case:
+    """Paxos with three acceptors and two values."""
+    parameters = {"acceptors": 3, "values": 2, "ballots": ballots}
+    states = {2: 3921, 3: 185_369, 4: 8_220_065}[ballots]
+    return Case("paxos", parameters, states, promela.paxos(**parameters))
+
+
+def by_explorer(instance: Instance) -> Run:
+    """Search with the explorer. The bytes are its own count, as SPIN's are."""
+    result = explore(instance, properties=[], workers=1)
+    return Run(result.distinct_states or 0, result.seconds, result.engine_bytes)
+
+
+def verifier(case: Case, folder: Path) -> list[str]:
+    """Compile SPIN's verifier in a folder, and return the command that runs it."""
+    (folder / "model.pml").write_text(case.promela, encoding="utf-8")
+    for command in ("spin -a model.pml", f"gcc {_PAN} -o pan pan.c"):
+        subprocess.run(command.split(), cwd=folder, check=True, stdout=subprocess.DEVNULL)
+    # A larger table is no faster. No run has 1,000 steps, and a last state is no error.
+    return [str(folder / "pan"), "-E", "-n", "-m1000", f"-w{case.states.bit_length() + 1}"]
+
+
+def by_spin(command: Sequence[str]) -> Run:
+    """Run a verifier."""
+    environment = os.environ | _LARGE_PAGES
+    said = subprocess.run(command, env=environment, capture_output=True, text=True, check=True)
+
+    def figure(pattern: str) -> float:
+        found = re.search(pattern.replace("#", r"([\d.e+]+)"), said.stdout)
+        assert found is not None, said.stdout
+        return float(found[1])
+
+    seconds = max(figure("elapsed time # seconds"), 0.01)  # its clock has hundredths
+    return Run(int(figure("# states, stored")), seconds, figure(r"#\s+memory usage") * 2**20)
+
+
+def by_tlc(module: Module, command: Sequence[str]) -> Run:
+    """Run TLC, whose default is one worker."""
+    began = time.perf_counter()
+    counts = tlc.counted_by_tlc(module, command, _TLC_SECONDS)
+    return Run(counts.distinct, time.perf_counter() - began)
+
+
+def compare(case: Case, rounds: int, *, spin: bool, java: Sequence[str] | None) -> None:
+    """Measure a case and print it. Raises AssertionError if a count is wrong."""
+    model, given = find(case.model), assignments(case.parameters)
+    settings = replace(settle(model, set_=given, symmetry=False), properties=())
+    instance = build(model, settings.parameters, ())
+    prepare(instance, [])
+    tools: dict[str, Callable[[], Run]] = {"Quorate": partial(by_explorer, instance)}
+    with tempfile.TemporaryDirectory(prefix="quorate-spin-") as folder:
+        if spin:
+            tools["SPIN"] = partial(by_spin, verifier(case, Path(folder)))
+        if java:
+            tools["TLC"] = partial(by_tlc, module_of(model, settings), java)
+        turns = [{name: tool() for name, tool in tools.items()} for _ in range(rounds)]
+    print(f"{case.model} {' '.join(given)}: {case.states:,} states")
+    ours = min(turn["Quorate"].seconds for turn in turns)
+    for name in tools:
+        runs = [turn[name] for turn in turns]
+        assert all(run.states == case.states for run in runs), f"{name}: {runs}"
+        best = min(runs, key=lambda run: run.seconds)
+        each = "" if best.memory_bytes is None else f"{best.memory_bytes / case.states:.1f}"
+        rate, ratio = case.states / best.seconds, best.seconds / ours
+        print(f"  {name:<8}{best.seconds:>9.2f}{rate:>13,.0f}{each:>15}{ratio:>18,.1f}", flush=True)
+
+
+def main(arguments: Sequence[str] | None = None) -> None:
+    """Measure and print."""
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--small", action="store_true", help="only see that it works")
+    options = parser.parse_args(arguments)
+    spin, java = bool(shutil.which("spin") and shutil.which("gcc")), tlc.tlc_command()
+    if not spin:
+        print("SPIN is not here: it needs the commands `spin` and `gcc`")
+    print("TLC runs once, on smaller instances" if java else tlc.HOW)
+    print(f"{'seconds':>19}{'states/s':>13}{'bytes a state':>15}{'times our time':>18}")
+    for case in (commit(6), paxos(3)) if options.small else (commit(9), paxos(4)):
+        compare(case, options.rounds, spin=spin, java=None)
+    if java:
+        for case in (commit(4), paxos(2)) if options.small else (commit(7), paxos(3)):
+            compare(case, 1, spin=False, java=java)
+
+
+if __name__ == "__main__":
+    main()
