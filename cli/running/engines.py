@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -17,6 +18,7 @@ from ..terminal.outputs import stdout_is_ours
 from ..terminal.progress import Progress
 from ..terminal.stages import doing
 from ..terminal.suggest import unknown
+from .advice import Advice
 from .instances import build, implementation
 
 EXPLORE, PROVE = "explore", "prove"
@@ -108,7 +110,8 @@ class _Job:
 def _explore(job: _Job) -> CheckResult:
     from ...checkers.explorer import explore
 
-    with doing("compiling the spec"):
+    advice = Advice(job.model, job.instance, job.settings)
+    with doing("compiling the spec"), closing(advice):
         return explore(
             job.instance,
             properties=job.settings.properties,
@@ -120,7 +123,7 @@ def _explore(job: _Job) -> CheckResult:
             time_limit=job.limits.time_limit,
             max_memory=job.limits.memory_bytes,
             deadlock=job.settings.deadlock,
-            progress=job.progress.show,
+            progress=lambda figures: job.progress.show(figures, advice),
         )
 
 

@@ -1,23 +1,31 @@
-"""Progress display: one updating line on a terminal, periodic lines in a log."""
+"""Progress display: one updating line on a terminal, periodic lines in a log, and forecasts."""
 
 from __future__ import annotations
 
 import contextlib
+import math
 import shutil
 import sys
 import time
+from collections.abc import Callable, Iterable
 from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
 from ...checkers.growth import keeps_growing
+from ...checkers.memory import machine_memory
 from ...language.base.escaping import plain
 from ...language.base.files import from_here
 from .stages import shown, speaks
 
 if TYPE_CHECKING:
     from ...checkers.explorer.bfs.search import Progress as Figures
+    from ...checkers.explorer.forecast import Forecast
+
+    Adviser = Callable[[Figures], Iterable[str]]
 
 _PLAIN_EVERY = 10.0  # seconds between lines in a log
+_LONG = 5.0  # seconds of a search before its first forecast
+_RAREST = 600.0  # seconds between forecasts; until then, the time doubles from one to the next
 
 
 class Progress:
@@ -30,6 +38,8 @@ class Progress:
         self._width = 0
         self._noted = False
         self._growing: set[str] = set()
+        self._due = _LONG
+        self._before: Figures | None = None  # a forecast takes the speed since then
 
     def __enter__(self) -> Self:
         return self
@@ -43,12 +53,12 @@ class Progress:
         with contextlib.suppress(OSError):
             self._clear()
 
-    def show(self, figures: Figures) -> None:
-        """Report the figures of a running search."""
+    def show(self, figures: Figures, advice: Adviser = lambda _: ()) -> None:
+        """Report the figures of a running search. A long one is asked for new `advice`."""
         if self._silent:
             return
         with contextlib.suppress(OSError):  # a closed stderr must not stop the search
-            self._show(figures)
+            self._show(figures, advice)
 
     def say(self, text: str) -> None:
         """Show an engine's progress message."""
@@ -70,7 +80,7 @@ class Progress:
             sys.stderr.flush()
             self._width = 0
 
-    def _show(self, figures: Figures) -> None:
+    def _show(self, figures: Figures, advice: Adviser) -> None:
         if figures.unreduced and not self._noted:
             self._noted = True  # shown early: the user may prefer to fix the spec
             for note in figures.unreduced:
@@ -78,7 +88,21 @@ class Progress:
         if not self._growing.issuperset(figures.growing):
             self._growing.update(figures.growing)
             self.tell(keeps_growing(figures.growing, figures.growth_limits))
+        if figures.seconds < _LONG / 2:
+            self._before = figures
+        elif figures.seconds >= _LONG and not figures.stage:
+            self._forecast(figures)
+            for text in advice(figures):
+                self.tell(f"would help: {text}")
         self._write(line(figures))
+
+    def _forecast(self, figures: Figures) -> None:
+        from ...checkers.explorer.forecast import forecast  # small checks do not pay for it
+
+        if figures.seconds >= self._due:
+            self.tell(expected(forecast(figures, self._before), machine_memory()))
+            self._due = figures.seconds + min(figures.seconds, _RAREST)
+            self._before = figures
 
     def _write(self, text: str) -> None:
         if self._terminal:
@@ -103,6 +127,40 @@ def line(figures: Figures) -> str:
         f"queue {figures.frontier:,}, {figures.rate:,.0f}/s, {size(figures.memory_bytes)}, "
         f"{figures.seconds:.0f} s"
     )
+
+
+def expected(forecast: Forecast, machine: int) -> str:
+    """A forecast as one line. `machine` are the bytes of memory that there are."""
+    lows, highs = zip(*forecast, strict=True)
+    formats = _states, _duration, lambda count: size(int(count))
+    if math.isinf(forecast.states.high):
+        states, seconds, memory = (form(low) for form, low in zip(formats, lows, strict=True))
+        told = f"no end is in sight yet; likely more than {states} states, {seconds} and {memory}"
+        needed = forecast.memory_bytes.low
+    else:
+        states, seconds, memory = (
+            " to ".join(dict.fromkeys((form(low), form(high))))
+            for form, low, high in zip(formats, lows, highs, strict=True)
+        )
+        told = f"likely {states} states in all, {seconds}, {memory}"
+        needed = forecast.memory_bytes.high
+    return f"forecast: {told}" + (
+        f" (this machine has {size(machine)})" if needed > machine else ""
+    )
+
+
+def _states(count: float) -> str:
+    return _rounded(count, {"": 1, " million": 1e6, " billion": 1e9, " trillion": 1e12})
+
+
+def _duration(seconds: float) -> str:
+    return _rounded(seconds, {" s": 1, " min": 60, " h": 3600, " days": 86_400})
+
+
+def _rounded(amount: float, units: dict[str, float]) -> str:
+    """Two digits, in the largest unit that the amount fills."""
+    unit = max(units, key=lambda name: units[name] if units[name] <= amount else 0)
+    return f"{float(f'{amount / units[unit]:.2g}'):,.12g}{unit}"
 
 
 def not_reduced(note: str) -> str:

@@ -56,6 +56,7 @@ def quorate(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Quorate:
     write(tmp_path, "pyproject.toml", "")  # what a test writes is code of one project
     monkeypatch.chdir(here)
     monkeypatch.setattr(progress, "_PLAIN_EVERY", math.inf)  # a slow machine says no more
+    monkeypatch.setattr(progress, "_LONG", math.inf)
 
     def run(*words: object) -> Ran:
         result = CliRunner().invoke(app, [str(word) for word in words])

@@ -1,0 +1,121 @@
+"""Finds what would shorten a long search: symmetry, and parameters that are worth lowering.
+
+Each parameter is tried one lower, in a short search. That runs in a new process, so that it cannot
+disturb the check, and the trials together get a small share of the time that the check has taken.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import sys
+import time
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from ...checkers.memory import free_memory
+from ...language.instance import Instance
+from ...traces.trace import stored
+from ..catalog.registry import Model, find
+from ..catalog.settings import Settings
+from .instances import build
+
+if TYPE_CHECKING:
+    from ...checkers.explorer.bfs.search import Progress
+    from ...checkers.explorer.jit.background import Errand
+
+_SHARE = 0.04  # of the seconds of the search, for all trials
+_USUAL = 0.8  # seconds that a trial is expected to take
+_SEARCH = 0.5  # seconds of its search
+_MEMORY = 128 << 20  # bytes of its search
+_SPARE = 1 << 30  # bytes that must be free before it starts
+_WORTH = 1.2  # times fewer states, from which on a parameter is named
+
+
+class Advice:
+    """Call it now and then during a long search, and `close` it in the end."""
+
+    def __init__(self, model: Model, instance: Instance, settings: Settings) -> None:
+        self._model, self._instance, self._settings = model, instance, settings
+        self._untried: list[tuple[str, int]] | None = None
+        self._trial: Errand | None = None
+        self._lowered = ""
+        self._began = self._spent = 0.0
+
+    def __call__(self, figures: Progress) -> Iterator[str]:
+        """Yield the advice that has become known since the last call. It never waits."""
+        if self._untried is None:
+            self._untried = list(self._lower())
+            yield from self._symmetry()
+        if self._trial is not None and self._trial.done():
+            answer, self._trial = self._trial.answer(), None
+            self._spent += time.perf_counter() - self._began
+            if answer is not None:  # Otherwise the spec refuses the value, for example.
+                yield from compared(self._lowered, figures.levels, *json.loads(answer))
+        due = self._spent + _USUAL <= _SHARE * figures.seconds
+        if due and self._trial is None and self._untried and free_memory() > _SPARE:
+            with contextlib.suppress(OSError):
+                self._start(*self._untried.pop(0))
+
+    def close(self) -> None:
+        """Give up the trial that is under way."""
+        if self._trial is not None:
+            self._trial.give_up()
+
+    def _symmetry(self) -> Iterator[str]:
+        from ...checkers.explorer.forecast import symmetry_gain
+
+        if not self._settings.symmetry:
+            gain = symmetry_gain(self._instance, self._settings.properties)
+            if gain > 1:
+                yield f"--symmetry is sound here, and gives up to {gain:,} times fewer states"
+
+    def _lower(self) -> Iterator[tuple[str, int]]:
+        """The numbers and sizes of node sets that may be one lower, each with that value."""
+        for name, value in self._instance.parameters.items():
+            declared = self._model.parameters.get(name)
+            least = declared and (declared.at_least or int(declared.kind == "nodes"))
+            if type(value) is int and value > (least or 0):
+                yield name, value - 1
+
+    def _start(self, name: str, value: int) -> None:
+        from ...checkers.explorer.jit.background import Errand
+
+        settings = self._settings
+        reduced = settings.symmetry or settings.partial_order
+        options = {
+            # Properties take time to compile, and change the levels only through a reduction.
+            "properties": settings.properties if reduced else (),
+            "symmetry": settings.symmetry,
+            "partial_order": settings.partial_order,
+        }
+        parameters = stored(self._instance.parameters) | {name: value}
+        question = json.dumps([self._model.name, parameters, settings.flaws, options])
+        self._lowered, self._began = f"--set {name}={value}", time.perf_counter()
+        self._trial = Errand(f"{__name__}:trial", question.encode())
+
+
+def trial(question: bytes) -> bytes:
+    """The other process: a short search. Answers with its finished levels, and if they are all."""
+    from ...checkers.explorer import explore
+
+    name, parameters, flaws, options = json.loads(question)
+    with contextlib.redirect_stdout(sys.stderr):  # a spec's module may print
+        instance = build(find(name), parameters, tuple(flaws))
+        result = explore(instance, time_limit=_SEARCH, max_memory=_MEMORY, once=True, **options)
+    whole = not result.cut_short and all(one.kind == "sometimes" for one in result.violations)
+    return json.dumps([result.levels if whole else result.levels[:-1], whole]).encode()
+
+
+def compared(
+    lowered: str, levels: Sequence[int], smaller: Sequence[int], whole: bool
+) -> Iterator[str]:
+    """Yield what a trial has shown, if it is a gain. `smaller` are its levels."""
+    depth = len(levels) if whole else min(len(levels), len(smaller))
+    ours, theirs = sum(levels[:depth]), sum(smaller if whole else smaller[:depth])
+    if not theirs or ours < _WORTH * theirs:
+        return
+    if whole:
+        yield f"{lowered} has only {theirs:,} states in all"
+    else:
+        yield f"{lowered} has {ours / theirs:,.1f} times fewer states up to depth {depth}"
