@@ -21,7 +21,7 @@ import threading
 import time
 import traceback
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from multiprocessing.connection import Connection, wait
 from typing import IO, Any, Generic, TypeVar, cast
 
@@ -61,9 +61,13 @@ class Finished(Generic[Task, Result]):
         return cast(Result, self.value)
 
 
+def _nothing() -> None:
+    pass
+
+
 @dataclass(frozen=True)
 class Pool:
-    """Settings for running tasks, `workers` at a time."""
+    """Settings for running tasks, `workers` at a time. `cluster/pool.py` has one for Ray."""
 
     workers: int = 1
     ordered: bool = False
@@ -76,10 +80,16 @@ class Pool:
     """Gives the seconds that a task may take."""
     deadline: float = math.inf
     """The `time.monotonic()` at which all unfinished tasks are overdue."""
-    on_wait: Callable[[], None] = lambda: None
+    on_wait: Callable[[], None] = _nothing
     """Called several times a second while tasks run."""
     on_interrupt: Callable[[], None] | None = None
     """Called on Ctrl-C instead of killing the workers, so that they can return partial results."""
+    prepare: Callable[[], object] = _nothing
+    """Called before a worker is forked, to load what all of them inherit."""
+    shares_files: bool = True
+    """False if workers see only a copy of the user's files, and we do not see what they write."""
+    memory: int | None = None
+    """The bytes that a task may use, if the pool decides that."""
 
     def run(
         self, work: Callable[[Task], Result], tasks: Iterable[Task]
@@ -114,6 +124,7 @@ class Pool:
     ) -> None:
         worker = next((one for one in workers if not one.busy), None)
         if worker is None:
+            self.prepare()
             # An interrupt must wait until the worker has its handlers and is on the list.
             with lifeline.blocked(lifeline.INTERRUPTS):
                 workers.append(worker := _Worker(self, work, task))
@@ -141,6 +152,31 @@ class Pool:
                     worker.kill()
                     workers.remove(worker)
                 yield Finished(worker.number, worker.task, value, error)
+
+
+class Assistant:
+    """A pool's worker for a caller that learns its tasks one by one, and waits for each."""
+
+    def __init__(self, pool: Pool, work: Callable[[Any], Any]) -> None:
+        self._pool, self._work = pool, work
+        self._workers: list[_Worker] = []
+
+    def do(self, task: Any, seconds: float) -> Finished[Any, Any]:
+        """Run a task within a time limit."""
+        pool = replace(self._pool, time_limit=lambda _: seconds)
+        try:
+            pool._assign(self._workers, self._work, 0, task)
+            while not (ended := list(pool._collect(self._workers))):
+                pass
+        except BaseException:
+            self.close()
+            raise
+        return ended[0]
+
+    def close(self) -> None:
+        """End the process."""
+        while self._workers:
+            self._workers.pop().kill()
 
 
 class Aside(Generic[Result]):

@@ -11,8 +11,11 @@ import logging
 import os
 import re
 import secrets
+import signal
 import socket
 import sys
+import threading
+import time
 import warnings
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -26,7 +29,21 @@ from . import local
 
 LOCAL, AUTO = "local", "auto"
 
+ROOT = Path(__file__).resolve().parents[2]
+PACKAGES = (
+    "checkers",
+    "cli",
+    "implementations",
+    "invariants",
+    "language",
+    "models",
+    "reports",
+    "traces",
+)
+"""The folders below `ROOT` that every machine has."""
+
 _PATIENCE = 3  # seconds for each answer of the head, before joining
+_SILENT_HEAD = 40.0  # seconds; Ray waits for 60
 _HELLO = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"  # and an empty frame of settings
 _SETTINGS_FRAME = b"\4"
 _DRIVER = {
@@ -34,7 +51,6 @@ _DRIVER = {
     "RAY_BACKEND_LOG_LEVEL": "fatal",
     "RAY_ENABLE_UV_RUN_RUNTIME_ENV": "0",  # under `uv run` it would upload the current folder
 }
-_PACKAGES = "checkers cli implementations invariants language models reports traces"
 
 
 @dataclass(frozen=True)
@@ -61,6 +77,8 @@ class Cluster:
 
     address: str
     """The head's `host:port`."""
+    is_own: bool = False
+    """True if this process has started it, so that the workers see our files."""
 
     def machines(self) -> list[Machine]:
         """The living nodes, ordered by id."""
@@ -102,7 +120,8 @@ def joined(address: str) -> Iterator[Cluster]:
         stack.enter_context(_as_library())
         try:
             with _silenced():
-                cluster = Cluster(_reached(head))
+                cluster = Cluster(_reached(head), is_own=address == LOCAL)
+                stack.enter_context(watching(cluster.address))
                 stack.callback(_leave)
                 _enter(cluster.address)
             require_quorate(cluster.machines())
@@ -156,7 +175,7 @@ def require_quorate(machines: list[Machine]) -> None:
             if (theirs := ray.get(answer)) != version():
                 wrong.append(f"{machine.name} has {theirs}")
         except ray.exceptions.RayError as error:
-            wrong.append(f"{machine.name} cannot load Quorate ({_gist(error)})")
+            wrong.append(f"{machine.name} cannot load Quorate ({gist(error)})")
     if wrong:
         raise UsageError(f"{', '.join(wrong)}; install {version()} on every machine")
 
@@ -164,9 +183,9 @@ def require_quorate(machines: list[Machine]) -> None:
 @functools.cache
 def version() -> str:
     """The release with a digest of the sources, since two checkouts of one release may differ."""
-    root, digest = Path(__file__).parents[2], hashlib.sha256()
-    for package in _PACKAGES.split():
-        for file in sorted((root / package).rglob("*.py")):
+    digest = hashlib.sha256()
+    for package in PACKAGES:
+        for file in sorted((ROOT / package).rglob("*.py")):
             digest.update(file.read_bytes())
     return f"Quorate {VERSION} (sources {digest.hexdigest()[:8]})"
 
@@ -180,9 +199,8 @@ def _reached(address: str) -> str:
         head: str = services.canonicalize_bootstrap_address(address)
     except ConnectionError:
         raise UsageError("Ray does not run on this machine; `--cluster local` starts it") from None
-    host, _, port = head.rpartition(":")
     try:
-        with socket.create_connection((host.strip("[]"), int(port)), _PATIENCE) as line:
+        with _dial(head) as line:
             line.sendall(_HELLO)
             # With TLS the server does not answer in clear.
             if not os.environ.get("RAY_USE_TLS") and line.recv(9)[3:4] != _SETTINGS_FRAME:
@@ -197,7 +215,7 @@ def _reached(address: str) -> str:
     try:
         client = ray._raylet.GcsClient(address=head)
     except Exception as error:  # noqa: BLE001 - Ray has no common class for these
-        raise UsageError(f"no Ray cluster lets us in there ({_gist(error)})") from None
+        raise UsageError(f"no Ray cluster lets us in there ({gist(error)})") from None
     try:
         services.get_node_to_connect_for_driver(client, timeout_seconds=_PATIENCE)
     except RuntimeError:
@@ -206,6 +224,38 @@ def _reached(address: str) -> str:
             f"first: ray start --address {head} --num-cpus 0"
         ) from None
     return head
+
+
+def _dial(head: str) -> socket.socket:
+    host, _, port = head.rpartition(":")
+    return socket.create_connection((host.strip("[]"), int(port)), _PATIENCE)
+
+
+@contextlib.contextmanager
+def watching(head: str, seconds: float = _SILENT_HEAD) -> Iterator[None]:
+    """End this process with status 2 once the head has been out of reach for so many seconds.
+
+    Ray would end it a little later, without a word and with the status that means "violated".
+    """
+    left = threading.Event()
+
+    def watch() -> None:
+        heard = time.monotonic()
+        while not left.wait(seconds / 10):
+            with contextlib.suppress(OSError), _dial(head):
+                heard = time.monotonic()
+            if time.monotonic() - heard > seconds:
+                with contextlib.suppress(OSError):
+                    os.write(2, f"error: the cluster's head at {head} is gone\n".encode())
+                os._exit(2)
+
+    with lifeline.blocked(signal.valid_signals()):
+        (watcher := threading.Thread(target=watch, daemon=True)).start()
+    try:
+        yield
+    finally:
+        left.set()
+        watcher.join()
 
 
 def _enter(head: str) -> None:
@@ -273,5 +323,6 @@ def _environment(settings: Mapping[str, str]) -> Iterator[None]:
         os.environ.update(before)
 
 
-def _gist(error: Exception) -> str:
+def gist(error: Exception) -> str:
+    """The last line of one of Ray's errors, which begin with tracebacks."""
     return str(error).strip().rpartition("\n")[2]

@@ -140,11 +140,11 @@ def attempts_to_leave():
     return sum(int(counts.get(name, 0)) for name in wanted)
 
 
-def set_loopback(*, up):
-    """Switch the namespace's only interface, without needing the program `ip`."""
+def _switch_loopback_on():
+    """Switch on the namespace's only interface, without needing the program `ip`."""
     assert [name for _, name in socket.if_nameindex() if not _is_stub(name)] == ["lo"]
     with socket.socket() as any_socket:
-        fcntl.ioctl(any_socket, 0x8914, struct.pack("16sH22x", b"lo", up))  # SIOCSIFFLAGS
+        fcntl.ioctl(any_socket, 0x8914, struct.pack("16sH22x", b"lo", 1))  # SIOCSIFFLAGS
 
 
 def _is_stub(interface):
@@ -228,7 +228,9 @@ def _node(address, environment):
 def _two_nodes():
     _inside["token"] = token = {"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": os.urandom(16).hex()}
     os.environ.update(token)
-    head = {**token, "RAY_OVERRIDE_RESOURCES": '{"CPU": 2}'}
+    # A killed node is noticed within a second. A slow one still has ten for each answer.
+    health = {"RAY_health_check_initial_delay_ms": "100", "RAY_health_check_period_ms": "200"}
+    head = {**token, **health, "RAY_OVERRIDE_RESOURCES": '{"CPU": 2}'}
     with local.started(head) as address, _node(address, {}):
         _inside.update(address=address, private=tempfile.mkdtemp())
         system = ctypes.CDLL(None)
@@ -253,7 +255,7 @@ def _module(file):
 
 def _serve(kind, descriptor):
     signal.signal(signal.SIGINT, signal.default_int_handler)
-    set_loopback(up=True)
+    _switch_loopback_on()
     line = socket.socket(fileno=int(descriptor))
     line.set_inheritable(False)
     requests = line.makefile("rb")

@@ -3,13 +3,15 @@
 import os
 import signal
 import socket
+import subprocess
 import sys
 import threading
 
 import pytest
 
-from quorate.checkers.cluster.connection import joined, require_quorate, version
+from quorate.checkers.cluster.connection import joined, require_quorate, version, watching
 from quorate.checkers.errors import UsageError
+from quorate.checkers.processes import Pool
 from quorate.tests.checkers.cluster.isolated import (
     alone,
     another_node,
@@ -62,6 +64,47 @@ def test_an_address_without_a_cluster_is_refused():
     assert "Ray does not run on this machine" in refusal("auto")
     assert "RAY_BACKEND_LOG_LEVEL" not in os.environ
     assert attempts_to_leave() == 0
+
+
+@alone
+def test_the_loss_of_the_head_is_an_error_and_no_verdict():
+    def work(_):
+        head = socket.create_server(("127.0.0.1", 0))
+        with watching(f"127.0.0.1:{head.getsockname()[1]}", 0.2):
+            head.accept()[0].close()
+            head.close()
+            signal.pause()
+
+    (ended,) = Pool(capture=True).run(work, [None])
+    assert str(ended.error) == "exit status 2"
+    assert ended.error.last_line.endswith("is gone")
+
+
+@on_two_nodes
+def test_a_new_driver_joins_in_silence_and_needs_the_token():
+    def driver(**environment):
+        command = [sys.executable, "-P", "-c", DRIVER, cluster.address]
+        ran = subprocess.run(command, env=os.environ | environment, capture_output=True, text=True)
+        return ran.stdout + ran.stderr
+
+    with joined("local") as cluster:
+        assert driver() == "2 machines\n"
+        refused = driver(RAY_AUTH_TOKEN="another")
+        assert refused.startswith(f"--cluster {cluster.address}: no Ray cluster lets us in")
+        assert refused.count("\n") == 1
+    assert attempts_to_leave() == 0
+
+
+DRIVER = """
+import signal, sys
+from quorate.checkers.cluster.connection import UsageError, joined
+signal.signal(signal.SIGTERM, lambda *_: print(len(cluster.machines()), "machines"))
+try:
+    with joined(sys.argv[1]) as cluster:
+        signal.raise_signal(signal.SIGTERM)
+except UsageError as error:
+    print(error)
+"""
 
 
 @on_two_nodes

@@ -1,0 +1,237 @@
+"""A `Pool` whose tasks Ray schedules on a cluster, one for each core.
+
+A Ray worker forks a process for the work, as a local pool does. So time limits, crashes and the
+isolation of users' modules are the same, and Ray's workers never load a user's code.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+import shutil
+import sys
+import time
+import uuid
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from .. import lifeline
+from ..errors import UsageError
+from ..processes import Assistant, Finished, Overdue, Pool, ProcessDied, Result, Task
+from . import local
+from .connection import Cluster, gist
+from .shipment import Mirror, Origin, packed, received, sent
+
+RETRIES = 3
+"""Times that a task is done again after its worker was lost."""
+
+_QUEUED = 8  # tasks submitted for each core, so that none waits for the driver
+_POLL = 0.1  # seconds
+_TIDYING = 5.0
+_KILLED = ("signal SIGKILL", "signal SIGTERM")
+_OWN_SETTINGS = ("QUORATE_CACHE", local.HOME)
+
+
+@contextlib.contextmanager
+def pool_on(cluster: Cluster, folders: Sequence[Path]) -> Iterator[Pool]:
+    """Give a pool whose workers have the sources in these folders, and in PYTHONPATH.
+
+    Work, tasks and results must be picklable. Raises UsageError.
+    """
+    import ray
+
+    machines = [one for one in cluster.machines() if one.cores]
+    if not machines:
+        raise UsageError(f"--cluster {cluster.address}: no machine of the cluster offers a core")
+    paths = os.environ.get("PYTHONPATH", "").split(os.pathsep) if folders else []
+    searched = [Path(os.path.abspath(one)) for one in paths if one and os.path.isdir(one)]
+    folders = list(dict.fromkeys((*folders, *searched)))
+    site = _Site(
+        Origin(os.getcwd(), tuple(map(str, folders))),
+        None if cluster.is_own else ray.put(packed(folders)),
+        tuple(map(str, searched)),
+        {k: v for k, v in os.environ.items() if k.startswith("QUORATE_")},
+    )
+    try:
+        yield _RayPool(
+            _QUEUED * sum(one.cores for one in machines),
+            shares_files=cluster.is_own,
+            memory=min(one.memory // one.cores for one in machines),
+            site=site,
+        )
+    finally:
+        if not cluster.is_own:
+            tidy = _remote(_tidy, num_cpus=0)
+            tasks = [
+                tidy.options(scheduling_strategy=one.placement()).remote(site)
+                for one in cluster.machines()
+                if one.cores
+            ]
+            ray.wait(tasks, num_returns=len(tasks), timeout=_TIDYING)
+
+
+@dataclass(frozen=True)
+class _Site:
+    """The surroundings of the driver, which a worker reproduces."""
+
+    origin: Origin
+    files: Any
+    """Ray's reference to the packed files; None if the workers see the originals."""
+    searched: tuple[str, ...]
+    settings: Mapping[str, str]
+    name: str = field(default_factory=lambda: f"quorate-{uuid.uuid4().hex}")
+
+    def mirror(self) -> Mirror | None:
+        """The copy on this machine. It lies among Ray's files, in case nobody removes it."""
+        from ray._private import worker
+
+        if self.files is None:
+            return None
+        session = os.path.realpath(worker._global_node.get_session_dir_path())
+        return Mirror(self.origin, os.path.join(session, self.name))
+
+
+@dataclass(frozen=True)
+class _Job:
+    """The part of a run that all its tasks share."""
+
+    site: _Site
+    work: bytes
+    pool: Pool
+    name: str = field(default_factory=lambda: uuid.uuid4().hex)
+
+
+# In the driver
+
+
+@dataclass
+class _Submitted:
+    """A task that Ray has. It takes the place of a worker in `Pool.run`."""
+
+    reference: Any
+    number: int
+    task: Any
+    busy: bool = True
+
+    def kill(self) -> None:
+        import ray
+
+        ray.cancel(self.reference)
+
+
+@dataclass(frozen=True)
+class _RayPool(Pool):
+    """`workers` counts the submitted tasks. `on_interrupt` is not supported."""
+
+    site: _Site = field(kw_only=True)
+
+    def run(
+        self, work: Callable[[Task], Result], tasks: Iterable[Task]
+    ) -> Generator[Finished[Task, Result]]:
+        there = Pool(reuse=self.reuse, capture=True, prepare=self.prepare)
+        job = _Job(self.site, sent(work), there)
+        attempt = _remote(_attempt, num_cpus=1, max_retries=RETRIES, retry_exceptions=(_Killed,))
+        return super().run(
+            lambda task: attempt.remote(job, sent(task), self.time_limit(task)), tasks
+        )
+
+    def _assign(
+        self, workers: list[Any], work: Callable[[Any], Any], number: int, task: Any
+    ) -> None:
+        with lifeline.blocked(lifeline.INTERRUPTS):
+            workers.append(_Submitted(work(task), number, task))
+
+    def _collect(self, workers: list[Any]) -> Iterator[Finished[Any, Any]]:
+        import ray
+
+        self.on_wait()
+        references = [one.reference for one in workers]
+        ray.wait(references, timeout=_POLL)
+        ready = set(ray.wait(references, num_returns=len(references), timeout=0)[0])
+        late = time.monotonic() >= self.deadline
+        for one in [one for one in workers if late or one.reference in ready]:
+            workers.remove(one)
+            if one.reference not in ready:
+                one.kill()
+                yield Finished(one.number, one.task, error=Overdue())
+                continue
+            try:
+                answer, mirror = ray.get(one.reference)
+                value, error = mirror.outward(answer) if mirror else received(answer)
+            except ray.exceptions.RayError as lost:
+                value, error = None, ProcessDied(f"on the cluster: {gist(lost)}")
+            yield Finished(one.number, one.task, value, error)
+
+
+@functools.cache
+def _remote(function: Callable[..., Any], **options: Any) -> Any:
+    import ray
+
+    return ray.remote(**options)(function)
+
+
+# In Ray's workers
+
+
+class _Killed(Exception):
+    """Something outside ended the work, as happens when a machine shuts down. Ray retries it."""
+
+
+_assistant: dict[str, Assistant] = {}
+"""The process that works on the latest job, by the job's name."""
+
+
+def _attempt(job: _Job, task: bytes, seconds: float) -> tuple[bytes, Mirror | None]:
+    """Run a task. Return its pickled value and error, and the mirror that its paths are in."""
+    import ray
+
+    mirror = job.site.mirror()
+    if job.name not in _assistant:
+        _dismiss()
+        if mirror is not None:
+            mirror.unpack(lambda: ray.get(job.site.files))
+        _assistant[job.name] = Assistant(job.pool, _Work(job, mirror))
+    ended = _assistant[job.name].do(task, seconds)
+    if isinstance(ended.error, ProcessDied) and str(ended.error) in _KILLED:
+        raise _Killed(str(ended.error))
+    answer = ended.value or sent((None, ended.error))
+    return answer, mirror
+
+
+@dataclass(frozen=True)
+class _Work:
+    """Runs in the forked process."""
+
+    job: _Job
+    mirror: Mirror | None
+
+    def _load(self, data: bytes) -> Any:
+        return received(data) if self.mirror is None else self.mirror.inward(data)
+
+    @functools.cached_property
+    def _work(self) -> Any:
+        site, top = self.job.site, self.mirror.top if self.mirror else ""
+        os.chdir(top + site.origin.current)
+        sys.path += [top + one for one in site.searched]
+        os.environ.update({k: v for k, v in site.settings.items() if k not in _OWN_SETTINGS})
+        if local.HOME in os.environ:
+            os.environ["HOME"] = os.environ[local.HOME]
+        return self._load(self.job.work)
+
+    def __call__(self, task: bytes) -> bytes:
+        work = self._work
+        return sent((work(self._load(task)), None))
+
+
+def _dismiss() -> None:
+    while _assistant:
+        _assistant.popitem()[1].close()
+
+
+def _tidy(site: _Site) -> None:
+    _dismiss()
+    if (mirror := site.mirror()) is not None:
+        shutil.rmtree(mirror.top, ignore_errors=True)
