@@ -22,6 +22,7 @@ from collections.abc import Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
 
+from ..checkers.processes import Pool
 from ..checkers.simulation import Judge
 from ..cli.catalog.registry import find
 from ..cli.catalog.settings import settle
@@ -79,7 +80,7 @@ def by_the_clock(workers: int, events: int, length: int) -> float:
     model = find(name)
     settings = settle(model, set_=[f"{key}={value}" for key, value in parameters.items()])
     seeds = itertools.count()
-    runs = in_processes(model, settings, against, seeds, events=length, workers=workers)
+    runs = in_processes(model, settings, against, seeds, events=length, pool=Pool(workers))
     with closing(runs):
         for _ in itertools.islice(runs, 4 * workers):  # warm up
             pass

@@ -90,11 +90,14 @@ class Atlas:
                 "more runs would see more"
             )
         branches = len(self.stepper.noted.branches)
-        if missed:
-            some = ", ".join(missed[:_NAMED]) + (", ..." if len(missed) > _NAMED else "")
-            warnings.append(
-                f"{len(missed)} of {counted(branches, 'branch', 'branches')} never taken: {some}"
-            )
+        warnings += never_taken(missed, branches)
         return Reach(
             self.runs, self.steps, len(self._places), self.latest, branches, missed, tuple(warnings)
         )
+
+
+def never_taken(missed: tuple[str, ...], branches: int) -> list[str]:
+    """The warning about missed branches, if there are any."""
+    some = ", ".join(missed[:_NAMED]) + (", ..." if len(missed) > _NAMED else "")
+    told = f"{len(missed)} of {counted(branches, 'branch', 'branches')} never taken: {some}"
+    return [told] if missed else []

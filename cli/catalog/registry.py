@@ -90,6 +90,10 @@ class Model:
     outside: Mapping[str, Callable[..., Any]]
     """Properties that live outside the spec class, by name."""
 
+    def __reduce__(self) -> tuple[Callable[[str], Model], tuple[str]]:
+        """Pickle the name alone: the process that gets it loads the spec from its own files."""
+        return find, (self.name,)
+
     @functools.cached_property
     def parameters(self) -> dict[str, Parameter]:
         """The parameters, flaws left out."""

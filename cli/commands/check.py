@@ -46,6 +46,9 @@ _ENGINE_HELP = (
 )
 RunsOption = Annotated[int | None, int_option("Number of random runs (stateful only).")]
 SeedOption = Annotated[int | None, int_option("Random seed (stateful, simulate). Default: 0.", 0)]
+SeedsOption = Annotated[
+    int | None, int_option("Number of seeds to try, from --seed on (stateful, simulate).")
+]
 AgainstOption = Annotated[
     str | None, text_option("NAME", "Implementation to run (stateful, simulate).")
 ]
@@ -84,6 +87,7 @@ def command(
     ] = None,
     runs: RunsOption = None,
     seed: SeedOption = None,
+    seeds: SeedsOption = None,
     against: AgainstOption = None,
     confirm: ConfirmOption = None,
     trace_dir: TraceDirOption = None,
@@ -95,7 +99,7 @@ def command(
     settings = settings.with_partial_order(partial_order)
     against = against and counterpart(against, named, found)
     limits = Limits(workers, max_states, max_depth, time_limit, k, runs, seed, against)
-    limits = replace(limits, confirm=confirm, cluster=cluster)
+    limits = replace(limits, confirm=confirm, cluster=cluster, seeds=seeds)
     return check(found, settings, engine=engine, limits=limits, trace_dir=trace_dir, json=json)
 
 

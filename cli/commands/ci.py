@@ -13,6 +13,7 @@ from typing import IO, Annotated, Any
 
 from rich.text import Text
 
+from ...checkers.processes import Pool
 from ...language.base.failures import UsageError
 from ...reports.annotations import in_github, without_commands, workflow_commands
 from ...reports.findings import ReportedFinding, findings
@@ -28,8 +29,10 @@ from ..judging.implementations import CodeCase, code_cases
 from ..judging.parallel import AnyCase, Budget, judge_all
 from ..judging.specs import Case, cases_of, unreadable
 from ..running.saving import say_unsaved
+from ..running.spreading import pool_for_manifests, require_one_of
 from ..terminal.options import (
     CacheOption,
+    ClusterOption,
     ConfigOption,
     JobsOption,
     JsonOption,
@@ -127,6 +130,7 @@ def command(
     config: ConfigOption = None,
     slow: SlowOption = None,
     workers: JobsOption = None,
+    cluster: ClusterOption = None,
     cache: CacheOption = True,
     part: Annotated[str, text_option("K/N", "Run only the K-th of N shards.")] = "1/1",
     junit: Annotated[str | None, output_option("Write JUnit XML.")] = None,
@@ -135,10 +139,11 @@ def command(
     json: JsonOption = None,
 ) -> Status:
     """Check a project's instances and implementations against the expectations in its manifests."""
+    require_one_of(cluster, workers_given=workers is not None)
     configuration, folder = read_configuration(config)
     configuration = changed(configuration, slow=slow, workers=workers)
     outputs = Outputs(json, junit, sarif, markdown)
-    return ci(configuration, folder, outputs, cache=cache, part=Part.named(part))
+    return ci(configuration, folder, outputs, cache=cache, part=Part.named(part), cluster=cluster)
 
 
 def ci(
@@ -148,34 +153,36 @@ def ci(
     *,
     cache: bool = True,
     part: Part = Part(),
+    cluster: str | None = None,
 ) -> Status:
     """Judge, print, write. Raises UsageError before anything is judged."""
     writers = _Writers(asked)
     known = list(manifests_of(configuration, folder))
     began = time.perf_counter()
     judged = [unreadable(path, str(error)) for path, error in known if isinstance(error, Exception)]
-    cases = cases_of(
-        [manifest for _, manifest in known if isinstance(manifest, Manifest)],
-        slow=configuration.slow,
-    )
+    manifests = [manifest for _, manifest in known if isinstance(manifest, Manifest)]
+    cases = cases_of(manifests, slow=configuration.slow)
     if not (judged or cases):
         raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
     cases = cases[part.number - 1 :: part.of]
-    scripted = [one for _, one in known if isinstance(one, Manifest) and one.runs]
+    scripted = [one for one in manifests if one.runs]
     if scripted and part.number == 1:
         from ..judging.scripted_runs import wrong_runs  # few manifests have runs
 
         judged += [unreadable(path, fault) for path, fault in wrong_runs(scripted)]
-    judged += judge_cases(cases, configuration, cache=cache, quiet=writers.on_stdout)
-    judged += judge_implementations(
-        [manifest for _, manifest in known if isinstance(manifest, Manifest)],
-        judged,
-        configuration,
-        cache=cache,
-        quiet=writers.on_stdout,
-        part=part,
-        began=began,
-    )
+    quiet = writers.on_stdout
+    with pool_for_manifests(manifests, cluster) as pool:
+        judged += judge_cases(cases, configuration, cache=cache, quiet=quiet, cluster=pool)
+        judged += judge_implementations(
+            manifests,
+            judged,
+            configuration,
+            cache=cache,
+            quiet=quiet,
+            part=part,
+            began=began,
+            cluster=pool,
+        )
     if not writers.on_stdout:
         with unread(), without_commands(sys.stdout):
             _print(judged, time.perf_counter() - began)
@@ -191,6 +198,7 @@ def judge_cases(
     *,
     cache: bool = True,
     quiet: bool = False,
+    cluster: Pool | None = None,
 ) -> list[Judged]:
     """Judge the cases and return them in order. An interrupt leaves the rest inconclusive.
 
@@ -205,7 +213,7 @@ def judge_cases(
         seconds=configuration.time_limit or None,
         max_states=configuration.max_states,
     )
-    return _judged(cases, configuration, budget, cache=cache, quiet=quiet)
+    return _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
 
 
 def judge_implementations(
@@ -217,6 +225,7 @@ def judge_implementations(
     quiet: bool = False,
     part: Part = Part(),
     began: float | None = None,
+    cluster: Pool | None = None,
 ) -> list[Judged]:
     """Test each implementation for conformance and replay the counterexamples in `judged` on it.
 
@@ -234,7 +243,7 @@ def judge_implementations(
     if any(one.document.get("reason") == _INTERRUPTED for one in judged):
         return [case.unanswered(_INTERRUPTED) for case in cases]
     found: dict[tuple[str, str, str], Judged] = {}
-    answers = _judged(cases, configuration, budget, cache=cache, quiet=quiet)
+    answers = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
     differ = {(a.model, a.implementation) for a in answers if _verdict(a) == "diverged"}
     for one in answers:
         if _verdict(one) == "differs" and (one.model, one.implementation) in differ:
@@ -260,6 +269,7 @@ def _judged(
     *,
     cache: bool,
     quiet: bool,
+    cluster: Pool | None,
 ) -> list[Judged]:
     found: dict[tuple[str, ...], Judged] = {}
     with Progress(quiet=quiet) as progress:
@@ -270,6 +280,7 @@ def _judged(
                 workers=configuration.workers or os.cpu_count() or 1,
                 trace_dir=Path(configuration.trace_dir),
                 cache=cache,
+                cluster=cluster,
             ):
                 found[one.model, one.instance, one.engine, one.implementation] = one
                 progress.say(f"{len(found)} of {len(cases)}: {one.model}/{one.instance}")

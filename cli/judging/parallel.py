@@ -12,7 +12,7 @@ import math
 import re
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import zip_longest
 from pathlib import Path
 
@@ -28,6 +28,7 @@ from ..running.engines import Limits
 from ..terminal.outputs import DEFAULT_TRACE_DIR
 from .implementations import CodeCase, judge_code, recalled_code
 from .specs import Case, judge, recalled
+from .transfer import Texts, read_all, saved_here, write_all
 
 _SHARE = 0.6
 """Fraction of the machine's memory for all searches together."""
@@ -61,26 +62,24 @@ def judge_all(
     workers: int = 1,
     trace_dir: Path = DEFAULT_TRACE_DIR,
     cache: bool = True,
+    cluster: Pool | None = None,
 ) -> Iterator[Judged]:
-    """Judge the cases, `workers` at a time, and yield each result as it is ready.
+    """Judge the cases, `workers` at a time or on a cluster, and yield each result when it is ready.
 
     With `cache`, cached verdicts come first. Errors are part of the results; only an interrupt is
     raised, and it stops all workers.
     """
     waiting = list(cases)
-    run = _Run(budget or Budget(), workers, _folders(waiting, trace_dir))
+    run = _Run(budget or Budget(), workers, _folders(waiting, trace_dir), cluster)
     if cache:
-        engine_version()  # cached here, so that it describes the code the workers inherit
         groups, waiting = _by_manifest(waiting), []
-        for group in run.all(_recalled, groups):
+        for group in run.all(_recalled, groups, _prepare_cache):
             for case, judged in zip_longest(group.task, group.value or ()):
                 if judged is None:
                     waiting.append(case)
                 else:
                     yield judged
-    if waiting:
-        _prepare()
-    for group in run.all(functools.partial(_judged, cache=cache), _together(waiting)):
+    for group in run.all(functools.partial(_judged, cache=cache), _together(waiting), _prepare):
         for case, judged in zip_longest(group.task, group.value or ()):
             yield judged or run.without_answer(case, group.error)
 
@@ -102,6 +101,10 @@ def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
                 found[manifest.path] = trace_dir / re.sub(r"[^\w=-]+", "-", manifest.name)
             called.add(key)
     return found
+
+
+def _prepare_cache() -> None:
+    engine_version()  # cached here, so that it describes the code the workers inherit
 
 
 @functools.cache
@@ -157,32 +160,69 @@ def _recalled(cases: Sequence[AnyCase], limits: Limits, trace_dir: Path) -> list
     return recalled_code([case for case in cases if isinstance(case, CodeCase)], limits)
 
 
+_Work = Callable[[_Group, Limits, Path], _Answers]
+
+
+@dataclass(frozen=True)
+class _Parcel:
+    """A group of cases with its trace folder, and the traces that a remote worker needs."""
+
+    cases: _Group
+    trace_dir: Path
+    traces: Texts | None
+
+
+def _opened(work: _Work, limits: Limits, parcel: _Parcel) -> tuple[_Answers, Texts]:
+    """Do the work in a worker. A remote one returns the traces that it has saved."""
+    if parcel.traces is None:
+        return work(parcel.cases, limits, parcel.trace_dir), {}
+    write_all(parcel.traces)
+    answers = work(parcel.cases, limits, parcel.trace_dir)
+    return answers, read_all(path for one in answers if one for path in one.traces.values())
+
+
 class _Run:
     """Divides a budget among the workers."""
 
-    def __init__(self, budget: Budget, workers: int, folders: Mapping[Path, Path]) -> None:
+    def __init__(
+        self,
+        budget: Budget,
+        workers: int,
+        folders: Mapping[Path, Path],
+        cluster: Pool | None = None,
+    ) -> None:
         self._budget, self._folders = budget, folders
         each = math.inf if budget.seconds is None else 2 * budget.seconds + _PATIENCE
-        self._pool = Pool(
-            workers,
+        self._pool = replace(
+            cluster or Pool(workers),
             capture=True,
-            time_limit=lambda cases: each * len(cases),
+            time_limit=lambda parcel: each * len(parcel.cases),
             deadline=math.inf if budget.total is None else time.monotonic() + budget.total,
         )
         self._limits = Limits(
             max_states=budget.max_states,
             max_depth=budget.max_depth,
             time_limit=budget.seconds,
-            memory_bytes=int(machine_memory() * _SHARE / workers),
+            memory_bytes=self._pool.memory or int(machine_memory() * _SHARE / workers),
         )
 
     def all(
-        self, work: Callable[[_Group, Limits, Path], _Answers], groups: Iterable[_Group]
+        self, work: _Work, groups: Iterable[_Group], prepare: Callable[[], None] = _prepare_cache
     ) -> Iterator[Finished[_Group, _Answers]]:
         """Apply `work` to each group in its own process."""
-        return self._pool.run(
-            lambda cases: work(cases, self._limits, self._folders[cases[0].manifest.path]), groups
-        )
+        opened = functools.partial(_opened, work, self._limits)
+        run = replace(self._pool, prepare=prepare).run(opened, map(self._parcel, groups))
+        with contextlib.closing(run):
+            for one in run:
+                answers, texts = one.value or ((), {})
+                kept = [judged and saved_here(judged, texts) for judged in answers]
+                yield Finished(one.number, one.task.cases, kept, one.error)
+
+    def _parcel(self, cases: _Group) -> _Parcel:
+        traces = (case.trace for case in cases if isinstance(case, CodeCase))
+        files = (trace for trace in traces if isinstance(trace, Path))
+        texts = None if self._pool.shares_files else read_all(files)
+        return _Parcel(cases, self._folders[cases[0].manifest.path], texts)
 
     def without_answer(self, case: AnyCase, error: Exception | None) -> Judged:
         """Report a case whose worker failed."""

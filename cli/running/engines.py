@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import closing
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import NamedTuple
 
 from ...checkers.result import PYTHON, CheckResult
@@ -17,6 +18,7 @@ from ..catalog.settings import Settings
 from ..terminal.outputs import stdout_is_ours
 from ..terminal.progress import Progress
 from ..terminal.stages import doing
+from ..terminal.status import say
 from ..terminal.suggest import unknown
 from .advice import Advice
 from .instances import build, implementation
@@ -28,7 +30,8 @@ EXPLORE, PROVE = "explore", "prove"
 class Limits:
     """The budget of a check; None means no limit.
 
-    `k` is for k-induction. `runs`, `seed` and `against` (an implementation) are for random runs.
+    `k` is for k-induction. `runs`, `seed`, `seeds` (their number) and `against` (an
+    implementation) are for random runs.
     `memory_bytes` limits the explorer's data and defaults to a share of the machine's memory.
     `confirm` has the seconds of the second opinion; see `opinions.budget`.
     `cluster` is the address of a Ray cluster; see `connection.joined`.
@@ -45,6 +48,7 @@ class Limits:
     memory_bytes: int | None = None
     confirm: float | None = None
     cluster: str | None = None
+    seeds: int | None = None
 
 
 def require_options(engine: str, settings: Settings, limits: Limits) -> None:
@@ -65,6 +69,7 @@ def require_options(engine: str, settings: Settings, limits: Limits) -> None:
         "--k": limits.k is not None,
         "--runs": limits.runs is not None,
         "--seed": limits.seed is not None,
+        "--seeds": limits.seeds is not None,
         "--against": limits.against is not None,
         "--cluster": limits.cluster is not None,
     }
@@ -149,6 +154,10 @@ def _python(job: _Job) -> CheckResult:
 
 
 def _stateful(job: _Job) -> CheckResult:
+    return _for_each_seed(job, _guided)
+
+
+def _guided(job: _Job) -> CheckResult:
     from ...checkers.stateful.findings import Against
     from ...checkers.stateful.search import Budget, search
 
@@ -168,29 +177,75 @@ def _stateful(job: _Job) -> CheckResult:
 
 def _simulate(job: _Job) -> CheckResult:
     """Simulate the implementation if one is named, otherwise the spec."""
-    limits, seed = job.limits, job.limits.seed or 0
+    limits = job.limits
     if limits.against is None:
-        if limits.workers > 1:
-            raise UsageError("--workers: parallel simulation needs --against")
-        from ...checkers.simulation import walk
-
-        return walk(
-            job.instance,
-            properties=job.settings.properties,
-            seed=seed,
-            max_depth=limits.max_depth,
-            time_limit=limits.time_limit,
-        )
+        return _for_each_seed(job, _walk)
     from .simulate import Simulating
+    from .spreading import pool_for_check
 
-    with stdout_is_ours():
+    with (
+        pool_for_check(job.model, limits.against, limits.cluster, limits.workers) as pool,
+        stdout_is_ours(),
+    ):
         return Simulating(job.model, job.settings, job.instance, limits.against).check(
-            seed=seed,
+            seed=limits.seed or 0,
+            count=limits.seeds,
             events=limits.max_depth,
             time_limit=limits.time_limit,
-            workers=limits.workers,
+            pool=pool,
             progress=job.progress.say,
         )
+
+
+def _walk(job: _Job) -> CheckResult:
+    from ...checkers.simulation import walk
+
+    return walk(
+        job.instance,
+        properties=job.settings.properties,
+        seed=job.limits.seed or 0,
+        max_depth=job.limits.max_depth,
+        time_limit=job.limits.time_limit,
+    )
+
+
+def _for_each_seed(job: _Job, search: Callable[[_Job], CheckResult]) -> CheckResult:
+    """Run a random search once for each seed. A search is sequential: its runs depend on others."""
+    limits = job.limits
+    if limits.seeds is None and limits.cluster is None:
+        if limits.workers > 1:
+            simulation = "parallel simulation needs --against or --seeds"
+            raise UsageError(f"--workers: {simulation if search is _walk else 'give --seeds too'}")
+        return search(job)
+    from ...checkers.processes import Pool
+    from .searches import Searches
+    from .spreading import pool_for_check
+
+    if limits.seeds is None:
+        say("note: one seed keeps one core of the cluster busy; --seeds N searches with N of them")
+    first = limits.seed or 0
+    searches = Searches(
+        range(first, first + (limits.seeds or 1)),
+        partial(_with_seed, search, job.model, job.settings, limits),
+        lambda seed, seconds: search(
+            replace(job, limits=replace(limits, seed=seed, time_limit=seconds))
+        ),
+        wanted=None if limits.against else job.settings.properties or job.model.properties,
+    )
+    with pool_for_check(job.model, limits.against, limits.cluster, limits.workers) as pool:
+        return searches.run(pool or Pool(), job.progress.say)
+
+
+def _with_seed(
+    search: Callable[[_Job], CheckResult],
+    model: Model,
+    settings: Settings,
+    limits: Limits,
+    seed: int,
+) -> CheckResult:
+    instance = build(model, settings.parameters, settings.flaws)
+    with Progress(quiet=True) as progress:
+        return search(_Job(model, instance, settings, replace(limits, seed=seed), progress))
 
 
 def _bmc(job: _Job) -> CheckResult:
@@ -250,13 +305,14 @@ class _Engine(NamedTuple):
     options: str
 
 
+_SEEDS = "--seed --seeds --workers --cluster"
 _ENGINES = {
     EXPLORE: _Engine(
         _explore, "--workers --symmetry --partial-order --max-states --max-depth --time-limit"
     ),
     PYTHON: _Engine(_python, "--max-states --max-depth --time-limit"),
-    "simulate": _Engine(_simulate, "--against --workers --seed --max-depth --time-limit"),
-    "stateful": _Engine(_stateful, "--runs --max-depth --time-limit --seed --against"),
+    "simulate": _Engine(_simulate, f"--against {_SEEDS} --max-depth --time-limit"),
+    "stateful": _Engine(_stateful, f"--runs --max-depth --time-limit {_SEEDS} --against"),
     "bmc": _Engine(_bmc, "--max-depth --time-limit"),
     "induction": _Engine(_induction, "--k --time-limit"),
     PROVE: _Engine(_prove, "--time-limit"),

@@ -167,7 +167,16 @@ def command_line(
         words.append("--symmetry" if settings.symmetry else "--no-symmetry")
     if given.partial_order is not None:
         words.append("--partial-order" if given.partial_order else "--no-partial-order")
-    for option in ("max_states", "max_depth", "time_limit", "k", "runs", "seed", "against"):
+    for option in (
+        "max_states",
+        "max_depth",
+        "time_limit",
+        "k",
+        "runs",
+        "seed",
+        "seeds",
+        "against",
+    ):
         limit = getattr(limits, option)
         if limit is not None:
             words += ["--" + option.replace("_", "-"), str(limit)]

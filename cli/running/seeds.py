@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Generator, Iterator, Mapping
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import cached_property
 
 from ...checkers.processes import Pool, ProcessDied
 from ...checkers.simulation import Judge
@@ -83,17 +84,34 @@ def in_processes(
     *,
     events: int,
     time_limit: float | None = None,
-    workers: int,
+    pool: Pool,
 ) -> Generator[Tried]:
     """Simulate seeds in parallel, and yield the results in the order of the seeds.
 
     Raises UsageError if a worker dies.
     """
-    instance = build(model, settings.parameters, settings.flaws)
-    cluster = Cluster.of(model, settings, instance, against)
-    pool = Pool(workers, ordered=True, reuse=True)
+    work = _Simulator(model, settings, against, events, time_limit)
     try:
-        with closing(pool.run(lambda seed: cluster.tried(seed, events, time_limit), seeds)) as run:
+        with closing(replace(pool, ordered=True, reuse=True).run(work, seeds)) as run:
             yield from (one.result() for one in run)
-    except ProcessDied:
-        raise UsageError(f"{against}: a simulation worker exited unexpectedly") from None
+    except ProcessDied as error:
+        raise UsageError(f"{against}: a simulation worker exited unexpectedly ({error})") from None
+
+
+@dataclass(frozen=True)
+class _Simulator:
+    """A worker's job. It can be pickled, and builds the rest with its first seed."""
+
+    model: Model
+    settings: Settings
+    against: str
+    events: int
+    time_limit: float | None
+
+    @cached_property
+    def _cluster(self) -> Cluster:
+        instance = build(self.model, self.settings.parameters, self.settings.flaws)
+        return Cluster.of(self.model, self.settings, instance, self.against)
+
+    def __call__(self, seed: int) -> Tried:
+        return self._cluster.tried(seed, self.events, self.time_limit)

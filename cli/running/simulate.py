@@ -44,6 +44,7 @@ from .seeds import Cluster, Tried, in_processes, judged
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterator
 
+    from ...checkers.processes import Pool
     from ...traces.adapter import Adapter
 
 EVENTS, RUNS = 1000, 100
@@ -89,25 +90,31 @@ class Simulating:
         self,
         *,
         seed: int,
+        count: int | None,
         events: int | None,
         time_limit: float | None,
-        workers: int,
+        pool: Pool | None,
         progress: Callable[[str], None],
     ) -> CheckResult:
-        """Simulate until a run fails or the time is up. Raises UsageError."""
+        """Simulate until a run fails, the time is up or `count` seeds are done.
+
+        Without a pool, the seeds run in this process. Raises UsageError.
+        """
         require_start(self.instance)
         cluster = Cluster.of(self.model, self.settings, self.instance, self.against)
         length = events or EVENTS
-        seeds = itertools.islice(itertools.count(seed), None if time_limit else MOST_RUNS)
+        most = count or (None if time_limit else MOST_RUNS)
+        seeds = itertools.islice(itertools.count(seed), most)
+        enough = math.inf if count else RUNS * length
         done, reason = Done(seed), ""
         violations: tuple[Violation, ...] = ()
         try:
-            with closing(self._tried(cluster, seeds, length, time_limit, workers)) as tries:
+            with closing(self._tried(cluster, seeds, length, time_limit, pool)) as tries:
                 for one in tries:
                     done.add(one)
                     cluster.judge.not_judged.update(one.not_judged)
                     progress(f"seed {done.last}: {counted(done.events, 'event')}")
-                    over = done.seconds > time_limit if time_limit else done.events >= RUNS * length
+                    over = done.seconds > time_limit if time_limit else done.events >= enough
                     if one.violated or over:
                         break
         except KeyboardInterrupt:
@@ -134,9 +141,9 @@ class Simulating:
         seeds: Iterator[int],
         events: int,
         time_limit: float | None,
-        workers: int,
+        pool: Pool | None,
     ) -> Generator[Tried]:
-        if workers == 1:
+        if pool is None:
             return (cluster.tried(seed, events, time_limit) for seed in seeds)
         return in_processes(
             self.model,
@@ -145,7 +152,7 @@ class Simulating:
             seeds,
             events=events,
             time_limit=time_limit,
-            workers=workers,
+            pool=pool,
         )
 
     def _built(self, parameters: Mapping[str, Any]) -> Instance:

@@ -1,0 +1,46 @@
+"""Moves trace files between `quorate ci` and workers that do not share its disk."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from pathlib import Path
+
+from ...language.base.files import write_whole
+from ...reports.judged import Judged
+from ...traces.itf.document import document_of
+
+Texts = Mapping[Path, str]
+
+
+def read_all(files: Iterable[Path]) -> Texts:
+    """Read the files that exist. The case that needs another one reports that."""
+    texts = {}
+    for file in files:
+        with contextlib.suppress(OSError):
+            texts[file] = file.read_text(encoding="utf-8")
+    return texts
+
+
+def write_all(texts: Texts) -> None:
+    """Write files with their folders. Raises OSError."""
+    for file, text in texts.items():
+        file.parent.mkdir(parents=True, exist_ok=True)
+        write_whole(file, text)
+
+
+def saved_here(judged: Judged, texts: Texts) -> Judged:
+    """Save the traces of a remote result. If that fails, the result keeps them in memory."""
+    own = {name: file for name, file in judged.traces.items() if file in texts}
+    try:
+        write_all({file: texts[file] for file in own.values()})
+    except OSError as error:
+        kept = {n: document_of(json.loads(texts[file]), "(not saved)") for n, file in own.items()}
+        document = dict(judged.document)
+        if "violations" in document:
+            document["violations"] = [{**one, "trace": None} for one in document["violations"]]
+        why = f"{next(iter(own.values())).parent}: {error.strerror}"
+        return replace(judged, document=document, traces={}, in_memory=kept, unsaved=why)
+    return judged

@@ -1,0 +1,137 @@
+"""`--seeds`: independent random searches, and their results as one."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections import Counter
+from collections.abc import Callable, Collection, Mapping
+from contextlib import closing
+from dataclasses import dataclass, replace
+from functools import partial
+
+from ...checkers.processes import Pool, ProcessDied
+from ...checkers.result import (
+    INTERRUPTED,
+    NO_START,
+    WITNESSES_REACHED,
+    CheckResult,
+    PropertyVerdict,
+    Reach,
+    Verdict,
+)
+from ...checkers.stateful.coverage import never_taken
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+
+_SLOWER = 20
+"""Times the worker's seconds that this machine gets to find a violation again."""
+
+
+@dataclass(frozen=True)
+class Searches:
+    """One search for each seed. The lowest seed that decides the question gives the result."""
+
+    seeds: range
+    apart: Callable[[int], CheckResult]
+    """Searches in a worker. It must be picklable."""
+    here: Callable[[int, float], CheckResult]
+    """Searches in this process, within so many seconds."""
+    wanted: Collection[str] | None
+    """The properties that were asked for; None if reaching all of them would not decide."""
+
+    def run(self, pool: Pool, progress: Callable[[str], None]) -> CheckResult:
+        """Raises UsageError, SpecErrors."""
+        began = time.perf_counter()
+        results: dict[int, CheckResult] = {}
+        work = partial(_without_traces, self.apart)
+        try:
+            with closing(replace(pool, ordered=True).run(work, self.seeds)) as run:
+                for one in run:
+                    results[one.task] = last = one.result()
+                    if last.verdict is not Verdict.INCONCLUSIVE or last.reason == NO_START:
+                        break
+                    progress(f"{len(results)} of {counted(len(self.seeds), 'seed')}")
+                else:
+                    return self._merged(results, time.perf_counter() - began)
+        except ProcessDied as error:
+            seed = self.seeds[len(results)]
+            raise UsageError(f"the search with seed {seed} exited unexpectedly ({error})") from None
+        except KeyboardInterrupt:
+            if not results:
+                raise
+            return replace(self._merged(results, time.perf_counter() - began), reason=INTERRUPTED)
+        if last.verdict in (Verdict.HOLDS, Verdict.INCONCLUSIVE):
+            return last
+        progress(f"seed {one.task} finds a violation: repeating its search")
+        return self._repeated(one.task, last)
+
+    def _repeated(self, seed: int, theirs: CheckResult) -> CheckResult:
+        """Find a violation again: its trace needs this process's classes and capacities."""
+        result = self.here(seed, _SLOWER * max(theirs.seconds, 1))
+        if not result.violations and not result.reason.startswith(INTERRUPTED):
+            raise UsageError(
+                f"seed {seed} finds a violation, but not when it is run again: the spec or the "
+                "code depends on time, randomness or the machine"
+            )
+        if len(self.seeds) == 1:
+            return result
+        note = f"seeds above {seed}, which is the first that finds a violation"
+        return replace(result, not_checked=(*result.not_checked, note))
+
+    def _merged(self, results: Mapping[int, CheckResult], seconds: float) -> CheckResult:
+        """Add up inconclusive results."""
+        every = list(results.values())
+        first, seed = every[0], self.seeds[0]
+        if len(every) == 1:
+            return first
+        witnesses: dict[str, int] = {}
+        coverage: Counter[str] = Counter()
+        reasons: dict[str, str] = {}  # one of each kind
+        for number, one in results.items():
+            witnesses |= {n: min(at, witnesses.get(n, at)) for n, at in one.witnesses.items()}
+            coverage.update(one.coverage)
+            reasons.setdefault(re.sub(r"[\d,]+", "", one.reason), f"seed {number}: {one.reason}")
+        reach = _reach([one.reach for one in every if one.reach])
+        steps = reach.steps if reach else sum(one.events or 0 for one in every)
+        nothing = f"nothing found in {counted(steps, 'step')} of seeds {seed} to {max(results)}"
+        holds = bool(self.wanted) and witnesses.keys() >= set(self.wanted or ())
+        judged = counted(steps, "step was judged", "steps were judged")
+        notes = dict.fromkeys(note for one in every for note in one.not_checked)
+        return replace(
+            first,
+            verdict=Verdict.HOLDS if holds else Verdict.INCONCLUSIVE,
+            reason="" if holds else "; ".join((nothing, *reasons.values())),
+            depth=max(one.depth for one in every),
+            seconds=seconds,
+            peak_memory_bytes=max(one.peak_memory_bytes for one in every),
+            properties={**first.properties, **dict.fromkeys(witnesses, PropertyVerdict.REACHED)},
+            coverage=dict(coverage),
+            not_checked=tuple(note for note in notes if note not in witnesses),
+            witnesses=witnesses,
+            covered=WITNESSES_REACHED if holds else judged,
+            assumptions=tuple(f"{line} (seed {seed})" for line in first.assumptions),
+            events=None if reach else steps,
+            reach=reach,
+            at_capacity=any(one.at_capacity for one in every),
+        )
+
+
+def _without_traces(search: Callable[[int], CheckResult], seed: int) -> CheckResult:
+    return replace(search(seed), violations=())
+
+
+def _reach(every: list[Reach]) -> Reach | None:
+    """The coverage of all searches. Abstract states are those of the search that saw most."""
+    if not every:
+        return None
+    missed = tuple(one for one in every[0].missed if all(one in other.missed for other in every))
+    widest = max(every, key=lambda one: one.states)
+    others = [w for w in widest.warnings if w not in never_taken(widest.missed, widest.branches)]
+    return replace(
+        widest,
+        runs=sum(one.runs for one in every),
+        steps=sum(one.steps for one in every),
+        missed=missed,
+        warnings=(*others, *never_taken(missed, widest.branches)),
+    )
