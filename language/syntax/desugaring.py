@@ -13,8 +13,11 @@ from functools import lru_cache
 
 from . import dispatch, rewrites
 from .forms import Origins, keep_text, parsed
-from .nodes import add_notes
+from .notes import Note
 from .templates import cloned
+
+CODE_NAME = Note[str]()
+"""The name of the code of a function that was a lambda."""
 
 _STORING_LOOP = re.compile(r"  for (\w+, )*\w+[.\[]")
 _PICKED = re.compile(r"(:|else) self\.\w+\s*[,})\n]|else (\S+\)\(|(self\.\S+|min|max)\n)")
@@ -113,6 +116,6 @@ class _Lambdas(ast.NodeTransformer):
                 made = ast.parse(f"def {name}(): pass").body[0]
                 result = ast.copy_location(ast.Return(one.body), one.body)
                 vars(made).update(args=one.args, body=[result])
-                add_notes(made, code_name="<lambda>")
+                CODE_NAME.set(made, "<lambda>")
                 return ast.copy_location(made, one)
         return node

@@ -6,19 +6,22 @@ import ast
 import heapq
 from typing import Any
 
-from .nodes import add_notes, notes
+from .notes import Note
 from .templates import edited
+
+TEXT = Note[str]()
+"""The source of an `assert` or `raise` before it was rewritten."""
 
 
 def text_of(node: ast.Assert | ast.Raise) -> str:
     """The source of a claim on one line, as the IR labels it."""
-    return notes(node).get("text") or " ".join(ast.unparse(node).replace('"', "'").split())
+    return TEXT.get(node) or " ".join(ast.unparse(node).replace('"', "'").split())
 
 
 def keep_text(node: ast.AST) -> None:
     """Have a claim keep its label while it is rewritten. Any other node stays as it is."""
     if isinstance(node, ast.Assert | ast.Raise):
-        add_notes(node, text=text_of(node))
+        TEXT.set(node, text_of(node))
 
 
 def appends_to_source(loop: ast.For) -> set[int]:

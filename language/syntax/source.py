@@ -18,8 +18,7 @@ from ..declare.records import own_code
 from ..declare.strings import named_strings
 from ..ir.nodes import Span
 from . import dispatch, imports, rewrites, scopes, wrappers
-from .desugaring import desugared, flattened
-from .nodes import notes
+from .desugaring import CODE_NAME, desugared, flattened
 
 
 class SourceError(Exception):
@@ -91,7 +90,7 @@ class Sources:
             if reason := wrappers.objection(function):
                 raise WrapperError(*reason, file.span(node))
             name = code.co_name
-        if node is None or name not in (node.name, notes(node).get("code_name", "")):
+        if node is None or name not in (node.name, CODE_NAME.get(node)):
             raise SourceError(f"the source of {function.__qualname__} is not in {file.path}")
         if "super" in code.co_names and "__class__" in code.co_freevars:
             node = dispatch.without_super(node, function)

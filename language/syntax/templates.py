@@ -5,29 +5,28 @@ from __future__ import annotations
 import ast
 import builtins
 from functools import lru_cache
-from typing import Any, TypeVar, Unpack, cast
+from typing import Any, TypeVar, cast
 
-from .nodes import Notes, add_notes, notes
+from .nodes import WANT
+from .notes import Note, inherit
 
 N = TypeVar("N", bound=ast.AST)
 T = TypeVar("T")
 
+BUILTIN = Note[object]()
+"""The built-in function that a name in a template means."""
+
 
 def standing_for(made: N, node: ast.expr) -> N:
     """New syntax with the demand on the expression that it replaces."""
-    return (
-        noted(made, want=notes(node)["want"])
-        if made is not node and "want" in notes(node)
-        else made
-    )
+    return noted(made, WANT, want) if made is not node and (want := WANT.get(node)) else made
 
 
 def edited(node: N, **fields: Any) -> N:
     """A copy of a node with other fields."""
     made = type(node).__new__(type(node))
     vars(made).update(vars(node), **fields)
-    if found := notes(node):
-        add_notes(made, **found)
+    inherit(made, node)
     return made
 
 
@@ -38,22 +37,23 @@ def cloned(syntax: T) -> T:
     def clone(part: Any) -> Any:
         if type(part) in (list, tuple):
             return type(part)(map(clone, part))
+        if isinstance(part, tuple) and hasattr(part, "_fields"):
+            return type(part)(*map(clone, part))
         if not isinstance(part, ast.AST):
             return part
         if part not in copies:
             made = copies[part] = type(part).__new__(type(part))
             vars(made).update({name: clone(one) for name, one in vars(part).items()})
-            if found := notes(part):
-                add_notes(made, **{name: clone(one) for name, one in found.items()})
+            inherit(made, part, clone)
         return copies[part]
 
     return cast(T, clone(syntax))
 
 
-def noted(node: N, **more: Unpack[Notes]) -> N:
-    """A copy of a node with more notes."""
+def noted(node: N, note: Note[T], value: T) -> N:
+    """A copy of a node with one more note."""
     made = edited(node)
-    add_notes(made, **more)
+    note.set(made, value)
     return made
 
 
@@ -84,7 +84,7 @@ def written(template: str, at: ast.AST, **holes: ast.expr) -> Any:
     for part in ast.walk(tree):
         ast.copy_location(part, at)
         if isinstance(part, ast.Call) and hasattr(builtins, name := getattr(part.func, "id", "")):
-            add_notes(part.func, builtin=getattr(builtins, name))
+            BUILTIN.set(part.func, getattr(builtins, name))
     return Filler().visit(tree.value if isinstance(tree, ast.Expr) else tree)
 
 

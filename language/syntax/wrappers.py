@@ -16,6 +16,10 @@ from typing import Any
 
 from ..base.diagnostics import REDEFINE
 from ..base.origin import LANGUAGE_FOLDER
+from .notes import Note
+
+ENTRY = Note[list[ast.AST]]()
+"""The code in a manager's `try` that runs before its `yield`."""
 
 _CACHE = type(lru_cache(len))
 

@@ -23,7 +23,7 @@ from dataclasses import replace
 from functools import lru_cache
 
 from ...ir import dicts
-from ...ir.nodes import Apply, Comprehension, Const, Do, Expr, Local, Op, Span, Var
+from ...ir.nodes import Apply, Comprehension, Const, Do, Expr, Local, Op, Span, Stmt, Var
 from ...ir.types import (
     BagType,
     DictType,
@@ -418,6 +418,13 @@ def note_element(unit: Unit, local: str, kind: Type, source: Expr) -> None:
         shared = _NONE if inert else elements_of(unit, source)
         unit[Aliases].facts[local] = shared.union(_FOREIGN, [UNLINKED], [FROZEN] * frozen)
         unit[Aliases].facts[local] |= _NONE if is_immutable(kind) else {CHANGEABLE}
+
+
+def bind_removed(body: Builder, element: Expr, out: list[Stmt], node: ast.AST) -> Local:
+    """Bind a local to the element that is about to be removed from its collection."""
+    taken = body.bind_local("taken", element, out, node)
+    body.unit[Aliases].removed.add(taken.name)
+    return taken
 
 
 def note_stored(unit: Unit, value: Expr) -> None:

@@ -99,8 +99,8 @@ def loop(
     if body.errors > errors:
         raise Skip
     assert isinstance(made, For)
-    hooks.refuse_skipped_failures(body, node)
-    before += hooks.rehearsal(body, node)
+    if check := body.states[loop_sources.LoopChecks].by_line.get(node.lineno):
+        before += check(node)
     used = [flag for flag in flags if flag in locals_bound(made.body)]
     arms, ended = _arms(body, current, used, rest, result)
     search = searches.as_search(made, used[0], earlier) if len(used) == 1 else None
@@ -245,7 +245,7 @@ def _plain_for(body: Builder, node: ast.For) -> list[Stmt]:
         with loop_elements.each_round(body.unit, turn):
             statements += body.block(node.body, None)[0]
         for name, before in names.items():  # An inner loop or case may have taken the name.
-            if (now := body.names[name]) != before and not name.startswith("_given"):
+            if (now := body.names[name]) != before and not meanings.is_stand_in(body, name):
                 names[name] = now if isinstance(now, Lost) else Lost(node.lineno)
         flow.leave(False)
         flow.enter({})

@@ -47,7 +47,8 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
     structured.
     """
     out: list[Stmt] = []
-    dead, released = body.unit.dead, len(body.released)
+    released = body.states[retyping.Released].names
+    dead, count = body.unit.dead, len(released)
     try:
         for position, written in enumerate(nodes):
             try:
@@ -78,8 +79,8 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
                 body.unit.dead += 1
     finally:
         body.unit.dead = dead
-        while len(body.released) > released:
-            body.names.update([body.released.pop()])
+        while len(released) > count:
+            body.names.update([released.pop()])
     return out, False
 
 

@@ -11,7 +11,7 @@ from ...ir.nodes import Binder
 from ...schema.shape import Shape
 from ...syntax.source import Sources
 from ..core.builder import Builder
-from ..core.context import Unit
+from ..core.context import States, Unit
 from ..functions import inlining
 from ..values import comprehensions, initial, streams
 from ..variables import local_variables
@@ -80,7 +80,7 @@ class Declared(Visitor):
     ) -> None:
         self.shape, self.sources, self.sink = shape, sources, sink
         self.unit, self.names, self.narrowed = unit, {}, {}
-        self._place, self.failed, self.interim = span, set(), {}
+        self._place, self.failed, self.interim, self.states = span, set(), {}, States()
 
     def span(self, node: ast.AST) -> Any:
         """The declaration, whatever the node."""

@@ -25,6 +25,7 @@ from ..core import ir_paths, meanings
 from ..core.alias_facts import SAME
 from ..core.builder import Builder
 from ..core.typing_rules import VIEWS
+from ..values import dict_reads
 from . import dict_changes
 
 
@@ -79,7 +80,7 @@ def _rewritten(node: ast.For, source: ast.expr, view: str) -> ast.For:
             pass
         case "items", _:
             key, target, template = written("_key", node.target), node.target, "T = K, V"
-    entry = noted(written("D[K]", node.iter, D=source, K=key), present=True)
+    entry = noted(written("D[K]", node.iter, D=source, K=key), dict_reads.PRESENT, True)
     made.target = written("K = 0", node.target, K=key).targets[0]
     made.body = [written(template, node.target, T=target, K=key, V=entry), *node.body]
     return made

@@ -14,7 +14,6 @@ from ...base.diagnostics import Code
 from ...ir.nodes import Assign, Expr, If, Stmt
 from ...ir.types import DictType, MapType, SeqType, SetType, is_mutable, is_tuple
 from ...syntax import templates
-from ...syntax.nodes import notes
 from ...syntax.templates import located, root_of, with_root
 from ..analysis import aliases, loop_elements, narrowing, ordering
 from ..analysis.callees import helper_of
@@ -49,7 +48,7 @@ def statement(body: Builder, node: ast.stmt, plain: Plain) -> list[Stmt]:
 
             def called(at: ast.expr) -> list[Stmt]:
                 made = call if at is receiver else edited(call, func=edited(method, value=at))
-                grows = name in ("append", "extend") and "heap" not in notes(call)
+                grows = name in ("append", "extend") and not in_place.OF_HEAP.get(call)
                 with _writing(body, at, GROWS if grows else RESIZES):
                     done = in_place.change(body, made, valued=False)
                     return plain(body, edited(node, value=made)) if done is None else done[0]
@@ -140,9 +139,9 @@ def _through(
         with loop_elements.changing(body, given):
             return [*first, *none_checks.checked_path(body, whole), *make(path)]
     test, narrowed = body.condition(root.test), dict(body.narrowed)
-    body.narrowed = narrowed | notes(root.body).get("shown", {})
+    body.narrowed = narrowed | (links.NARROWINGS.get(root.body) or {})
     then = _through(body, with_root(path, root.body), make, itself)
-    kept, body.narrowed = body.narrowed, narrowed | notes(root.orelse).get("shown", {})
+    kept, body.narrowed = body.narrowed, narrowed | (links.NARROWINGS.get(root.orelse) or {})
     orelse = _through(body, with_root(path, root.orelse), make, itself)
     body.narrowed = {key: kind for key, kind in body.narrowed.items() if kept.get(key) == kind}
     return [*first, If(test, tuple(then), tuple(orelse), body.span(path))]

@@ -8,7 +8,7 @@ from ...base.diagnostics import Code
 from ...evaluation.traps import TIE
 from ...ir.nodes import Apply, Expr, Op, Stmt
 from ...ir.types import SeqType, SetType, is_subtype
-from ...syntax.nodes import notes
+from ...syntax.notes import Note
 from ...syntax.templates import written
 from ..analysis import aliases
 from ..core import construct, meanings
@@ -20,6 +20,9 @@ from ..dispatch.tables import CHANGES, changes_of, python_class
 from ..values import arguments, ranges, streams
 from . import loop_sources, places, stores
 
+OF_HEAP = Note[bool]()
+"""A call of a method stands for one of `heapq`."""
+
 
 def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], Expr | None] | None:
     """The statements and the value of a change. None if it is a `Mutate`, or of another type."""
@@ -27,7 +30,7 @@ def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], 
     target, name = node.func.value, node.func.attr
     state, names = meanings.in_state(body, target), dict(body.unit.names)
     old = body.expression(target)
-    if "heap" in notes(node):
+    if OF_HEAP.get(node):
         places.require_mutable(body, old, target)
         new, result = hooks.changed_heap(block := blocks.Block(body, node), old, name, node)
         return [*block.out, *stores.store(body, target, new, node, frozenset())], result

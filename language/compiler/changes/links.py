@@ -7,9 +7,10 @@ import ast
 from ...base.diagnostics import Code
 from ...ir.dicts import KNOWN
 from ...ir.nodes import Apply, Expr, Local, Op, Var
-from ...ir.types import is_tuple
+from ...ir.types import Type, is_tuple
 from ...syntax import scopes
-from ...syntax.nodes import Want
+from ...syntax.nodes import WANT, Want
+from ...syntax.notes import Note
 from ...syntax.scopes import parents_in
 from ...syntax.templates import edited, located, noted, root_of, with_root
 from ..analysis import aliases
@@ -19,9 +20,12 @@ from ..core.alias_facts import FROZEN, SAME, STORED, Aliases, has_other_name
 from ..core.builder import Builder
 from ..core.context import SpecObject
 from ..core.typing_rules import typed_dict
-from ..values import fields
+from ..values import dict_reads, fields
 
 _SPEC = "_spec_"
+
+NARROWINGS = Note[dict[str, Type]]()
+"""The narrowings that hold if this one of two paths is taken."""
 
 
 def _arm(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
@@ -29,7 +33,7 @@ def _arm(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
     before, body.narrowed = body.narrowed, {}
     made = written(body, path, at)
     shown, body.narrowed = body.narrowed, before
-    return noted(made, shown=shown)
+    return noted(made, NARROWINGS, shown)
 
 
 def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
@@ -44,7 +48,7 @@ def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
             index = meanings.named(body, key, at)
             made = ast.Subscript(written(body, outer, at), index, ast.Load())
             if path.name == KNOWN and getattr(outer.type, "family", "") == "defaultdict":
-                made = noted(made, present=True)  # This read inserts nothing.
+                made = noted(made, dict_reads.PRESENT, True)  # This read inserts nothing.
         case Apply(op=Op.FIELD, args=(outer,)) if typed_dict(outer.type):
             made = ast.Subscript(written(body, outer, at), ast.Constant(path.name), ast.Load())
         case Apply(op=Op.FIELD, args=(outer,)) if is_tuple(outer.type):
@@ -65,7 +69,7 @@ def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
                 n for n, f in body.names.items() if isinstance(f, Local) and f.name == path.name
             )
             made = ast.Name(next(names, "") or meanings.named(body, path, at).id, ast.Load())
-            made = noted(made, want=Want.OUTER)
+            made = noted(made, WANT, Want.OUTER)
         case _:
             made = meanings.named(body, path, at)
     return located(made, at)
@@ -125,7 +129,7 @@ def require_own(body: Builder, node: ast.Name, depth: int) -> Local:
     found, name = body.names.get(node.id), ast.unparse(body.interim.get(node.id, node))
     unit = body.unit
     value = body.expression(node)
-    if name.startswith("_given") and isinstance(found, Local):
+    if meanings.is_stand_in(body, name) and isinstance(found, Local):
         name = body.shown(found.name)
     facts = aliases.facts_of(unit, value) - aliases.itself(getattr(found, "name", ""))
     facts = facts.difference(*(turn.apart() for turn in unit[LoopElements].around))

@@ -8,17 +8,19 @@ loop that resizes its collection and goes on is refused.
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator
-from typing import cast
+import dataclasses
+from collections.abc import Callable, Iterator
+from typing import NamedTuple, cast
 
 from ...base.diagnostics import Code
 from ...ir.capacity import parts
-from ...ir.nodes import Apply, Bind, Do, Expr, For, Local, Op, Span
+from ...ir.nodes import Apply, Bind, Do, Expr, For, Local, Op, Span, Stmt
 from ...ir.types import DictType, SeqType, SetType
 from ...ir.walk import locals_read, state_read, statements_of
 from ...schema.tables import Feature
 from ...syntax import scopes
-from ...syntax.nodes import Want, notes, want_of
+from ...syntax.nodes import Want, want_of
+from ...syntax.notes import Note
 from ...syntax.templates import edited, located, noted
 from ..analysis import aliases, ordering
 from ..analysis.effects import CHOICE, effects_of
@@ -32,6 +34,26 @@ from ..dispatch import blocks, hooks
 from ..values import none_checks
 from . import links
 from .dict_loops import Walks
+
+
+@dataclasses.dataclass
+class LoopChecks:
+    """The checks that loops of a function need once translated. Each returns code to run first."""
+
+    by_line: dict[int, Callable[[ast.For | ast.While], list[Stmt]]] = dataclasses.field(
+        default_factory=dict
+    )
+
+
+class Indexed(NamedTuple):
+    """The collection whose keys or indexes a loop runs over."""
+
+    whole: ast.expr
+    since: int | None = None  # the number of changes when those were taken
+    excused: frozenset[Span] = frozenset()  # the changes of it that the loop allows for
+
+
+INDEXED = Note[Indexed]()
 
 
 def _live_path(body: Builder, value: Expr) -> Expr | None:
@@ -112,7 +134,8 @@ def by_index(body: Builder, node: ast.For) -> ast.For:
             iter=meanings.named(body, count, node.iter),
             body=[*first, *node.body],
         ),
-        indexed=source,
+        INDEXED,
+        Indexed(source),
     )
 
 
@@ -127,12 +150,14 @@ class Watch:
 
     def __init__(self, body: Builder, node: ast.For, source: Expr) -> None:
         self.body, self.node = body, node
-        self.first = notes(node).get("since", len(body.unit[Aliases].changes))
+        known = INDEXED.get(node)
+        self.indexed, self.since = (known.whole, known.since) if known else (None, None)
+        self.excused = known.excused if known else frozenset()
+        self.first = len(body.unit[Aliases].changes) if self.since is None else self.since
         self.kind = source.type
         self.outer = set(body.unit.names)
         self.loose = ordering.is_loose(body.unit, source)
         self.visits = self.loose and hooks.visits_in_any_order(body, node, source)
-        self.indexed: ast.expr | None = notes(node).get("indexed")
         self.lazy: set[Fact] = set()  # the roots that the source reads while the loop runs
         values = [source]
         if self.indexed or body.is_lazy(node.iter):
@@ -187,13 +212,13 @@ class Watch:
             for one in bound
             if one.span and one.span not in in_place
         ]
-        changes = [one for one in changes if one[1] not in notes(node).get("excused", ())]
+        changes = [one for one in changes if one[1] not in self.excused]
         last = set(scopes.last_lines(node.body, ast.Break | ast.Return))
         if any(span.line not in last and self._disturbs(at) for at, span in changes):
             text = ast.unparse(self.indexed or node.iter)
             message = "the loop changes what it runs over, and goes on"
             advice = f"run over a copy: `list({text})`"
-            if "since" in notes(node):
+            if self.since is not None:
                 advice = f"change the elements in one loop, and {text} itself after it"
             body.fail(Code.ALIAS, message, node.iter, advice)
         forms = sharing.forms_in(loop.binder.type)
@@ -234,10 +259,14 @@ class Watch:
                 return True
             for way in aliases.positions(path):
                 moved = self.indexed and way[: len(whole)] == whole
-                if moved or (at[:-1] == way and (not self.indexed or "since" in notes(self.node))):
+                if moved or (at[:-1] == way and (not self.indexed or self.since is not None)):
                     return True
                 # A list that is popped from its container is still the one that the loop reads.
-                if len(at) > 1 and alias_facts.local_of(at[0]).startswith("taken") and len(way) > 1:
+                if (
+                    len(at) > 1
+                    and alias_facts.local_of(at[0]) in self.body.unit[Aliases].removed
+                    and len(way) > 1
+                ):
                     return True
         return at[0] in self.lazy or (len(at) > 1 and at[0] in self.shared)
 

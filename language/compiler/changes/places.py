@@ -304,7 +304,7 @@ def popped(body: Builder, value: ast.expr) -> tuple[list[Stmt], Expr] | None:
             empty = construct.comparison(Op.EQ, construct.size(base), construct.integer(0))
             # Of an empty sequence the change says what is missing, not the index.
             out: list[Stmt] = [If(empty, (change,), span=change.span)]
-            taken = body.bind_local("taken", element, out, value)
+            taken = aliases.bind_removed(body, element, out, value)
             sharing.note_taken(body.unit, taken, base)
             return [*out, change], taken
     return None

@@ -7,11 +7,13 @@
 from __future__ import annotations
 
 import ast
+import dataclasses
 from collections.abc import Callable
 
 from ...declare import declarations
 from ...ir.types import DictType, MapType, SeqType
 from ...syntax import idioms, scopes, templates
+from ...syntax.notes import Note
 from ...syntax.scopes import assigned_names, parents_in
 from ...syntax.templates import edited, located, noted
 from ..analysis import aliases, effects
@@ -20,6 +22,18 @@ from ..core import construct, meanings
 from ..core.alias_facts import Aliases
 from ..core.builder import Builder
 from ..core.context import Picked
+from ..values import dict_reads
+from . import loop_sources
+
+BY_NAME = Note[bool]()
+"""A loop is written out for each name in a display."""
+
+
+@dataclasses.dataclass
+class _Selections:
+    """The loops of a function over picked elements, each with the number of changes at the pick."""
+
+    loops: dict[ast.stmt, tuple[Picked, int]] = dataclasses.field(default_factory=dict)
 
 
 def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.stmt:
@@ -46,7 +60,7 @@ def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
                 form = "K = set(S)" if picked.of_dict else "K = S"
                 emit(written(form, value, K=keys, S=picked.keys))
                 entry = picked._replace(keys=keys), len(body.unit[Aliases].changes)
-                body.picked.update(dict.fromkeys(users, entry))
+                body.states[_Selections].loops.update(dict.fromkeys(users, entry))
         case ast.Assign([ast.Tuple(left) | ast.List(left)], ast.IfExp() as either):
             changed = any(
                 effects.is_changed(body, n, body.node) or _is_augmented(body, n) for n in left
@@ -68,8 +82,8 @@ def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
                 rounds = ([written("T = V", target, T=target, V=n), *node.body] for n in names)
                 every = [one for turn in rounds for one in turn]
                 return located(ast.If(ast.Constant(True), every, []), node)
-        case ast.For() if node in body.picked:
-            return _loop(node, *body.picked[node])
+        case ast.For() if node in body.states[_Selections].loops:
+            return _loop(node, *body.states[_Selections].loops[node])
         case ast.For(target, ast.ListComp() | ast.Call(ast.Name("list"), [ast.Attribute()])):
             if effects.is_changed(body, target, node) and (picked := _picked(body, node.iter)):
                 return _loop(node, picked, len(body.unit[Aliases].changes))
@@ -127,7 +141,7 @@ def _loop(node: ast.For, picked: Picked, since: int) -> ast.For:
     first = templates.written("T = V", node.target, T=node.target, V=picked.value)
     key = edited(picked.key, ctx=ast.Store())
     made = edited(node, target=key, iter=picked.keys, body=[first, *node.body])
-    return noted(made, indexed=picked.whole, since=since)
+    return noted(made, loop_sources.INDEXED, loop_sources.Indexed(picked.whole, since))
 
 
 def _is_augmented(body: Builder, target: ast.expr) -> bool:
@@ -184,6 +198,6 @@ def _picked(body: Builder, node: ast.expr) -> Picked | None:
     if not aliases.may_be_live(element):
         return None
     key = body.new_name(node, "key")
-    entry = noted(written("D[K]", node, D=whole, K=key), present=True)
+    entry = noted(written("D[K]", node, D=whole, K=key), dict_reads.PRESENT, True)
     value = written("K, V", node, K=key, V=entry) if view == "items" else entry
     return Picked(whole, keys, key, value, keyed)

@@ -16,7 +16,7 @@ from ...declare import declarations
 from ...ir.nodes import Bind, Expr, Local, Stmt
 from ...schema.tables import Feature
 from ...syntax import idioms, scopes
-from ...syntax.nodes import Comprehending, notes
+from ...syntax.nodes import Comprehending
 from ...syntax.templates import N, edited, located, standing_for
 from ..analysis import callees, effects
 from ..analysis.aliases import elements_of, itself, may_be_live, roots_in
@@ -68,7 +68,7 @@ def sequenced(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
         return hooks.endless_loop(body, node, order.emit)
     if isinstance(node, ast.For) and (loop := hooks.growing_loop(body, node, order.emit)):
         return loop
-    if body.unit.lost is None or "by_name" in notes(node):
+    if body.unit.lost is None or references.BY_NAME.get(node):
         node = references.by_key(body, node, order.emit)
     else:
         out += hooks.reread_names(body, node)

@@ -118,5 +118,6 @@ class Aliases:
     marks: dict[int, tuple[Expr, Facts]] = dataclasses.field(default_factory=dict)  # NOTE(marks)
     # All changed positions, with their sites.
     changes: list[tuple[Position, tuple[Span, ...]]] = dataclasses.field(default_factory=list)
+    removed: set[str] = dataclasses.field(default_factory=set)  # the locals that took a `pop`
     writing: Position = ()  # the position that the statement at hand changes
     gains: Facts | None = None  # the facts of what that statement puts in

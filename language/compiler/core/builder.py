@@ -25,10 +25,9 @@ from ...ir.nodes import Binder, Expr, Local, Op, Span, Stmt
 from ...ir.types import RecordType, Type
 from ...schema.shape import Shape
 from ...syntax import imports
-from ...syntax.nodes import notes
 from ...syntax.scopes import assigned_names
 from ...syntax.source import SourceFile, Sources
-from ...syntax.templates import located
+from ...syntax.templates import BUILTIN, located
 from ...values.tuples import is_record_class
 from .context import (
     Constant,
@@ -36,10 +35,10 @@ from .context import (
     Lost,
     Matched,
     Meaning,
-    Picked,
     Restart,
     Skip,
     SpecObject,
+    States,
     Stream,
     Unit,
 )
@@ -79,12 +78,7 @@ class Builder(abc.ABC):
     iterators: list[bool] | None = None
     site: tuple[Span, ...] = ()  # the calls that lead here
     loop: Loop | None = None  # the innermost loop with jumps
-    picked: dict[ast.stmt, tuple[Picked, int]] = dataclasses.field(default_factory=dict)  # by loop
-    released: list[tuple[str, Meaning]] = dataclasses.field(default_factory=list)  # `retyping.py`
-    # The loops that `worklists.py` has let run in any order, by line, with the locals they grow.
-    closures: dict[int, set[str]] = dataclasses.field(default_factory=dict)
-    # For the same loops, the expressions that only some orders evaluate.
-    skippable: dict[int, list[ast.expr]] = dataclasses.field(default_factory=dict)
+    states: States = dataclasses.field(default_factory=States)  # of analyses, for this function
     errors: int = 0  # statements that were given up
     failed: set[str] = dataclasses.field(default_factory=set)  # what those store to, or narrow
 
@@ -209,8 +203,8 @@ class Builder(abc.ABC):
     def meaning(self, node: ast.expr) -> Meaning | None:
         """Resolve a name or dotted name. Returns None for any other expression."""
         if isinstance(node, ast.Name):
-            if "builtin" in notes(node):  # See `templates.written`.
-                return Constant(notes(node)["builtin"])
+            if builtin := BUILTIN.get(node):
+                return Constant(builtin)
             if node.id in self.names or node.id in assigned_names(self.node):
                 return self.names.get(node.id)  # As in Python, a name stored to is never a global.
             return self.global_value(node.id)

@@ -7,7 +7,7 @@ import contextlib
 import dataclasses
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from ...ir.nodes import Binder, Expr, For, Local, Span
 from ...ir.types import ANY_INT, Type
@@ -65,7 +65,19 @@ class Lasting:
     """The base of a state that an analysis keeps from one round of a unit to the next."""
 
 
-class Unit:
+class States(dict[type, Any]):
+    """The states of analyses, each under its own class. One is made when it is first asked for."""
+
+    def __missing__(self, kind: type) -> Any:
+        found = self[kind] = kind()
+        return found
+
+    if TYPE_CHECKING:
+
+        def __getitem__(self, kind: type[S]) -> S: ...
+
+
+class Unit(States):
     """State shared by a body and all that is inlined into it: locals with their types.
 
     Local names are unique within a unit. A local has one type, which holds all that is stored to
@@ -80,8 +92,6 @@ class Unit:
         self.followed: dict[str, Type] = {}  # all that was stored, by a round that followed it
         self.flow: dict[str, Type] | None = None  # in that round: what locals hold at this point
         self.place: Span | None = None  # of the function, for errors without a node
-        self._states: dict[type, Any] = {}
-        self.revised: dict[ast.FunctionDef, ast.FunctionDef] = {}  # see `revisions.py`
         self.is_claim = False  # the unit is a property that ends the search where it is False
         self.is_step = self.too_large = False
         self.lost: set[Span | None] | None = None  # refused places; None unless addresses are used
@@ -89,8 +99,9 @@ class Unit:
         self.begin()
 
     def begin(self) -> None:
-        """Start a round."""
-        self._states = {kind: one for kind, one in self._states.items() if isinstance(one, Lasting)}
+        """Start a round. The state of an analysis starts anew, unless it is `Lasting`."""
+        for kind in [kind for kind in self if not issubclass(kind, Lasting)]:
+            del self[kind]
         self.grown: list[str] = []  # a local for each store that widened its type
         self.endless = False  # a type will grow in every round
         self.flow = None if self.flow is None else {}
@@ -100,21 +111,12 @@ class Unit:
         self.blank: dict[str, tuple[Span, ...]] = {}  # locals that were only given None
         self.defined: set[str] = set()
         self.outside = 0  # the number of names that were taken before the innermost `Do`
-        self.obscure: set[Span | None] = (
-            set()
-        )  # the places of errors about addresses or their syntax
+        self.obscure: set[Span | None] = set()  # of errors about addresses or their syntax
         self.translated: dict[ast.expr, Expr] = {}  # the latest value of each node
         self.dead = 0  # within how many branches that these parameters rule out
         # The first statements of those that were translated, for their errors, here or before.
         self.ruled_out = set(self._ruled_out)
         self.passes = 0  # through the bodies of loops, while values are followed
-
-    def __getitem__(self, kind: type[S]) -> S:
-        """The state of an analysis. It starts anew in each round, unless it is `Lasting`."""
-        found: S | None = self._states.get(kind)
-        if found is None:
-            found = self._states[kind] = kind()
-        return found
 
     def follow(self) -> None:
         """Have the next round follow what locals hold, store by store and round by round."""
@@ -215,6 +217,13 @@ class Picked(NamedTuple):
     key: ast.Name
     value: ast.expr
     of_dict: bool
+
+
+class Listing(NamedTuple):
+    """The keys of a variable that keeps them, in their order."""
+
+    variable: str
+    keys: tuple[Expr, ...]
 
 
 class Stream(NamedTuple):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import dataclasses
 import inspect
 import itertools
 import math
@@ -22,7 +23,7 @@ from ...syntax.templates import root_of
 from ...values.mutable_records import original
 from .alias_facts import ITEM, LocalRoot, Position
 from .builder import Builder
-from .context import Constant, Formula, SpecObject
+from .context import Constant, Formula, Lasting, SpecObject
 from .typing_rules import describe, is_table
 
 
@@ -116,10 +117,23 @@ def constant_named(body: Builder, node: ast.expr) -> Any:
     return value if value is not None and is_table(value) else None
 
 
+@dataclasses.dataclass
+class _StandIns(Lasting):
+    """The names that `named` has made up."""
+
+    names: set[str] = dataclasses.field(default_factory=set)
+
+
+def is_stand_in(body: Builder, name: str) -> bool:
+    """True for a name that stands for a translated value."""
+    return name in body.unit[_StandIns].names
+
+
 def named(body: Builder, value: Expr, at: ast.AST) -> ast.Name:
     """Syntax that stands for a translated value."""
     name = f"_{body.unit.fresh('given')}_"
     body.names[name] = value
+    body.unit[_StandIns].names.add(name)
     return ast.copy_location(ast.Name(name, ast.Load()), at)
 
 

@@ -21,7 +21,7 @@ from ..analysis import loop_elements
 from ..core import meanings
 from ..core.alias_facts import Facts
 from ..core.builder import Builder, Closure, Target
-from ..core.context import Doubts, Matched
+from ..core.context import Doubts, Listing, Matched
 from ..core.typing_rules import has_default, without_none
 from . import blocks
 
@@ -318,7 +318,9 @@ def has_key_order(body: Builder, name: str, node: ast.expr, root: object) -> boo
 
 
 @hook("insertion_order")
-def rekeying(shape: Shape, name: str, units: Sequence[object]) -> Assign | None:
+def rekeying(
+    shape: Shape, name: str, units: Sequence[object], listings: set[Listing]
+) -> Assign | None:
     """A store that may add a key to a variable, or remove one."""
 
 
@@ -611,17 +613,6 @@ def computes_closure(body: Builder, node: ast.Call | ast.For) -> bool:
 @hook("worklists")
 def any_element(block: blocks.Block, source: Expr, loop: Span) -> Local:
     """An element of a collection. The `while` at a place will be tried with each."""
-
-
-@hook("worklists", when=lambda body, loop: loop.lineno in body.skippable)
-def refuse_skipped_failures(body: Builder, loop: ast.For | ast.While) -> None:
-    """Refuse a translated loop in which a mark of one round may hide an exception of another."""
-
-
-@hook("worklists", when=lambda body, loop: loop.lineno in body.closures)
-def rehearsal(body: Builder, loop: ast.For | ast.While) -> list[Stmt]:
-    """A search on copies and without its `return`, which may hide a failure of another order."""
-    return []
 
 
 @hook("constant_tables")

@@ -6,7 +6,7 @@ import ast
 from typing import Any, NoReturn
 
 from ...base.diagnostics import Code
-from ...syntax.nodes import notes
+from ...syntax.notes import Note
 from ..core import meanings
 from ..core.builder import Builder
 from . import hooks
@@ -33,6 +33,9 @@ _MODULES = {
     "hashlib": ("a digest only stands for its input", "store and compare the value itself"),
 }
 _FLOATS = "floats round, and a spec computes exactly"
+
+OBJECTION = Note[str]()
+"""The reason why the managers of a `with` could not be written out."""
 
 
 def refuse_call(body: Builder, function: Any, node: ast.Call) -> None:
@@ -146,7 +149,7 @@ def refuse_statement(body: Builder, node: ast.stmt) -> NoReturn:
         case ast.With([ast.withitem(ast.Call(ast.Attribute(ast.Name("self")))), *_]):
             what = "this `with`"
             usual = "it belongs directly in a method of the spec, and in one loop only once"
-            reason = notes(node).get("objection", usual)
+            reason = OBJECTION.get(node) or usual
             advice = "call one helper before the block, and one after it"
         case ast.With():
             reason = "a step is atomic, and opens nothing"

@@ -9,7 +9,7 @@ from typing import Any
 from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Stmt
 from ...syntax import imports
-from ...syntax.nodes import notes
+from ...syntax.desugaring import CODE_NAME
 from ...syntax.scopes import assigned_names
 from ..core.builder import Builder, Closure
 from ..core.context import Constant
@@ -33,7 +33,7 @@ def define(body: Builder, node: ast.FunctionDef) -> list[Stmt]:
         message = f"{node.name!r} does not stand for this function wherever it is used"
         body.fail(Code.NAME, message, node, advice)
     codes = (one for one in outer.__code__.co_consts if isinstance(one, CodeType))
-    key = node.lineno, notes(node).get("code_name", node.name)
+    key = node.lineno, CODE_NAME.get(node) or node.name
     code = next((c for c in codes if (c.co_firstlineno, c.co_name) == key), None)
     if code is None:
         body.fail(Code.SUBSET, "this function is never defined", node, "remove it")

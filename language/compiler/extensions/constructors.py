@@ -20,6 +20,7 @@ from ..core.alias_facts import Aliases
 from ..core.builder import Builder, Intrinsic, Target
 from ..core.context import Constant
 from ..dispatch import blocks, hooks
+from ..variables import revisions
 
 _ASSEMBLE = "_assemble_"
 
@@ -67,7 +68,7 @@ def run(
         if not isinstance(made, ast.FunctionDef):
             message = f"here some fields of {kind.name} may have no value"
             child.fail(Code.NAME, message, made, f"set every field first in {method.__name__}")
-        child.node = body.unit.revised.get(made, made)
+        child.node = revisions.latest(body.unit, made)
         child.names |= {**held, _ASSEMBLE: Constant(Assembler(kind))}
 
     call = edited(node, args=[located(ast.Constant(0), node), *node.args])  # in place of `self`

@@ -13,12 +13,17 @@ from typing import Any
 
 from ...syntax import imports, rewrites, wrappers
 from ...syntax.forms import keep_text
-from ...syntax.nodes import add_notes, notes
+from ...syntax.notes import Note
 from ...syntax.scopes import assigned_in
 from ...syntax.templates import cloned
+from ...syntax.wrappers import ENTRY
+from ..dispatch import refusals
 
 _NO_METHOD = "it needs a @contextmanager method of the spec, in the same file"
 _JUMPS = ast.Return, ast.Break, ast.Continue
+
+_MANAGERS = Note[list[Any]]()
+"""The context managers that were written out in a function."""
 
 
 @rewrites.with_managers_opened.register
@@ -32,7 +37,7 @@ def opened(
     opener = _Opener(function, spec, source)
     made = cloned(node)
     opener.generic_visit(made)
-    add_notes(made, managers=opener.used)
+    _MANAGERS.set(made, opener.used)
     return ast.fix_missing_locations(made)
 
 
@@ -63,7 +68,7 @@ class _Opener(ast.NodeTransformer):
         block = node.body
         for item in reversed(node.items):
             if isinstance(made := self._around(item, block), str):
-                add_notes(node, objection=made)
+                refusals.OBJECTION.set(node, made)
                 return [node]
             block = made
         return block
@@ -84,7 +89,7 @@ class _Opener(ast.NodeTransformer):
             return f"{name} has an import"
         if self.loops and _may_read_unset(tree.body, unset):
             return f"it is in a loop, where the locals of {name} need a value on every path"
-        self.used += [manager, *notes(tree).get("managers", ())]
+        self.used += [manager, *(_MANAGERS.get(tree) or ())]
         suffix = f"_in_{call.lineno}_{call.col_offset}"
         stores, place = _arguments(manager, call, suffix), _place(tree)
         if not _renamed(tree, suffix, {*self.code.co_varnames, *self.code.co_cellvars}):
@@ -144,7 +149,7 @@ def _note_entries(tree: ast.FunctionDef) -> None:
         if isinstance(node, ast.Try) and node.handlers and _place(node):
             inside = (one for part in node.body for one in _until_yield(part))
             early = list(takewhile(lambda one: not isinstance(one, ast.Yield), inside))
-            add_notes(node, entry=[*notes(node).get("entry", ()), *early])
+            ENTRY.set(node, [*(ENTRY.get(node) or ()), *early])
 
 
 def _until_yield(node: ast.stmt) -> Iterator[ast.AST]:

@@ -19,7 +19,7 @@ from ...ir.nodes import Expr
 from ...ir.types import Type
 from ...runtime.collections import Seq, Set
 from ...syntax import scopes
-from ...syntax.nodes import add_notes, notes
+from ...syntax.notes import Note
 from ...syntax.scopes import assigned_in, parents_in
 from ...syntax.templates import cloned, edited, located, noted, written
 from ..analysis import aliases, callees
@@ -30,11 +30,15 @@ from ..core.builder import Builder, Target
 from ..dispatch import blocks, hooks
 from ..dispatch.tables import EXPRESSIONS
 from ..functions import inlining, passing
+from ..values import members, streams
 from ..variables import revisions
 
 _TAKING_ALL = list, tuple, set, frozenset, dict, deque, sorted, sum, min, max, Set, Seq, choose
 _READING = *_TAKING_ALL, all, any, next, Counter
 _METHODS = "difference", "difference_update", "extend", "symmetric_difference", "union", "update"
+
+_DELEGATES = Note[bool]()
+"""A loop or a call stands for `yield from`."""
 
 
 class Wanted(ast.expr):
@@ -68,7 +72,7 @@ class _Rewriter(ast.NodeTransformer):
     def _added(self, name: str, value: ast.expr, node: ast.stmt) -> ast.stmt:
         """A change of the list without a local, which would double the passes at each level."""
         call = ast.Call(ast.Attribute(self.end, name, ast.Load()), [value], [])
-        return located(ast.Expr(noted(call, is_yield=name == "extend")), node)
+        return located(ast.Expr(noted(call, _DELEGATES, name == "extend")), node)
 
     def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.stmt:
         return node
@@ -95,7 +99,7 @@ class _Rewriter(ast.NodeTransformer):
                 turn = self.visit(located(ast.Expr(ast.Yield(each)), node))
                 turns = turn if isinstance(turn, list) else [turn]
                 made = ast.For(edited(each, ctx=ast.Store()), source, turns, [])
-                return located(noted(made, is_yield=True), node)
+                return located(noted(made, _DELEGATES, True), node)
         return node
 
 
@@ -122,7 +126,7 @@ def _inlined(
 
 def _is_delegated(body: Builder, node: ast.Call) -> bool:
     """True for the call in a `yield from`, which `_Rewriter` has replaced."""
-    return "is_yield" in notes(parents_in(body.node).get(notes(node).get("written", node)))
+    return bool(_DELEGATES.get(parents_in(body.node).get(members.AS_WRITTEN.get(node) or node)))
 
 
 @hooks.list_generator.register
@@ -135,8 +139,8 @@ def listed(body: Builder, target: Target, node: ast.Call) -> Expr:
 @hooks.take_iterator.register
 def taken(body: Builder, target: Target, node: ast.Call, made: Expr, *, may_fail: bool) -> Expr:
     """The list for a helper's iterator. Refuses a caller that could tell them apart."""
-    add_notes(node, is_iterator=True)
-    written: ast.expr = notes(node).get("written", node)  # of a record's method
+    streams.IS_ITERATOR.set(node, True)
+    written: ast.expr = members.AS_WRITTEN.get(node) or node  # of a record's method
     if isinstance(node.func, ast.Attribute) and node.func.attr == "__iter__":
         written = node.func.value
     if _takes_all(body, written, made):

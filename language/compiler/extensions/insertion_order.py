@@ -24,12 +24,11 @@ from ...values.domains import values_of
 from ..analysis import effects, ordering
 from ..core import construct, ir_paths, meanings
 from ..core.builder import Builder
+from ..core.context import Listing
 from ..core.typing_rules import is_blank
 from ..dispatch import blocks, hooks
+from ..values import key_orders
 from ..variables import revisions
-
-_LABEL = "the keys of "
-
 
 _METHODS = ("get", "keys", "values", "items", "most_common", "total", "elements")
 _READERS = ("len", "list", "tuple", "set", "sorted", "min", "max", "iter", "enumerate", "reversed")
@@ -45,11 +44,13 @@ def is_known(body: Builder, name: str, node: ast.expr, root: object) -> bool:
 
 
 @hooks.rekeying.register
-def rekeying(shape: Shape, name: str, units: Sequence[object]) -> Assign | None:
+def rekeying(
+    shape: Shape, name: str, units: Sequence[object], listings: set[Listing]
+) -> Assign | None:
     """A store that may add a key to a variable, or remove one."""
     for root in units:
         for store in find(root, Assign):
-            if store.place.var == name and not _keeps_keys(shape, store, root):
+            if store.place.var == name and not _keeps_keys(shape, store, root, listings):
                 return store
     return None
 
@@ -62,7 +63,8 @@ def ordered_keys(body: Builder, whole: Expr, node: ast.expr) -> Expr | None:
     name, key = whole.name, dicts.type_of(whole).key
     listed = body.shape.universe.key_orders[name] = list(body.shape.variables[name].initial)
     items = tuple(body.plain_value(one, key, node) for one in listed)
-    return Apply(SeqType(key, len(items)), Op.SEQ, items, label=_LABEL + name)
+    body.unit[key_orders.Keyed].listings.add(Listing(name, items))
+    return Apply(SeqType(key, len(items)), Op.SEQ, items, label=f"the keys of {name}")
 
 
 def _inserted_keys(body: Builder, node: ast.expr) -> Expr | None:
@@ -248,7 +250,7 @@ def _is_ordered(node: ast.expr | None, scope: dict[str, object]) -> bool:
     return False
 
 
-def _keeps_keys(shape: Shape, store: Assign, root: object) -> bool:
+def _keeps_keys(shape: Shape, store: Assign, root: object, listings: set[Listing]) -> bool:
     """True if a store to a plain dict neither adds nor removes a key."""
     variable, steps = shape.variables[store.place.var], store.place.steps
     if len(steps) != 1 or not isinstance(steps[0], Key) or dicts.is_absent(store.value):
@@ -271,6 +273,11 @@ def _keeps_keys(shape: Shape, store: Assign, root: object) -> bool:
         return False
     sources = [one.source for one in find(root, Binder) if one.name == key.name]
     return bool(sources) and all(
-        dicts.owner_of(one) == whole or getattr(one, "label", "") == _LABEL + whole.name
+        dicts.owner_of(one) == whole
+        or (
+            isinstance(one, Apply)
+            and one.op is Op.SEQ
+            and Listing(whole.name, one.args) in listings
+        )
         for one in sources
     )

@@ -10,6 +10,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any, cast
 
 from ...base.diagnostics import Code
@@ -44,8 +45,7 @@ def ignores_order(body: Builder, node: ast.Call | ast.For) -> bool:
         if not isinstance(marks, SetType):  # A list would record the order.
             continue
         if all(_is_private(body, name) for name in grown) and closure.is_recognized():
-            body.closures[loop.lineno] = {driver, closure.seen}
-            body.skippable[loop.lineno] = closure.skippable
+            body.states[loop_sources.LoopChecks].by_line[loop.lineno] = partial(_checked, closure)
             return True
     return False
 
@@ -60,13 +60,17 @@ def any_of(block: blocks.Block, source: Expr, loop: Span) -> Local:
     return block.local(block.at(found, construct.integer(0), "the worklist"))
 
 
-@hooks.refuse_skipped_failures.register
-def refuse_skipped_failures(body: Builder, loop: ast.For | ast.While) -> None:
-    """Refuse a translated loop in which a mark of one round may hide an exception of another."""
-    if any(_may_fail(body, one) for one in body.skippable.get(loop.lineno, ())):
+def _checked(closure: _Closure, loop: ast.For | ast.While) -> list[Stmt]:
+    """Refuse a translated loop in which a mark of one round may hide an exception of another.
+
+    Returns the statements that have to precede it.
+    """
+    body = closure.body
+    if any(_may_fail(body, one) for one in closure.skippable):
         message = "the order of a set decides whether this loop skips code that may fail"
         advice = "make `not in` the last test before an element is added, or use `sorted(...)`"
         body.fail(Code.ORDER, message, getattr(loop, "test", loop), advice)
+    return _rehearsal(body, loop, {closure.driver, closure.seen}) if scopes.jumps(loop) else []
 
 
 def _may_fail(body: Builder, node: ast.expr) -> bool:
@@ -87,16 +91,13 @@ class _Onward(ast.NodeTransformer):
         return ast.copy_location(ast.Continue(), node)
 
 
-@hooks.rehearsal.register
-def rehearsal(body: Builder, loop: ast.For | ast.While) -> list[Stmt]:
+def _rehearsal(body: Builder, loop: ast.For | ast.While, grown: set[str]) -> list[Stmt]:
     """A search on copies and without its `return`, which may hide a failure of another order."""
-    if loop.lineno not in body.closures or not scopes.jumps(loop):
-        return []
     unit = body.unit
     made = tuple(body.translate_loop(_Onward().visit(cloned(loop)), (), None)[0])
     names = {name: unit.fresh(name) for name in sorted(locals_bound(made))}
     out: list[Stmt] = []
-    for name in sorted(body.closures[loop.lineno]):
+    for name in sorted(grown):
         local = cast(Local, body.names[name])
         kind = unit.type_of(local.name, local.type)
         out.append(Bind(names.get(local.name, local.name), kind, Local(kind, local.name)))

@@ -30,7 +30,7 @@ from ..core.builder import Builder, Closure, Target
 from ..core.context import Constant, Meaning, Skip, SpecObject, TooLarge, Unit
 from ..dispatch import hooks
 from ..values import tuples
-from ..variables import optionals
+from ..variables import optionals, revisions
 from . import passing
 from .returns import is_test, returning
 
@@ -338,7 +338,7 @@ def open_body(
         else:
             sink.error(Code.SOURCE, str(error), span, "write the function in a file of its own")
         raise Skip from None
-    body = make(shape, sources, sink, unit, function, owner, file, unit.revised.get(node, node))
+    body = make(shape, sources, sink, unit, function, owner, file, revisions.latest(unit, node))
     if Feature.MAXLEN in shape.resolver.features:
         hooks.require_direct_deques(body)
     if function.__code__.co_flags & inspect.CO_GENERATOR and not generator:

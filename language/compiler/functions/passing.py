@@ -10,7 +10,6 @@ from ...ir.nodes import Expr, Local, Stmt
 from ...ir.types import Type
 from ...ir.walk import find, state_read
 from ...syntax import idioms, scopes
-from ...syntax.nodes import notes
 from ...syntax.scopes import assigned_in, parents_in
 from ...syntax.templates import edited
 from ..analysis import aliases, effects
@@ -134,7 +133,7 @@ def runs_once(parents: dict[ast.AST, ast.AST], node: ast.AST, *scopes: ast.AST) 
     match parents[node]:
         case ast.Call(ast.Name(fold), [_]) if fold in _FOLDS:
             pass
-        case ast.Call(ast.Name("next"), [first, *_]) if "is_iterator" in notes(first):
+        case ast.Call(ast.Name("next"), [first, *_]) if streams.IS_ITERATOR.get(first):
             pass
         case ast.Call(ast.Name("enumerate" | "filter" | "map" | "zip")) as user:
             return runs_once(parents, user, *scopes)

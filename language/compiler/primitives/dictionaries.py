@@ -10,7 +10,7 @@ from ...ir import dicts
 from ...ir.nodes import Apply, Expr, Op, Stmt
 from ...ir.types import DictType, MapType, OptionType, SetType, Type, is_subtype
 from ...syntax import idioms, scopes
-from ...syntax.nodes import Want, add_notes, want_of
+from ...syntax.nodes import WANT, Want, want_of
 from ...syntax.scopes import parents_in
 from ...syntax.templates import written
 from ..analysis import aliases, callees, narrowing
@@ -45,7 +45,7 @@ def _pop(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outc
         key = key_for(body, kind, node.args[0])
         value = dicts.item(plain, key, label_of(body, whole), body.span(node))
     out: list[Stmt] = []
-    taken = body.bind_local("taken", value, out, node)
+    taken = aliases.bind_removed(body, value, out, node)
     out += stores.store(body, entry, dicts.absent(kind.value), node)
     if all(aliases.is_new(body.unit, one) for one in defaults):
         sharing.note_taken(body.unit, taken, whole)
@@ -158,8 +158,8 @@ def _views(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None:
     )
     listed = written(form, node, D=cast(ast.Attribute, node.func).value)
     if want_of(node) is Want.ELEMENTS:
-        add_notes(listed, want=Want.OUTER)
-        add_notes(listed.elt, want=Want.ADDRESS)
+        WANT.set(listed, Want.OUTER)
+        WANT.set(listed.elt, Want.ADDRESS)
     return _view(body, base, body.expression(listed), node)
 
 

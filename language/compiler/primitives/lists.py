@@ -37,7 +37,7 @@ def _popped(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> Change
         index, new = integer(-1), block.take(old, integer(-1))
     else:
         index, new = integer(0), block.drop(old, integer(1))
-    taken = body.bind_local("taken", block.at(old, index), block.out, node)
+    taken = aliases.bind_removed(body, block.at(old, index), block.out, node)
     sharing.note_taken(body.unit, taken, old)
     return Changed(new, taken)
 

@@ -23,7 +23,7 @@ from ...ir.types import (
 from ...schema.dict_annotations import growing
 from ...schema.tables import Feature
 from ...syntax import scopes
-from ...syntax.nodes import notes
+from ...syntax.notes import Note
 from ...syntax.templates import written
 from ..analysis import narrowing
 from ..checks import class_uses
@@ -32,6 +32,9 @@ from ..core.builder import Builder
 from ..core.typing_rules import describe, is_blank_dict, join
 from ..dispatch import blocks
 from . import eager
+
+PRESENT = Note[bool]()
+"""The key of a subscript is known to be there."""
 
 
 def as_dict(body: Builder, whole: Expr, node: ast.expr) -> Expr:
@@ -84,7 +87,7 @@ def item(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
         advice = f"say its type where it is first set: `{name}: dict[Node, int] = {{}}`"
         body.fail(Code.TYPE, f"nothing is stored in {name} before it is read", node, advice)
     key = key_for(body, kind, node.slice)
-    if notes(node).get("present"):
+    if PRESENT.get(node):
         return dicts.known(whole, key)
     if kind.family == "defaultdict" and isinstance(whole, Local) and whole.name in body.unit.types:
         body.unit.store(whole.name, widened(body, kind, key.type, kind.value, node))  # It inserts.

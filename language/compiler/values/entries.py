@@ -20,6 +20,7 @@ from ..core import meanings
 from ..core.builder import Builder
 from ..core.context import Keywords
 from ..core.typing_rules import typed_dict
+from . import texts
 
 
 def _record(body: Builder, node: ast.expr) -> RecordType | None:
@@ -94,7 +95,7 @@ def written_out(body: Builder, node: ast.Dict) -> ast.Dict:
         later = {one.value for one in node.keys[at:] if isinstance(one, ast.Constant)}
         # One read stays, since `x` itself may fail.
         kept = [name for name in found if name not in later] or list(found)[:1]
-        keys += [located(noted(ast.Constant(name), is_built=True), value) for name in kept]
+        keys += [located(noted(ast.Constant(name), texts.BUILT, True), value) for name in kept]
         values += [found[name] for name in kept]
     return node if values == node.values else edited(node, keys=keys, values=values)
 

@@ -20,15 +20,17 @@ from ...ir.walk import find
 from ...schema.shape import Shape
 from ...syntax.templates import written
 from ..core.builder import Builder
+from ..core.context import Listing
 from ..dispatch import hooks
 from . import dict_reads
 
 
 @dataclasses.dataclass
 class Keyed:
-    """The dicts that one round runs over in no order, each with its function."""
+    """The dicts that one round runs over in no order, each with its function, and in order."""
 
     dicts: dict[tuple[str, ast.expr], Builder] = dataclasses.field(default_factory=dict)
+    listings: set[Listing] = dataclasses.field(default_factory=set)
 
 
 def keys(body: Builder, whole: Expr, node: ast.expr) -> Expr:
@@ -54,11 +56,13 @@ class Needs:
         self._shape = shape
         self._wanted: set[str] = set()
         self._units: list[object] = []
+        self._listings: set[Listing] = set()
 
     def note(self, body: Builder, plain: object, judged: object, *, doubted: bool) -> None:
         """Take note of a unit as it was translated, and with its loops judged."""
         root = judged.mapping if isinstance(judged, Refinement) else judged
         self._units += [] if isinstance(plain, Refinement) else [plain]
+        self._listings |= body.unit[Keyed].listings
         if not body.unit[Keyed].dicts or not (
             doubted
             or any(error.code is Code.ORDER for error in body.sink.all())
@@ -72,13 +76,12 @@ class Needs:
     def learn(self, sink: Diagnostics) -> None:
         """Have the spec translated again if a dict can get its order."""
         for name in self._shape.universe.key_orders:
-            if store := hooks.rekeying(
-                self._shape, name, self._units
-            ):  # An error has hidden it the first time.
+            # An error may have hidden such a store the first time.
+            if store := hooks.rekeying(self._shape, name, self._units, self._listings):
                 message = f"this may change the keys of {name}, whose order the spec depends on"
                 sink.error(Code.ORDER, message, store.span, "declare it as an `OrderedDict`")
         for name in sorted(self._wanted):
-            if not hooks.rekeying(self._shape, name, self._units):
+            if not hooks.rekeying(self._shape, name, self._units, self._listings):
                 self._shape.resolver.rooms.learn(KeyOrder(name))
 
 

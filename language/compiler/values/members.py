@@ -12,12 +12,15 @@ from ...base.diagnostics import Code
 from ...declare.records import own_method
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, OptionType, RecordType, Type, UnionType
-from ...syntax.nodes import add_notes
+from ...syntax.notes import Note
 from ...syntax.templates import standing_for
 from ..core import construct, meanings
 from ..core.builder import Builder, Target
 from ..core.context import Constant
 from . import eager, none_checks
+
+AS_WRITTEN = Note[ast.expr]()
+"""The author's syntax of a call of a record's method."""
 
 
 def defined(body: Builder, kind: Type, name: str) -> Any:
@@ -87,7 +90,7 @@ def _of_one(body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | Non
         else [ast.copy_location(ast.Name(name, ast.Load()), node)]
     )
     made = ast.Call(node, [*first, *(call.args if call else ())], call.keywords if call else [])
-    add_notes(made, written=call or node)
+    AS_WRITTEN.set(made, call or node)
     body.names[name] = (
         Constant(meanings.class_of(body, base.type)) if isinstance(found, classmethod) else base
     )

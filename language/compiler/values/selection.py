@@ -28,7 +28,6 @@ from ...ir.walk import find
 from ...schema.tables import Feature
 from ...symmetry.order_dependence import permuted
 from ...syntax import scopes
-from ...syntax.nodes import notes
 from ...syntax.scopes import parents_in
 from ...syntax.templates import edited
 from ..analysis import aliases, ordering
@@ -245,7 +244,7 @@ def first(body: Builder, node: ast.Call) -> Expr:
     given = arguments.given(body, node, "iterator", "default=")
     block, source = blocks.Block(body, node), given["iterator"]
     elements = body.stream(source)
-    if not (body.is_lazy(source) or "is_iterator" in notes(source)):
+    if not (body.is_lazy(source) or streams.IS_ITERATOR.get(source)):
         advice = f"write `next(iter({ast.unparse(source)}))`"
         body.fail(Code.TYPE, "next() needs a generator or an iterator", source, advice)
     default = _default(block, given.get("default"), elements.value)

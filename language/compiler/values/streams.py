@@ -15,6 +15,7 @@ from ...ir.analysis.definedness import Known, defined
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Var
 from ...ir.signatures import element_type
 from ...ir.types import BOOL, BagType, IntType, SeqType, SetType, Type
+from ...syntax.notes import Note
 from ..analysis import aliases, class_flow, ordering
 from ..analysis.class_flow import ClassOrigins
 from ..checks import class_uses
@@ -29,6 +30,9 @@ from ..dispatch.tables import ITERATORS
 from . import arguments
 
 _ARRANGEMENTS = {id(itertools.combinations): math.comb, id(itertools.permutations): math.perm}
+
+IS_ITERATOR = Note[bool]()
+"""An expression that is translated as a list is an iterator."""
 
 
 def _maker(body: Builder, node: ast.expr) -> Callable[[blocks.Block, ast.Call], Stream] | None:

@@ -8,10 +8,13 @@ from collections.abc import Sequence
 from ...base.diagnostics import Code
 from ...ir.nodes import Const, Expr, Op
 from ...ir.types import EnumType, OptionType, Type, is_string, strings
-from ...syntax.nodes import notes
+from ...syntax.notes import Note
 from ..core import construct
 from ..core.builder import Builder
 from . import eager
+
+BUILT = Note[bool]()
+"""A string literal is not one that the author wrote."""
 
 
 def retyped(body: Builder, text: Const, target: Type, node: ast.expr) -> Expr:
@@ -20,7 +23,7 @@ def retyped(body: Builder, text: Const, target: Type, node: ast.expr) -> Expr:
     if isinstance(target, EnumType) and is_string(target):
         if text.value in target.members:
             return Const(target, text.value, text.span)
-        if isinstance(node, ast.Constant) and not (body.unit.dead or "is_built" in notes(node)):
+        if isinstance(node, ast.Constant) and not (body.unit.dead or BUILT.get(node)):
             message = f"{text.value!r} is not one of {', '.join(map(repr, target.members))}"
             body.fail(Code.TYPE, message, node, "correct it, or add it to the `Literal[...]`")
     return text

@@ -8,6 +8,7 @@ the function in each arm.
 from __future__ import annotations
 
 import ast
+import dataclasses
 
 from ...ir.nodes import Expr, Local
 from ...ir.types import SeqType, SetType
@@ -17,9 +18,16 @@ from ...syntax.templates import edited, located
 from ..analysis import aliases
 from ..core import meanings
 from ..core.builder import Builder
-from ..core.context import Restart
+from ..core.context import Meaning, Restart
 from ..core.typing_rules import join
 from .empty_collections import ElementTypes
+
+
+@dataclasses.dataclass
+class Released:
+    """The names of a function that were taken from their locals, each with its earlier meaning."""
+
+    names: list[tuple[str, Meaning]] = dataclasses.field(default_factory=list)
 
 
 def _is_top_level(body: Builder, target: ast.expr) -> bool:
@@ -33,7 +41,7 @@ def release(body: Builder, target: ast.Name, value: Expr) -> None:
         return
     old = body.unit.type_of(found.name, found.type)
     if aliases.may_be_live(old) and join(old, value.type) is None and _is_top_level(body, target):
-        body.released.append((target.id, body.names.pop(target.id)))
+        body.states[Released].names.append((target.id, body.names.pop(target.id)))
 
 
 def as_source(body: Builder, target: ast.Name, value: Expr) -> Expr:

@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 import ast
+import dataclasses
 from typing import NoReturn
 
 from ...base.diagnostics import Code
@@ -16,13 +17,30 @@ from ...evaluation.traps import UNBOUND
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import OptionType
 from ...syntax.dispatch import is_pure
-from ...syntax.forms import text_of
-from ...syntax.nodes import add_notes, notes
+from ...syntax.forms import TEXT, text_of
+from ...syntax.notes import Note
 from ...syntax.scopes import assigned_in, own_statements, parents_in
 from ...syntax.templates import edited, located, noted
 from ..core.builder import Builder
-from ..core.context import Restart
+from ..core.context import Lasting, Restart, Unit
 from ..values.eager import Claims
+
+_LATE = Note[str]()
+"""A target gives this name its first None, which stands for no value."""
+_POSITION = Note[bool]()
+"""A subscript only picks a position for `by_position`."""
+
+
+@dataclasses.dataclass
+class Revised(Lasting):
+    """The latest form of each function that was rewritten."""
+
+    functions: dict[ast.FunctionDef, ast.FunctionDef] = dataclasses.field(default_factory=dict)
+
+
+def latest(unit: Unit, function: ast.FunctionDef) -> ast.FunctionDef:
+    """A function with its revisions."""
+    return unit[Revised].functions.get(function, function)
 
 
 def restart(body: Builder, changes: dict[ast.AST, ast.AST], *first: ast.stmt) -> NoReturn:
@@ -35,12 +53,14 @@ def restart(body: Builder, changes: dict[ast.AST, ast.AST], *first: ast.stmt) ->
             return node
         made = edited(changes.get(node, node))
         if isinstance(node, ast.Assert | ast.Raise):
-            add_notes(made, text=text_of(node))
+            TEXT.set(made, text_of(node))
         vars(made).update({name: changed(one) for name, one in ast.iter_fields(made)})
         return made
 
     original = body.sources.function(body.function)[0]
-    body.unit.revised[original] = edited(body.node, body=changed([*first, *body.node.body]))
+    body.unit[Revised].functions[original] = edited(
+        body.node, body=changed([*first, *body.node.body])
+    )
     raise Restart
 
 
@@ -64,10 +84,10 @@ def by_position(body: Builder, node: ast.expr, length: int) -> None:
     for one in parents_in(body.node) if length > 1 else ():
         match one:
             case ast.Subscript(_, index, ast.Load()) if not isinstance(index, ast.Constant):
-                if body.span(one) == body.span(node) and is_pure(one) and "own" not in notes(one):
+                if body.span(one) == body.span(node) and is_pure(one) and not _POSITION.get(one):
                     arms = [edited(one, slice=ast.Constant(at)) for at in range(length)]
                     numbers = ast.List([arm.slice for arm in arms], ast.Load())
-                    position = noted(edited(one, value=numbers), own=True)
+                    position = noted(edited(one, value=numbers), _POSITION, True)
                     made: ast.expr = arms.pop()
                     for arm in arms:
                         made = ast.IfExp(ast.Compare(position, [ast.Eq()], [arm.slice]), arm, made)
@@ -80,13 +100,13 @@ def unbound(body: Builder, node: ast.Name) -> NoReturn:
     keep_loop_name(body, name)
     nested = assigned_in([one for one in nodes if own_statements(one)])
     other = any(
-        name in (getattr(one, "name", None), notes(one).get("late"))
+        name in (getattr(one, "name", None), _LATE.get(one))
         for one in ast.walk(body.node)
         if one is not body.node
     )
     given = any(getattr(one, "arg", "") == name for one in ast.walk(body.node.args))
     if name in nested and not (other or given or name in body.failed):
-        target = noted(edited(node, ctx=ast.Store()), late=name)
+        target = noted(edited(node, ctx=ast.Store()), _LATE, name)
         restart(body, {}, located(ast.Assign([target], ast.Constant(None)), node))
     _refuse(body, node)
 
@@ -98,7 +118,7 @@ def _refuse(body: Builder, node: ast.Name) -> NoReturn:
 
 def note_store(body: Builder, local: str, value: Expr, target: ast.expr) -> None:
     """Keep a None of the author's out of a local in which None stands for no value."""
-    if isinstance(target, ast.Name) and "late" in notes(target):
+    if isinstance(target, ast.Name) and _LATE.get(target):
         body.unit[Claims].late[local] = target
     elif local in body.unit[Claims].late and isinstance(value.type, OptionType):
         _refuse(body, body.unit[Claims].late[local])

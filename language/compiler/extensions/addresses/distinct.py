@@ -6,9 +6,9 @@ import ast
 
 from ....ir.nodes import Expr
 from ....ir.types import DictType, MapType, SetType
-from ....syntax.nodes import notes
 from ....syntax.scopes import assigned_in
 from ...analysis import aliases, loop_elements
+from ...changes import loop_sources
 from ...core import meanings
 from ...core.alias_facts import Aliases
 from ...core.builder import Builder
@@ -32,7 +32,7 @@ def of_loop(body: Builder, node: ast.For, source: Expr) -> loop_elements.LoopEle
                 path = aliases.path_of(body.unit, body.peek(whole))
                 if path is None or aliases.routes_in(body.unit, path.type):
                     return None  # Two addresses may be equal.
-                indexed = "indexed" in notes(node) and key in body.interim
+                indexed = loop_sources.INDEXED.get(node) and key in body.interim
                 keyed = key == ast.unparse(node.target) and key not in stored
                 keyed = keyed and isinstance(path.type, DictType | MapType)
                 if indexed or (keyed and _is_distinct(body, node, source)):

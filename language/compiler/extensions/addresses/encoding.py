@@ -29,7 +29,7 @@ from ....ir.types import (
     UnionType,
     is_tuple,
 )
-from ....syntax.nodes import Want, notes, want_of
+from ....syntax.nodes import WANT, Want, want_of
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, narrowing
 from ...checks.identity import note_identity
@@ -40,9 +40,10 @@ from ...core.builder import Builder
 from ...core.context import Restart
 from ...core.typing_rules import ADDRESS_TAG, is_address, without_none
 from ...dispatch import blocks, hooks
-from ...values import eager
+from ...values import dict_reads, eager
 from ...variables.empty_collections import ElementTypes
 from ...variables.optionals import OptionalTypes
+from . import requests
 
 
 @hooks.as_requested.register
@@ -162,13 +163,14 @@ def _elements(body: Builder, value: Expr, node: ast.expr, want: Want) -> Expr:
     if want is not Want.ENTRIES:
         indexes = blocks.Block(body, node).below(construct.size(whole))[0].source
         holes["R"] = meanings.named(body, indexes, node)
-    entry = noted(written("D[_at]", node, **holes), want=Want.ADDRESS, present=True)
+    entry = noted(written("D[_at]", node, **holes), WANT, Want.ADDRESS)
+    dict_reads.PRESENT.set(entry, True)
     return _computed(body, form, node, E=entry, **holes)
 
 
 def _computed(body: Builder, form: str, node: ast.expr, **holes: ast.expr) -> Expr:
     made = written(form, node, **holes)
-    return body.expression(noted(made, want=Want.OUTER))
+    return body.expression(noted(made, WANT, Want.OUTER))
 
 
 # --- From addresses to objects ---
@@ -200,11 +202,11 @@ def looked_up(body: Builder, value: Expr, node: ast.expr) -> Expr:
         return construct.tuple_display(
             [looked_up(body, one, node) for one in construct.fields_of(value)], block.span
         )
-    whole = noted(meanings.named(body, value, node), want=Want.OUTER)
+    whole = noted(meanings.named(body, value, node), WANT, Want.OUTER)
     if isinstance(kind, SeqType):
         made = _computed(body, "[_one for _one in D]", node, D=whole)
     elif isinstance(kind, DictType | MapType) and getattr(kind, "family", "") in ("", "dict"):
-        entry = noted(written("D[_at]", node, D=whole), want=Want.VALUE)
+        entry = noted(written("D[_at]", node, D=whole), WANT, Want.VALUE)
         made = _computed(body, "{_at: E for _at in D}", node, D=whole, E=entry)
     else:
         body.fail(Code.ALIAS, "this collection shares its elements with the state", node)
@@ -243,7 +245,7 @@ def identical(body: Builder, left: Expr, right: Expr, node: ast.expr) -> Expr | 
 def bound(body: Builder, local: str, value: Expr, target: ast.expr) -> Expr:
     """The value for a local. A name that stands for several objects in turn keeps an address."""
     name = getattr(target, "id", "")
-    varies = name in notes(body.node).get("varying", ()) and local.startswith(name)
+    varies = name in (requests.VARYING.get(body.node) or ()) and body.shown(local) == name
     return taken(body, value, target) if varies else value
 
 
@@ -254,11 +256,17 @@ def linked(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
         return node
     target = node.targets[0]
     parts = getattr(target, "elts", [target])
-    held = {one: body.new_name(one) for one in parts if notes(one).get("linked")}
+    held = {one: body.new_name(one) for one in parts if requests.LINKED.get(one)}
     if not held:
         return node
     parts = [edited(held.get(one, one), ctx=ast.Store()) for one in parts]
     emit(edited(node, targets=parts if target in held else [edited(target, elts=parts)]))
     for name, value in held.items():
-        emit(edited(node, targets=[noted(name, linked=False)], value=noted(value, want=Want.OUTER)))
+        emit(
+            edited(
+                node,
+                targets=[noted(name, requests.LINKED, False)],
+                value=noted(value, WANT, Want.OUTER),
+            )
+        )
     return located(ast.Pass(), node)

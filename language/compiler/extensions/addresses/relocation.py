@@ -14,20 +14,29 @@ from typing import Any
 from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Expr, Local, Op, Stmt
 from ....ir.types import DictType, SeqType, is_mutable
-from ....syntax.nodes import Want, notes
+from ....syntax.nodes import WANT, Want
+from ....syntax.notes import Note
 from ....syntax.scopes import assigned_in
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases
 from ...analysis.effects import effects_of
-from ...changes import links
+from ...changes import links, loop_sources
 from ...checks import sharing
 from ...core import ir_paths, meanings
-from ...core.alias_facts import ITEM, SAME, UNLINKED, Aliases, local_of
+from ...core.alias_facts import ITEM, SAME, UNLINKED, Aliases, Facts, local_of
 from ...core.builder import Builder
 from ...dispatch import hooks
+from . import requests
 
 _CLOSED, _OPENED = "K - 1 if P < K else K", "K + 1 if P <= K else K"
 """The index of element K after a removal, and after an insertion, at P."""
+
+_FOLLOWED = Note[set[str]]()
+"""The names for which a statement has been given a branch."""
+_KEPT = Note[dict[str, Facts]]()
+"""The facts that these locals get back at a statement."""
+_FREED = Note[tuple[Local, Expr, set[str]]]()
+"""The local that owns the object of a path from here on, and the locals from before that."""
 
 
 def _linked(body: Builder) -> Iterator[tuple[str, Local, Expr]]:
@@ -43,14 +52,12 @@ def _linked(body: Builder) -> Iterator[tuple[str, Local, Expr]]:
 def before(body: Builder, node: ast.stmt) -> list[Stmt]:
     """Read stale second names again, as long as their objects are in place."""
     out = []
-    if isinstance(node, ast.Assign) and "rereads" in notes(node):
+    if isinstance(node, ast.Assign) and requests.REREADS.get(node):
         _note_reread(body, node)
-    for held, facts in notes(node).get("kept", {}).items():  # The change was at another key.
+    for held, facts in (_KEPT.get(node) or {}).items():  # The change was at another key.
         body.unit[Aliases].facts[held] = body.unit[Aliases].facts[held] - {UNLINKED} | facts
-    if "freed" in notes(node) and _is_only_name(
-        body, notes(node)["freed"][0].name, notes(node)["among"]
-    ):
-        sharing.note_taken(body.unit, *notes(node)["freed"])
+    if (freed := _FREED.get(node)) and _is_only_name(body, freed[0].name, freed[2]):
+        sharing.note_taken(body.unit, *freed[:2])
     if body.effects and isinstance(node, ast.Expr | ast.Delete | ast.Assign | ast.If):
         roots = {effect.root for effect in effects_of(body, node)}
         for name, local, _ in _linked(body):
@@ -81,7 +88,7 @@ def _is_only_name(body: Builder, local: str, among: set[str]) -> bool:
 
 def _note_reread(body: Builder, node: ast.Assign) -> None:
     """Refuse to read a stored object back from a place that holds a copy."""
-    place = noted(node.value, want=Want.OUTER)
+    place = noted(node.value, WANT, Want.OUTER)
     path = aliases.state_path(body, body.peek(place))
     custom = isinstance(place, ast.Subscript) and is_mutable(body.peek(place.value).type)
     if custom or not (path and sharing.own_forms(path.type, declared=True)):
@@ -91,13 +98,13 @@ def _note_reread(body: Builder, node: ast.Assign) -> None:
 @hooks.branch_on_move.register
 def branched(body: Builder, node: ast.stmt, rest: Sequence[ast.stmt]) -> ast.If | None:
     """A statement as a branch on what it does to a name that is changed later, if there is one."""
-    if isinstance(node, ast.If) and "splits" in notes(node):
+    if isinstance(node, ast.If) and requests.SPLITS.get(node):
         return node
-    changed = notes(body.node).get("changed")
+    changed = requests.CHANGED.get(body.node)
     if not changed:
         return None
     used = changed & {getattr(part, "id", "") for one in rest for part in ast.walk(one)}
-    used -= notes(node).get("followed", set())
+    used -= _FOLLOWED.get(node) or set()
     for name, local, path in _linked(body):
         if name in used and (made := _Move(body, node, name, local, path).branch()):
             return made
@@ -110,16 +117,16 @@ class _Move:
     def __init__(self, body: Builder, node: ast.stmt, name: str, local: Local, path: Expr) -> None:
         self.body, self.node, self.path = (
             body,
-            noted(node, followed={name, *notes(node).get("followed", ())}),
+            noted(node, _FOLLOWED, {name, *(_FOLLOWED.get(node) or ())}),
             path,
         )
         self.name = located(ast.Name(name, ast.Load()), node)
         self.kept = noted(
-            located(ast.Pass(), node), kept={local.name: body.unit[Aliases].facts[local.name]}
+            located(ast.Pass(), node), _KEPT, {local.name: body.unit[Aliases].facts[local.name]}
         )
         self.freed = [
             self.node,
-            noted(located(ast.Pass(), node), freed=(local, path), among=set(body.unit.names)),
+            noted(located(ast.Pass(), node), _FREED, (local, path, set(body.unit.names))),
         ]
 
     def branch(self) -> ast.If | None:
@@ -191,7 +198,7 @@ class _Move:
             written("False" if index == _OPENED else "K == P", node, **holes), self.freed, stays
         )
         first = [written(form, node, **holes) for form in forms]
-        return self._if(ast.Constant(True), [*first, noted(either, splits=True)], [])
+        return self._if(ast.Constant(True), [*first, noted(either, requests.SPLITS, True)], [])
 
     def _if(self, test: ast.expr, then: list[ast.stmt], orelse: list[ast.stmt]) -> ast.If:
         return located(ast.If(test, then, orelse), self.node)
@@ -231,7 +238,7 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
             removals = _removals(node.body, f"{ast.unparse(whole)}.remove({node.target.id})")
         case _:
             return node
-    whole = noted(whole, want=Want.OUTER)
+    whole = noted(whole, WANT, Want.OUTER)
     path = aliases.state_path(body, body.peek(whole)) if removals else None
     classes = ("list",) if isinstance(node.iter, ast.Subscript) else ("list", "deque")
     if path is None or getattr(path.type, "spelled", "") not in classes:
@@ -246,9 +253,10 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
             iter=written("range(len(C), 0, -1)", node.iter, C=whole),
             body=[*first, *node.body],
         ),
-        indexed=whole,
-        since=len(body.unit[Aliases].changes),
-        excused={body.span(one) for one in removals},
+        loop_sources.INDEXED,
+        loop_sources.Indexed(
+            whole, len(body.unit[Aliases].changes), frozenset(map(body.span, removals))
+        ),
     )
 
 

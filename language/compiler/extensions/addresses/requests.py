@@ -19,7 +19,8 @@ from ....declare.declarations import choose
 from ....syntax import scopes
 from ....syntax.forms import keep_text, reread
 from ....syntax.imports import global_named
-from ....syntax.nodes import Want, notes, want_of
+from ....syntax.nodes import WANT, Want, want_of
+from ....syntax.notes import Note
 from ....syntax.scopes import assigned_in, own_statements
 from ....syntax.templates import cloned, edited, located, noted, root_of, written
 from ...analysis import aliases, effects
@@ -31,6 +32,7 @@ from ...analysis.effects import (
     own_effects,
     record_methods,
 )
+from ...changes import references
 from ...core.builder import Builder
 from ...core.context import Lasting
 from ...dispatch import hooks
@@ -45,6 +47,19 @@ _FILTERS = filter, itertools.filterfalse, itertools.takewhile, itertools.dropwhi
 _ADDING = {"append": Want.ADDRESS, "insert": Want.ADDRESS, "extend": Want.ELEMENTS}
 _BLIND = {*_ADDING, "clear", "get", "pop", "reverse", "setdefault", "sort"}
 """The methods that do not compare elements, once `sort` has a key."""
+
+LINKED = Note[bool]()
+"""A target becomes a plain second name."""
+CHANGED = Note[set[str]]()
+"""The names through which a function changes an object."""
+VARYING = Note[set[str]]()
+"""Those of them that stand for several objects in turn."""
+SPLITS = Note[bool]()
+"""The rest of the block is translated in both arms of this branch."""
+_SETTLED = Note[bool]()
+"""The object that a statement stores is read back already."""
+REREADS = Note[bool]()
+"""A statement reads a stored object back."""
 
 
 @dataclasses.dataclass
@@ -107,11 +122,9 @@ class _Requests:
             before = len(self.names) + len(self.mixed)
             made = self._copied(node.body)
         returns = None if self.result and self._is_live(node.returns) else node.returns
-        return noted(
-            edited(node, body=made, returns=returns),
-            changed=self.names,
-            varying=self.varying & self.names,
-        )
+        function = noted(edited(node, body=made, returns=returns), CHANGED, self.names)
+        VARYING.set(function, self.varying & self.names)
+        return function
 
     def _called(self, node: ast.expr) -> Any:
         if not isinstance(node, ast.Call):
@@ -189,11 +202,11 @@ class _Requests:
         """A block in which a name that is stored and then changed is read back from its place."""
         out: list[ast.stmt] = []
         for node in nodes:
-            again = None if "settled" in notes(node) else reread(node)
+            again = None if _SETTLED.get(node) else reread(node)
             if again is None or not self._goes_on(again):
                 out.append(node)
                 continue
-            out.append(noted(node, settled=True))
+            out.append(noted(node, _SETTLED, True))
             (name,) = scopes.names_in(again.targets[0])
             self.names.add(name)
             self.own.discard(name)
@@ -202,7 +215,7 @@ class _Requests:
             )
             if name in self.varying and (hidden or not _rename_last_value(out, name)):
                 self.varying.remove(name)
-            out.append(noted(again, rereads=True))
+            out.append(noted(again, REREADS, True))
         return out
 
     def _goes_on(self, again: ast.Assign) -> bool:
@@ -291,7 +304,7 @@ class _Requests:
                 if self._is_live(hint):
                     return self._statement(located(ast.Assign([target], value), node))
             case ast.If() if self.mixed & {*assigned_in([node])}:
-                return noted(self._with(node), splits=True)
+                return noted(self._with(node), SPLITS, True)
             case ast.Assign([target], value):
                 target, value = self._assignment(target, value)
                 return edited(node, targets=[target], value=value)
@@ -304,7 +317,7 @@ class _Requests:
             ) and not any(map(scopes.jumps, node.body)):
                 self.names.update(map(ast.unparse, items if self._is_wanted(node.target) else ()))
                 return noted(
-                    self._with(node), by_name=True
+                    self._with(node), references.BY_NAME, True
                 )  # It is written out, so locals can take part.
             case ast.For(target, source) if self._is_wanted(target):
                 if unfiltered := self._unfiltered(node):
@@ -342,11 +355,11 @@ class _Requests:
                 if once and self._is_path(value, steady=True) and not self._is_kept(value):
                     want = Want.OUTER
                 else:
-                    want, made = Want.ADDRESS, noted(made, linked=True) if once else made
+                    want, made = Want.ADDRESS, noted(made, LINKED, True) if once else made
             case ast.Tuple(parts) | ast.List(parts) if self._is_wanted(target):
                 if not any(isinstance(one, ast.Attribute | ast.Subscript) for one in parts):
                     want, linked = Want.ELEMENTS, self.names - self.varying - self.own
-                    made.elts = [noted(n, linked=getattr(n, "id", 0) in linked) for n in made.elts]
+                    made.elts = [noted(n, LINKED, getattr(n, "id", 0) in linked) for n in made.elts]
             case ast.Subscript(ast.Name(), key) if self._is_kept(target):
                 want = Want.ELEMENTS if isinstance(key, ast.Slice) else Want.ADDRESS
         return made, self._as(value, want)
@@ -356,12 +369,12 @@ class _Requests:
         match node:
             case ast.Call(ast.Attribute(inner, "values" | "items") as view) if self._is_path(inner):
                 func = edited(view, value=self._as(inner, Want.OUTER))
-                return noted(edited(node, func=func), want=Want.OUTER)
+                return noted(edited(node, func=func), WANT, Want.OUTER)
             case ast.Call(ast.Name("list"), [ast.Call(ast.Attribute()) as inner]) | ast.Call(
                 ast.Name("enumerate"), [ast.Name() | ast.Attribute() | ast.Subscript() as inner]
             ):
                 made = self._whole(inner)
-                return made and noted(edited(node, args=[made]), want=Want.OUTER)
+                return made and noted(edited(node, args=[made]), WANT, Want.OUTER)
         return self._as(node, Want.OUTER) if self._is_path(node) else None
 
     # --- Expressions ---
@@ -369,7 +382,7 @@ class _Requests:
     def _as(self, node: ast.expr, want: Want) -> Any:
         """A copy of an expression that yields what is wanted."""
         made = None if want is Want.VALUE else self._handing_on(node, want)
-        return noted(made or self._using(node), want=want)
+        return noted(made or self._using(node), WANT, want)
 
     def _each(self, nodes: list[ast.expr], want: Want) -> list[ast.expr]:
         return [self._as(one, Want.VALUE if type(one) is ast.Starred else want) for one in nodes]
@@ -386,14 +399,14 @@ class _Requests:
                 if not isinstance(right, ast.Constant):
                     self.names |= {one.id for one in (left, right) if isinstance(one, ast.Name)}
             case ast.Compare(_, [ast.In() | ast.NotIn()], [ast.Name() as whole]):
-                return self._with(node, comparators=[noted(whole, want=Want.KEYS)])
+                return self._with(node, comparators=[noted(whole, WANT, Want.KEYS)])
             case ast.Call(_, [ast.Name() as whole]) if self._called(node) in (
                 len,
                 list,
                 choose,
                 *_RANKING,
             ):
-                return self._with(node, args=[noted(whole, want=Want.KEYS)])
+                return self._with(node, args=[noted(whole, WANT, Want.KEYS)])
             case ast.ListComp() | ast.GeneratorExp() | ast.SetComp() | ast.DictComp():
                 return self._with(node, generators=self._generators(node.generators))
             case ast.Call(ast.Attribute(inner, name) as method, args) if name in CHANGING | _BLIND:

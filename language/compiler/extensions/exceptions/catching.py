@@ -17,9 +17,11 @@ from ....ir.nodes import Apply, Const, Expr, Op, Stmt
 from ....ir.types import BoolType, EnumType, IntType, OptionType, SeqType, SetType, Type
 from ....syntax import scopes, wrappers
 from ....syntax.imports import global_named
-from ....syntax.nodes import Abandon, Attempt, notes
+from ....syntax.nodes import Abandon, Attempt
+from ....syntax.notes import Note
 from ....syntax.scopes import assigned_names
 from ....syntax.templates import edited, located, noted
+from ....syntax.wrappers import ENTRY
 from ...analysis import callees
 from ...analysis.effects import effects_of
 from ...core import construct
@@ -37,10 +39,13 @@ _UNCAUGHT = (
     TypeError, UnboundLocalError, ZeroDivisionError,
 )  # fmt: skip
 
+_CAUGHT = Note[Classes]()
+"""The exceptions that a handler catches."""
+
 
 def _classes(body: Builder, handler: ast.ExceptHandler) -> Classes:
-    if "classes" in notes(handler):
-        return notes(handler)["classes"]
+    if (known := _CAUGHT.get(handler)) is not None:
+        return known
     named: list[Any] = getattr(handler.type, "elts", [handler.type])
     found = tuple(global_named(body.function, one) for one in named)
     valid = all(isinstance(one, type) and issubclass(one, Exception) for one in found)
@@ -69,7 +74,8 @@ def _noting(
     handlers = [
         noted(
             edited(one, body=[_store(flag, ast.Constant(number)), *leave]),
-            classes=_classes(body, one),
+            _CAUGHT,
+            _classes(body, one),
         )
         for number, one in enumerate(node.handlers, 1)
     ]
@@ -259,7 +265,7 @@ def _leaves(node: ast.AST) -> bool:
 
 def entry_of(node: ast.Try) -> list[ast.AST]:
     """The code in a manager's `try` that runs before its `yield`."""
-    return notes(node).get("entry", [])
+    return ENTRY.get(node) or []
 
 
 @hooks.unused_result.register

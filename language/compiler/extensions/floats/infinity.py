@@ -84,7 +84,7 @@ def admit(body: Builder) -> None:
     """Make infinity a value, and start the unit again. Returns if it is one."""
     if INFINITY.name not in body.shape.resolver.records:
         union_annotations.numbers(body.shape.resolver)
-        body.unit.revised.clear()
+        body.unit[revisions.Revised].functions.clear()
         raise Restart
 
 
@@ -107,8 +107,7 @@ def revise(body: Builder, met: ast.expr) -> NoReturn:
         any(isinstance(one, Extended | ast.FunctionDef | ast.Yield) for one in parents)
         or any(getattr(one, field, "") in names for one in parents for field in ("arg", "name"))
         or not (signs and signs.keys() <= operands and stores <= {one for _, one in groups})
-        or body.node
-        is not body.unit.revised.get(own := body.sources.function(body.function)[0], own)
+        or body.node is not revisions.latest(body.unit, body.sources.function(body.function)[0])
     ):
         if -1 not in signs.values():
             admit(body)

@@ -44,7 +44,7 @@ def revise(body: Builder, source: ast.expr) -> None:
     own = body.sources.function(body.function)[0]
     nested = (one for one in parents if isinstance(one, ast.Lambda | ast.FunctionDef | ast.Try))
     uses = {one for one in parents if getattr(one, "id", "") == name} - {target}
-    if body.node is not body.unit.revised.get(own, own) or any(
+    if body.node is not revisions.latest(body.unit, own) or any(
         uses.intersection(ast.walk(one)) for one in nested
     ):
         return

@@ -9,7 +9,6 @@ from ....base.diagnostics import Code
 from ....ir.nodes import Binder, Comprehension, Expr, Fold, Op
 from ....ir.types import BOOL
 from ....syntax import scopes
-from ....syntax.nodes import add_notes
 from ....syntax.scopes import parents_in
 from ...checks import class_uses
 from ...core import construct
@@ -69,6 +68,6 @@ def _is_read_in_turn(body: Builder, call: ast.Call) -> bool:
                 later = later[later.index(loop) + 1 :]
                 if len(uses) != 1 or (later and uses[0] not in ast.walk(later[0].iter)):
                     return not uses
-                add_notes(uses[0], is_iterator=True)
+                streams.IS_ITERATOR.set(uses[0], True)
                 return passing.runs_once(parents, uses[0], later[0] if later else scope, loop)
     return False

@@ -16,6 +16,7 @@ from ....syntax import scopes
 from ....syntax.imports import global_named
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, ordering
+from ...changes import in_place
 from ...core import construct, meanings
 from ...core.alias_facts import DEQUE
 from ...core.builder import Builder
@@ -44,7 +45,7 @@ def as_method(body: Builder, node: ast.Call) -> ast.Call | None:
         return None
     arguments.given(body, node, "heap", *["item"] * (function is heapq.heappush))
     method = ast.Attribute(node.args[0], _METHODS[function], ast.Load())
-    return noted(located(ast.Call(method, node.args[1:], []), node), heap=True)
+    return noted(located(ast.Call(method, node.args[1:], []), node), in_place.OF_HEAP, True)
 
 
 @hooks.changed_heap.register
