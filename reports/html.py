@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import html
 from collections.abc import Iterator
 from pathlib import Path
 from types import SimpleNamespace
@@ -74,6 +75,7 @@ def render(contents: Contents) -> str:
         where=_where,
         premises=_premises,
         file=_file,
+        between_tags=_between_tags,
         sentence=lambda text: text[:1].upper() + text[1:],
     )
     return environment.get_template("page.html").render(
@@ -106,6 +108,11 @@ def _file(name: str) -> str:
     path = Path(name)
     inside = path.is_relative_to(PACKAGE)
     return (Path("quorate") / path.relative_to(PACKAGE)).as_posix() if inside else name
+
+
+def _between_tags(text: str) -> Markup:
+    """Escape text that is in no attribute. Its quotes can stay, and source code has many."""
+    return Markup(html.escape(text, quote=False))
 
 
 def _figure(number: int | None) -> str:

@@ -1,4 +1,4 @@
-"""The report about all protocols of the suite is small enough to be mailed."""
+"""A report is small enough to be mailed, and grows only with the number of its models."""
 
 from __future__ import annotations
 
@@ -11,13 +11,16 @@ from quorate.reports.html import render
 from quorate.tests.depth import by_depth
 from quorate.tests.reports.pages import contents
 
+PER_MODEL = 50_000
+"""Bytes on average: half for counterexamples, a quarter for the source, a quarter for tables."""
+ATTACHMENT = 7_000_000
+"""Bytes that still fit into a mail of 10 MB, a common limit, once they are encoded."""
+
 
 def test_the_page_is_small_enough_to_be_mailed(tmp_path: Path) -> None:
     every = manifests()
-    names, traces, size = by_depth(
-        (("transaction-commit", "ring-leader-election"), 3, 100_000), (every, 100, 2_000_000)
-    )
+    names, traces = by_depth((("transaction-commit", "ring-leader-election"), 3), (every, 100))
     configuration = Configuration((), trace_dir=str(tmp_path))
     page = render(contents(*contents_of([every[name] for name in names], configuration)))
     assert page.count('class="trace"') > traces
-    assert len(page.encode()) < size
+    assert len(page.encode()) < min(PER_MODEL * len(names), ATTACHMENT)
