@@ -149,7 +149,7 @@ implementations.two_phase_commit.effects > implementations.contract:Persist,Send
 implementations.two_phase_commit.errors = implementations.contract.errors
 implementations.two_phase_commit.persistence > implementations.contract:RecordLog implementations.two_phase_commit.records:load,persist
 language.* = language.* growing=retries survey=string_survey
-language.* = language.base.* counting=plurals diagnostics failures files kinds loggers patches plain=escaping stack toml
+language.* = language.base.* counting=plurals diagnostics failures files kinds loggers plain=escaping stack toml
 language.* = language.declare.* assumptions binding claims computed declarations flaws members part_bounds parts plain_classes records
 language.* = language.declare.* stand_ins=parameter_arithmetic temporal vocabulary=strings
 language.* = language.runtime.* author_types collections frozen methods
@@ -160,6 +160,7 @@ language.adapters > language.syntax.forms
 language.cpython.machine > language.cpython.runner
 language.cpython.snapshots > language.cpython.anatomy
 language.evaluation.evaluator > language.ir.analysis.guarded_parameters
+language.patches = language.declare.plain_classes
 language.frontend.addresses > language.compiler.extensions.addresses.encoding
 language.frontend.aliases > language.compiler.analysis.aliases
 language.frontend.arithmetic > language.compiler.values.arithmetic

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -13,7 +12,7 @@ from ..language.values.core import FrozenBag, Node, Text, Value, order_key
 from ..language.values.enums import name_of
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
-from ..language.values.tuples import Row, field_names, is_row
+from ..language.values.tuples import Row, field_names, has_fields, is_row
 
 FEW = 8
 """Elements of a collection that are shown one by one where it has to be brief."""
@@ -106,7 +105,7 @@ def is_record(value: Value) -> bool:
     """Return True for a record, ours or another tool's."""
     if is_row(value):
         return not isinstance(value, Row)
-    return dataclasses.is_dataclass(value) and not isinstance(value, type | float)
+    return has_fields(value) and not isinstance(value, float)
 
 
 def record_fields(value: Value) -> tuple[tuple[str, Value], ...]:

@@ -23,6 +23,7 @@ from ...language.ir.types import (
 from ...language.values.core import FrozenBag, FrozenMap, Value, order_key, variant_name
 from ...language.values.domains import values_of
 from ...language.values.enums import name_of
+from ...language.values.tuples import field_value
 from ...language.values.universe import Universe
 from . import bits, compare, numbers
 from .bits import Bit
@@ -89,7 +90,7 @@ class Types:
                     value is not None, self.constant(value, inner) if value is not None else None
                 )
             case RecordType(_, fields):
-                return Record(tuple(self.constant(getattr(value, n), k) for n, k in fields))
+                return Record(tuple(self.constant(field_value(value, n), k) for n, k in fields))
             case UnionType(variants):
                 tag = kind.tag(variant_name(value))
                 assert tag is not None, f"{value!r} is of no variant"

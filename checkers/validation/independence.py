@@ -30,6 +30,7 @@ from ...language.ir.nodes import (
 )
 from ...language.ir.types import RecordType
 from ...language.ir.walk import children, parts_of
+from ...language.values.tuples import field_value
 from ...language.values.universe import Universe
 from .log import Candidate, Event, Told
 from .order import Cut, Runs
@@ -290,7 +291,7 @@ def _differ(one: Pattern | None, other: Pattern | None) -> bool:
             return _differ(other, one)
         case Exact(value), Fields(parts, kind) if kind is not None:
             return type(value) is not kind or any(
-                _differ(Exact(getattr(value, name)), part) for name, part in parts
+                _differ(Exact(field_value(value, name)), part) for name, part in parts
             )
         case Fields(parts, kind), Fields(others, another) if kind is not None:
             known = dict(others)

@@ -54,6 +54,7 @@ from ...language.schema.recursive_records import require_room
 from ...language.values.core import FrozenBag, FrozenMap, Text, Value
 from ...language.values.enums import members_of
 from ...language.values.frozen_dicts import CLASSES
+from ...language.values.tuples import field_value
 from ...language.values.universe import Universe
 from ...traces.itf.values import Json, fail, integer, pairs, without_payload
 from ...traces.trace import TraceError
@@ -84,7 +85,7 @@ class Fields:
             return all(part.admits(value[key]) for key, part in self.parts)
         if type(value) is not self.kind:
             return False
-        return all(part.admits(getattr(value, name)) for name, part in self.parts)
+        return all(part.admits(field_value(value, name)) for name, part in self.parts)
 
 
 @dataclass(frozen=True)

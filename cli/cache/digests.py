@@ -29,7 +29,6 @@ from types import (
 )
 from typing import Any
 
-from ...language.base.patches import original_vars
 from ...language.declare.parts import written_in
 from .purity import (
     annotation_reads_outside,
@@ -301,7 +300,7 @@ def _class(item: type) -> Iterator[Any]:
     if issubclass(item, enum.Enum):
         yield [vars(member) for member in item]
     fields = getattr(item, "_fields", ()) if issubclass(item, tuple) else ()
-    for name, value in original_vars(item).items():
+    for name, value in vars(item).items():
         function = getattr(value, "__func__", value)
         function = getattr(function, "__wrapped__", function)
         code = function.__code__ if isinstance(function, FunctionType) else None

@@ -20,7 +20,7 @@ from ..declare.strings import named_strings
 from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..values.core import Node
 from ..values.enums import members_of
-from ..values.tuples import is_record_class
+from ..values.tuples import as_dataclass, field_names, is_record_class
 from .declared import ANYTHING, Declared, Ints, Keyed, Listed, Many, OneOf, Record, Strings
 
 _MANY: dict[Any, type] = {
@@ -116,7 +116,7 @@ class Hints:
         if key not in self._records:
             known = dict(zip(getattr(cls, "__parameters__", ()), arguments, strict=False))
             made = is_record_class(cls) and getattr(
-                getattr(cls, "__dataclass_params__", 0), "init", True
+                getattr(as_dataclass(cls), "__dataclass_params__", 0), "init", True
             )
             self._records[key] = Record(cls, lambda: self._fields(cls, known), made=made)
         return self._records[key]
@@ -125,11 +125,11 @@ class Hints:
         written = {
             name: _evaluated(hint, owner)
             for owner in reversed(cls.__mro__)
-            for name, hint in inspect.get_annotations(owner).items()
+            for name, hint in inspect.get_annotations(as_dataclass(owner)).items()
         }
         names = getattr(cls, "_fields", written)
-        if dataclasses.is_dataclass(cls):
-            names = [one.name for one in dataclasses.fields(cls)]
+        if dataclasses.is_dataclass(as_dataclass(cls)):
+            names = field_names(cls)
         return {name: self._read(written.get(name, Any), known) for name in names}
 
     def _bounded(self, base: Declared, extras: tuple[Any, ...]) -> Declared:

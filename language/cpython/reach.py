@@ -17,7 +17,6 @@ from types import CodeType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
 from ..base.kinds import Span
-from ..base.patches import original_vars
 from ..declare.computed import Computed
 from ..declare.declarations import mark_of
 from .anatomy import LANGUAGE, attributes_of, can_change, is_written_in_python
@@ -158,7 +157,7 @@ class Reach:
             for field in vars(scope).get("__dataclass_fields__", {}).values():
                 self._judge(field.default_factory, (scope, field.name))
                 yield field.default_factory
-        for name, value in (original_vars(scope) if is_class else vars(scope)).items():
+        for name, value in dict(vars(scope)).items():
             special = is_class and name.startswith("__") and callable(value)
             mark = mark_of(value) if isinstance(value, FunctionType) else None
             data = is_class and not name.startswith("_") and not _is_routine(value)

@@ -21,7 +21,7 @@ from ..runtime.collections import Bag, Map, Seq, Set
 from ..runtime.frozen import Empty, FrozenSeq, FrozenSet
 from ..values.core import FrozenBag, FrozenMap, Node, PlusInfinity, Text, Value
 from ..values.frozen_dicts import OrderedItems
-from ..values.tuples import Row, assembled, field_names, is_row
+from ..values.tuples import Row, assembled, field_names, has_fields, is_row
 from .anatomy import attributes_of, is_written_in_python
 from .library import is_frozen
 
@@ -148,7 +148,7 @@ class Viewer:
             return object_view(cls.__name__, fields)
         if is_written_in_python(value):
             own = attributes_of(value)
-            declared = field_names(cls) if dataclasses.is_dataclass(cls) else ()
+            declared = field_names(cls) if has_fields(value) else ()
             names = filter(_is_shown, dict.fromkeys((*declared, *own)))
             return object_view(cls.__name__, {n: self._view(own.get(n)) for n in names})
         return opaque(value)

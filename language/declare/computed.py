@@ -24,6 +24,7 @@ from ..ir.types import DictType, MapType, NodeType, OptionType, SetType, Type
 from ..runtime.collections import Nodes
 from ..runtime.frozen import Each
 from ..values.core import Node
+from ..values.tuples import field_names, has_fields
 from .declarations import FlawDeclaration, ParameterDeclaration
 from .records import compares_fields
 
@@ -288,7 +289,7 @@ def are_alike(one: Any, other: Any) -> bool:
     return all(
         type(a) is type(b)
         and (
-            dataclasses.is_dataclass(a)
+            has_fields(a)
             or (len(a) == len(b) if isinstance(a, list | tuple | dict | deque) else a == b)
         )
         for a, b in zip(parts_of(one), parts_of(other), strict=False)
@@ -317,8 +318,8 @@ def parts_of(value: Any) -> Iterator[Any]:
     inner: Collection[Any] = ()
     if isinstance(value, Each):
         inner = [value.value]
-    elif dataclasses.is_dataclass(value) and not isinstance(value, Node | type):
-        inner = [getattr(value, one.name) for one in dataclasses.fields(value)]
+    elif has_fields(value) and not isinstance(value, Node):
+        inner = [getattr(value, name) for name in field_names(value)]
     elif isinstance(value, Mapping):
         inner = [*value, *value.values()]
     elif isinstance(value, Collection) and not isinstance(value, str | Flag):

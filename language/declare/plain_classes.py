@@ -1,4 +1,4 @@
-"""Has a class with a plain `__init__` pass for `@dataclass(eq=False, init=False)`."""
+"""Describes a class with a plain `__init__` by a `@dataclass(eq=False, init=False)`."""
 
 from __future__ import annotations
 
@@ -14,8 +14,7 @@ from types import FunctionType
 from typing import Any, Generic
 
 from ..base.origin import LANGUAGE_PACKAGE
-from ..base.patches import patch_class
-from ..values.tuples import is_record_class
+from ..values.tuples import PLAIN_CLASSES, is_record_class
 
 _DISPLAYS: dict[type, type] = {
     **dict.fromkeys((ast.List, ast.ListComp), list),
@@ -28,12 +27,11 @@ _MAKERS = int, bool, list, set, frozenset, tuple, dict, deque, Counter, OrderedD
 
 
 def admitted(cls: Any) -> bool:
-    """Make a plain class a record class. True if it is one now."""
+    """Take a plain class for a record class, without changing it. True if it is one now."""
     if _is_plain(cls) and (hints := _fields(cls)):
-        model = dataclasses.make_dataclass(cls.__name__, hints, eq=False, init=False)
-        for name in ("__dataclass_fields__", "__dataclass_params__"):
-            patch_class(cls, name, getattr(model, name))
-        patch_class(cls, "__annotations__", hints)
+        made = dataclasses.make_dataclass(cls.__name__, hints, eq=False, init=False)
+        made.__annotations__, made.__module__ = hints, cls.__module__
+        PLAIN_CLASSES[cls] = made
     return is_record_class(cls)
 
 

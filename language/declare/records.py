@@ -13,7 +13,7 @@ from ..base.diagnostics import REDEFINE
 from ..ir import unions
 from ..ir.types import BoolType, EnumType, IntType, NodeType, RecordType, class_name
 from ..values import mutable_records
-from ..values.tuples import field_names
+from ..values.tuples import as_dataclass, field_names
 from .declarations import is_record
 from .members import own_code as own_code
 from .members import own_method as own_method
@@ -28,17 +28,22 @@ _FIXED = (
 _OF_TUPLES = *ORDERS, "__bool__", "__len__", "__iter__", "__getitem__", "__contains__"
 
 
+def options_of(cls: Any) -> Any:
+    """The options of `@dataclass` that a class has; None if it is no dataclass or plain class."""
+    return getattr(as_dataclass(cls), "__dataclass_params__", None)
+
+
 def compares_fields(cls: Any) -> bool:
     """True unless `==` of a record class compares objects, or leaves fields out."""
-    options = getattr(cls, "__dataclass_params__", None)
+    options = options_of(cls)
     if options is None or options.frozen:
         return True
-    return options.eq and all(one.compare for one in dataclasses.fields(cls))
+    return options.eq and all(one.compare for one in dataclasses.fields(as_dataclass(cls)))
 
 
 def has_identity(cls: Any) -> bool:
     """True for a record class whose `==` compares objects."""
-    options = getattr(cls, "__dataclass_params__", None)
+    options = options_of(cls)
     return options is not None and not (options.eq or options.frozen)
 
 
@@ -56,7 +61,7 @@ def spelling(cls: Any) -> str:
         return "NamedTuple"
     if is_record(cls):
         return ""
-    return "dataclass" if cls.__dataclass_params__.frozen else "mutable"
+    return "dataclass" if options_of(cls).frozen else "mutable"
 
 
 def objection(cls: Any) -> tuple[str, str] | None:
@@ -85,8 +90,10 @@ def objection(cls: Any) -> tuple[str, str] | None:
     if own_method(cls, "__init__"):
         return None
     if not issubclass(cls, tuple):
-        options = cls.__dataclass_params__
-        plain = options.eq and all(one.init and one.compare for one in dataclasses.fields(cls))
+        options = options_of(cls)
+        plain = options.eq and all(
+            one.init and one.compare for one in dataclasses.fields(as_dataclass(cls))
+        )
         if not options.init or (frozen and not plain):
             advice = (
                 f"{REDEFINE}{name}: leave out `eq=`, `init=` and `compare=`; "
@@ -127,9 +134,11 @@ def _stored(function: FunctionType) -> set[str]:
 
 def positional(cls: Any) -> tuple[str, ...]:
     """The fields that the constructor takes by position."""
-    if not dataclasses.is_dataclass(cls):
+    if not dataclasses.is_dataclass(as_dataclass(cls)):
         return field_names(cls)
-    return tuple(one.name for one in dataclasses.fields(cls) if one.init and not one.kw_only)
+    return tuple(
+        one.name for one in dataclasses.fields(as_dataclass(cls)) if one.init and not one.kw_only
+    )
 
 
 def family(cls: type) -> list[type]:
@@ -176,7 +185,7 @@ def default_of(cls: Any, name: str) -> Any:
     """The default value of a field, or `dataclasses.MISSING`."""
     if issubclass(cls, tuple | dict):
         return getattr(cls, "_field_defaults", {}).get(name, dataclasses.MISSING)
-    return field_default(cls.__dataclass_fields__[name])
+    return field_default(as_dataclass(cls).__dataclass_fields__[name])
 
 
 def field_default(field: dataclasses.Field[Any]) -> Any:

@@ -19,6 +19,7 @@ from ..base.diagnostics import read_source
 from ..base.loggers import LEVELS, LOGGERS
 from ..base.origin import LANGUAGE_FOLDER
 from ..runtime.frozen import Each
+from ..values.tuples import field_names, has_fields
 from .declarations import InitialValue
 from .records import field_default
 
@@ -169,5 +170,5 @@ def _held(values: list[Any], module: str, names: bool) -> Iterator[str]:
                 values.append(field_default(value))
             case _ if get_origin(value) is Literal:
                 values += get_args(value)
-            case _ if dataclasses.is_dataclass(value) and type(value).__module__ == module:
-                values += [getattr(value, field.name) for field in dataclasses.fields(value)]
+            case _ if has_fields(value) and type(value).__module__ == module:
+                values += [getattr(value, name) for name in field_names(value)]

@@ -42,6 +42,7 @@ from ..ir.types import (
     is_tuple,
     paired,
 )
+from ..ir.unions import holds_member
 from ..values.core import FrozenBag, FrozenMap, Value, order_key
 from ..values.domains import values_of
 from ..values.labels import Trapped
@@ -174,6 +175,8 @@ class Expressions:
                     return lambda frame: simple(first(frame), second(frame))
             return lambda frame: simple(*[arg(frame) for arg in args])
         match expr.op:
+            case Op.FIELD if holds_member(expr.args[0].type):
+                return args[0]
             case Op.FIELD:
                 return lambda frame: getattr(args[0](frame), expr.name)
             case Op.IS:

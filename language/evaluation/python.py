@@ -39,6 +39,7 @@ from ..ir.types import (
     Type,
     UnionType,
 )
+from ..ir.unions import holds_member
 from ..ir.walk import locals_bound
 from ..values.core import order_key
 from ..values.labels import Trapped
@@ -156,6 +157,8 @@ class PythonWriter(ABC):
     def operator(self, expr: Apply, args: list[str]) -> str:
         """Apply a strict operator to translated operands."""
         match expr.op:
+            case Op.FIELD if holds_member(expr.args[0].type):
+                return args[0]
             case Op.FIELD:
                 return f"{args[0]}.{expr.name}"
             case Op.GET:

@@ -25,7 +25,7 @@ from ..declare.plain_classes import admitted
 from ..runtime.collections import Bag, Map, Seq, Set
 from ..runtime.frozen import Each, Empty
 from ..values.core import Node
-from ..values.tuples import field_names, is_record_class
+from ..values.tuples import field_hints, field_names, is_record_class
 
 Values = list[Any]
 NONE = type(None)
@@ -195,7 +195,7 @@ bare_fields: ContextVar[dict[tuple[type, str], Slot] | None] = ContextVar("field
 @lru_cache(maxsize=256)
 def _field_hints(cls: type) -> dict[str, Any]:
     try:
-        hints = typing.get_type_hints(cls)
+        hints = field_hints(cls)
     except Exception:  # noqa: BLE001 - the front end reports what an annotation raises
         return {}
     for name, hint in hints.items():

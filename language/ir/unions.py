@@ -14,6 +14,7 @@ from .types import (
     BOOL,
     INT,
     DictType,
+    EnumType,
     IntType,
     RecordType,
     SeqType,
@@ -56,6 +57,11 @@ def is_mixed(kind: object) -> TypeGuard[UnionType]:
 def is_tagged(kind: object) -> TypeGuard[SeqType]:
     """True for a sequence whose items are of several types."""
     return type(kind) is SeqType and is_mixed(getattr(kind.element, "inner", kind.element))
+
+
+def holds_member(kind: Type) -> bool:
+    """True for the variant of an enumeration. Its members have no attribute for the field."""
+    return is_variant(kind) and isinstance(content(kind), EnumType)
 
 
 def content(variant: RecordType) -> Type:

@@ -61,7 +61,7 @@ from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..values import mutable_records
 from ..values.core import Node
 from ..values.enums import flag_objection, members_of
-from ..values.tuples import field_names
+from ..values.tuples import field_hints, field_names
 from . import dict_annotations, recursive_records, union_annotations
 from .tables import Feature, TypeTables
 
@@ -575,7 +575,7 @@ def _one_of(variants: list[RecordType]) -> Type:
 def _hints(record: type) -> list[tuple[str, Any]]:
     """The fields of a record with their annotations evaluated."""
     try:
-        hints = typing.get_type_hints(record, include_extras=True)
+        hints = field_hints(record, include_extras=True)
     except Exception as error:  # noqa: BLE001 - whatever the annotations raise
         advice = "records are declared at the top of a module, with the types they use"
         message = f"the annotations of {record.__name__} cannot be evaluated: {error}"

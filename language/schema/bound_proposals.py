@@ -13,6 +13,7 @@ from ..ir.capacity import is_open
 from ..ir.dicts import has_slots
 from ..ir.types import cardinality
 from ..values.core import State, Value
+from ..values.tuples import field_hints
 from .shape import Shape, variable_attributes
 from .tables import DENSE
 
@@ -84,7 +85,7 @@ class Seen:
         if typing.get_origin(record):  # The uses of a generic record share its annotations.
             return
         if record not in self._fields:
-            self._fields[record] = typing.get_type_hints(record, include_extras=True)
+            self._fields[record] = field_hints(record, include_extras=True)
         for field, _ in self._resolver.record_types[record.__name__].fields:
             name = f"{record.__name__}.{field}"
             self._written[name] = self._fields[record].get(field)

@@ -11,7 +11,6 @@ from itertools import combinations
 from types import FunctionType
 from typing import Any
 
-from ..base.patches import original_vars, patch_class
 from ..declare.members import AnnotationError
 from ..declare.records import confusable
 from ..declare.strings import named_strings
@@ -63,9 +62,8 @@ def variant(resolver: TypeTables, kind: Type) -> RecordType | None:
         return payloads.variant(resolver, (family(kind),))
     if isinstance(kind, EnumType) and not is_string(kind):
         cls = resolver.enums[kind.name]
-        if cls.__eq__ is not object.__eq__ or "real" in original_vars(cls):
+        if cls.__eq__ is not object.__eq__ or "real" in vars(cls):
             return None
-        patch_class(cls, "real", property(lambda member: member))
         return _registered(resolver, cls, RecordType(f"{kind.name}_", (("real", kind),), "plain"))
     if is_string(kind):
         cls, kind = Text, resolver.resolve(str)

@@ -21,6 +21,7 @@ from ..ir.types import (
 from ..values.core import Node, Value, order_key, variant_name
 from ..values.domains import values_of
 from ..values.enums import name_of
+from ..values.tuples import field_value
 from ..values.universe import Universe
 from .layout import text
 from .terms import Listed, Name, Term
@@ -45,7 +46,7 @@ class Literals:
             case OptionType(inner):
                 return NONE if value is None else self.term(value, inner)
             case RecordType(name, fields):
-                parts = value if name == "tuple" else [getattr(value, one) for one, _ in fields]
+                parts = value if name == "tuple" else [field_value(value, one) for one, _ in fields]
                 return self.words.record(kind, map(self.term, parts, (of for _, of in fields)))
             case UnionType(variants):
                 return self.term(value, variant_of(value, variants))

@@ -29,7 +29,7 @@ from enum import Enum, Flag
 from typing import Any, Self, TypeVar
 
 from ..base.kinds import Sort
-from .tuples import Row, is_row
+from .tuples import Row, field_names, has_fields, is_row
 
 Value = Any
 State = tuple[Value, ...]
@@ -254,9 +254,9 @@ def order_key(value: Value) -> tuple[Any, ...]:
             return (1, *sorted(digits, reverse=True))
         case FrozenMap():
             return (1, "dict_", value.rank())
-    if dataclasses.is_dataclass(value):
-        fields = dataclasses.fields(value)
-        return (1, type(value).__name__, *(order_key(getattr(value, f.name)) for f in fields))
+    if has_fields(value):
+        fields = (getattr(value, name) for name in field_names(value))
+        return (1, type(value).__name__, *map(order_key, fields))
     if hasattr(value, "as_plain"):  # a large collection of the validator
         return order_key(value.as_plain())
     raise TypeError(f"not a value of a spec: {value!r}")

@@ -24,6 +24,7 @@ from ..ir.types import (
     cardinality,
 )
 from .core import FrozenBag, FrozenMap, Value
+from .tuples import field_value
 from .universe import Universe
 
 LISTED = 4096
@@ -101,7 +102,7 @@ def is_value(value: object, kind: Type, universe: Universe) -> bool:
             return False
         case RecordType(name, fields):
             return type(value) is universe.records[name] and all(
-                is_value(getattr(value, field), inner, universe) for field, inner in fields
+                is_value(field_value(value, field), inner, universe) for field, inner in fields
             )
         case UnionType(variants):
             return any(is_value(value, variant, universe) for variant in variants)

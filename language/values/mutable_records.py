@@ -11,7 +11,7 @@ import functools
 from typing import Any, is_typeddict
 
 from .core import FrozenMap, Text, Value
-from .tuples import field_names
+from .tuples import as_dataclass, field_names
 
 TWINS: dict[type, type] = {}
 """The twins of the classes that the compiler has met."""
@@ -57,7 +57,12 @@ def _twin(cls: Any) -> type:
         "__hash__": lambda self: hash(values(self)),
         "__class__": property(lambda self: cls),  # A dataclass compares only to its own class.
     }
-    if not (cls.__dataclass_params__.eq and all(one.compare for one in dataclasses.fields(cls))):
+    described = as_dataclass(cls)
+    if described is not cls:  # To the engines, the value of a plain class is a dataclass too.
+        names_of_dataclass = "__dataclass_fields__", "__dataclass_params__"
+        own |= {name: getattr(described, name) for name in names_of_dataclass}
+    compared = all(one.compare for one in dataclasses.fields(described))
+    if not (described.__dataclass_params__.eq and compared):
         own["__eq__"] = lambda self, other: (
             values(self) == values(other) if other.__class__ is cls else NotImplemented
         )

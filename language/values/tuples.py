@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import dataclasses
+import sys
 from collections.abc import Callable, Iterable, Mapping
+from enum import Enum
 from functools import lru_cache
-from typing import Any, cast, is_typeddict
+from typing import Any, cast, get_type_hints, is_typeddict
 
 
 class Row(tuple[Any, ...]):
@@ -34,10 +36,37 @@ def is_row(value: object) -> bool:
     return isinstance(value, tuple) and hasattr(type(value), "_fields")
 
 
+PLAIN_CLASSES: dict[type, type] = {}
+"""The classes with a plain `__init__` that are records, each with a dataclass of its fields."""
+
+
+def as_dataclass(cls: type) -> Any:
+    """The dataclass that describes a plain class. Any other class describes itself."""
+    return PLAIN_CLASSES.get(cls, cls)
+
+
+def has_fields(value: object) -> bool:
+    """True for an instance of a dataclass, or of a plain class that is a record."""
+    return dataclasses.is_dataclass(as_dataclass(type(value)))
+
+
+def field_hints(cls: type, *, include_extras: bool = False) -> dict[str, Any]:
+    """`typing.get_type_hints` of a record class."""
+    scope = None
+    if cls in PLAIN_CLASSES:
+        scope = {**vars(cls), **getattr(sys.modules.get(cls.__module__), "__dict__", {})}
+    return get_type_hints(as_dataclass(cls), scope, include_extras=include_extras)
+
+
+def field_value(record: Any, name: str) -> Any:
+    """A field of a record. As a variant, a member is its own only field: see NOTE(mixed)."""
+    return record if isinstance(record, Enum) else getattr(record, name)
+
+
 def is_record_class(cls: object) -> bool:
-    """True for a dataclass, a NamedTuple or a TypedDict class."""
+    """True for a dataclass, a NamedTuple, a TypedDict, or a plain class that has been admitted."""
     return isinstance(cls, type) and (
-        dataclasses.is_dataclass(cls)
+        dataclasses.is_dataclass(as_dataclass(cls))
         or is_typeddict(cls)
         or (issubclass(cls, tuple) and hasattr(cls, "_fields"))
     )
@@ -48,7 +77,7 @@ def field_names(record: Any) -> tuple[str, ...]:
     if isinstance(record, Row):
         return record._fields
     cls: Any = record if isinstance(record, type) else type(record)
-    return _declared(cls)
+    return _declared(as_dataclass(cls))
 
 
 @lru_cache(maxsize=1024)
@@ -64,9 +93,8 @@ def assembled(cls: Any, values: Iterable[Any]) -> Any:
     """A record of these values, made without calling its constructor."""
     if issubclass(cls, tuple):
         return tuple.__new__(cls, values)
-    if issubclass(cls, int | float | str | Mapping) or not dataclasses.is_dataclass(
-        cls
-    ):  # NOTE(mixed), or a TypedDict
+    own = issubclass(cls, int | float | str | Mapping)  # NOTE(mixed), or a TypedDict
+    if own or not dataclasses.is_dataclass(as_dataclass(cls)):
         return cls(*values)
     made = object.__new__(cast(Any, cls))
     for name, value in zip(field_names(cls), values, strict=True):

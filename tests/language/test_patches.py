@@ -16,6 +16,7 @@ from quorate.language.declare.declarations import Run, choose, running
 
 SOURCE = """
 from dataclasses import dataclass
+from enum import Enum
 from typing import NamedTuple, TypedDict
 from quorate.language import *
 registered = []
@@ -31,7 +32,14 @@ class Spot(NamedTuple):
     on: bool
 class Slip(TypedDict):
     on: bool
+class Plain:
+    def __init__(self, on: bool):
+        self.on = on
+class Light(Enum):
+    RED = 1
 class Shared(Spec):
+    plain: Plain = Plain(True)
+    light: Light | int = Light.RED
     cell: Cell = Cell(True)
     mark: Mark = Mark(True)
     spot: Spot = Spot(True)
@@ -72,8 +80,8 @@ def test_hooks_of_a_dataclass_see_what_they_saw_before(module) -> None:
     assert stored == {"on": True}
 
 
-def test_no_function_and_no_record_class_is_changed(module) -> None:
-    classes = module.Cell, module.Mark, module.Spot, module.Slip
+def test_no_function_and_no_class_is_changed(module) -> None:
+    classes = module.Cell, module.Mark, module.Spot, module.Slip, module.Plain, module.Light
     before = module.Shared.go.__code__, [dict(vars(one)) for one in classes]
     reference = instantiate(module.Shared).reference()
     reference.successors(*reference.initial_states())

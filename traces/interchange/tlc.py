@@ -26,6 +26,7 @@ from ...language.tla.literals import Literals, variant_of
 from ...language.tla.vocabulary import NONE, Vocabulary
 from ...language.values.core import Value, order_key
 from ...language.values.enums import name_of
+from ...language.values.tuples import field_value
 from ..itf.values import Json
 from ..trace import Trace
 
@@ -80,7 +81,7 @@ class Writer:
             case RecordType("tuple", fields):
                 return [self.value(value[at], of) for at, (_, of) in enumerate(fields)]
             case RecordType(_, fields):
-                values = (self.value(getattr(value, name), inner) for name, inner in fields)
+                values = (self.value(field_value(value, name), inner) for name, inner in fields)
                 return dict(self._words.tagged(kind, values, self._words.text(kind.name)))
             case UnionType(variants):
                 return self.value(value, variant_of(value, variants))

@@ -53,7 +53,7 @@ from ...language.schema.recursive_records import require_room
 from ...language.values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
 from ...language.values.enums import members_of, name_of
 from ...language.values.frozen_dicts import CLASSES, OrderedItems
-from ...language.values.tuples import Row, assembled, field_names, is_row
+from ...language.values.tuples import Row, assembled, field_names, field_value, is_row
 from ...language.values.universe import Universe
 from ..formatting import show
 from ..trace import TraceError
@@ -158,14 +158,14 @@ class ValueCodec:
                     return {"tag": "Nothing", "value": []}
                 return {"tag": "Some", "value": [self.encode(value, inner)]}
             case RecordType(name, fields):
-                item = {field: self.encode(getattr(value, field), of) for field, of in fields}
+                item = {field: self.encode(field_value(value, field), of) for field, of in fields}
                 if set(item) == {"tag", "value"}:
                     return {"tag": name, "value": item}
                 return item or []  # NOTE(apalache)
             case UnionType(variants):
                 name = self._record_names[type(value)]
                 variant = next(one for one in variants if one.name == name)
-                item = {f: self.encode(getattr(value, f), of) for f, of in variant.fields}
+                item = {f: self.encode(field_value(value, f), of) for f, of in variant.fields}
                 return {"tag": name, "value": item or []}
             case SetType(element):
                 return {"#set": [self.encode(one, element) for one in _ordered(value)]}

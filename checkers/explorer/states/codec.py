@@ -22,6 +22,7 @@ from ....language.values.boxes import Box
 from ....language.values.core import FrozenBag, FrozenMap, State, Value, order_key
 from ....language.values.domains import values_of
 from ....language.values.enums import name_of
+from ....language.values.tuples import field_value
 from ....language.values.universe import Universe
 from .layout import (
     TAG,
@@ -163,7 +164,7 @@ class Values:
                 # An entry of a sparse bag: the element and its copies.
                 return [(parts[name], item) for (name, _), item in zip(fields, value, strict=True)]
             case RecordType(_, fields):
-                return [(parts[name], getattr(value, name)) for name, _ in fields]
+                return [(parts[name], field_value(value, name)) for name, _ in fields]
             case OptionType():
                 return [] if value is None else [(parts[TAG], True), (parts[VALUE], value)]
             case UnionType() as union:

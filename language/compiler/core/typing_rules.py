@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import dataclasses
 from collections import deque
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
@@ -41,6 +40,7 @@ from ...ir.types import (
 )
 from ...ir.unions import INFINITY, NUMBERS, content, family, is_mixed, is_tagged, variant_for
 from ...ir.walk import inner_types
+from ...values.tuples import has_fields
 
 _ZERO = IntType(0, 0)
 BLANK_LIST, BLANK_SET = SeqType(_ZERO, 0, "list"), SetType(_ZERO, 0, "set")
@@ -252,8 +252,7 @@ COLLECTIONS = (Mapping, AbstractSet, list, tuple, deque, range)
 
 def is_table(value: object) -> bool:
     """True for a collection or a record."""
-    record = dataclasses.is_dataclass(value) and not isinstance(value, type)
-    return record or isinstance(value, COLLECTIONS)
+    return has_fields(value) or isinstance(value, COLLECTIONS)
 
 
 def is_object(value: object) -> bool:

@@ -8,7 +8,7 @@ import inspect
 from typing import Any
 
 from ...base.diagnostics import Code
-from ...declare.records import ORDERS, compares_fields, own_method
+from ...declare.records import ORDERS, compares_fields, options_of, own_method
 from ...ir.capacity import parts
 from ...ir.nodes import Expr, Op
 from ...ir.types import BOOL, IntType, RecordType, Type, is_tuple
@@ -130,7 +130,7 @@ def sort_key(body: Builder, value: Expr, op: Op, node: ast.expr) -> Expr:
         if not names or not all(map(kind.field, names)):
             message = f"the methods of {kind.name} may not put all values in one order"
             body.fail(Code.ORDER, message, node, "give a `key=`, or compare two records directly")
-    elif compares_fields(cls) or not cls.__dataclass_params__.order:
+    elif compares_fields(cls) or not options_of(cls).order:
         return value
     else:
         names = [one.name for one in dataclasses.fields(cls) if one.compare]

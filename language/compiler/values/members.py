@@ -9,7 +9,7 @@ from types import FunctionType
 from typing import Any
 
 from ...base.diagnostics import Code
-from ...declare.records import own_method
+from ...declare.records import options_of, own_method
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import BOOL, OptionType, RecordType, Type, UnionType
 from ...syntax.notes import Note
@@ -113,7 +113,7 @@ def with_receiver(call: ast.Call) -> ast.Call:
 
 def require_order(body: Builder, kind: RecordType, node: ast.expr) -> None:
     """Refuse `<` of a dataclass that does not compare its fields."""
-    options = getattr(meanings.class_of(body, kind), "__dataclass_params__", None)
+    options = options_of(meanings.class_of(body, kind))
     if options is None or not options.order:
         advice = "declare it with `@dataclass(frozen=True, order=True)`" if options else ""
         body.fail(Code.TYPE, f"{kind.name} has no order", node, advice)

@@ -98,3 +98,46 @@ def test_a_trace_is_replayed_on_code_and_is_a_log(quorate: Quorate) -> None:
         assert mistake.partition("=")[0] in ran.out
     last = json.loads(trace.read_text())["states"][-1]
     assert validated(quorate, {name: last[name] for name in LOGGED}) == 0
+
+
+OWN_CLASSES = """
+from enum import Enum
+from quorate.language import *
+class Light(Enum):
+    RED = 1
+    GREEN = 2
+class Counter:
+    def __init__(self, name: str):
+        self.name, self.count = name, 0
+    def tick(self) -> None:
+        self.count += 1
+class Own(Spec):
+    light: Light | bool = Light.RED
+    counters: list[Counter] = [Counter("a")]
+    @action
+    def go(self, light: Light | bool) -> None:
+        require(light != self.light and self.counters[0].count < 2)
+        self.light = light
+        self.counters[0].tick()
+    @invariant
+    def early(self) -> bool:
+        late = self.counters[0].count == 2 and isinstance(self.light, Light)
+        return not (late and self.light.name == "GREEN")
+"""
+
+
+@pytest.mark.parametrize("engine", ["explore", "python", "bmc", "stateful"])
+def test_plain_classes_and_members_of_unions_reach_every_tool(quorate: Quorate, engine) -> None:
+    write(Path(), "own.py", OWN_CLASSES)
+    ran = quorate("check", "own.py", "--engine", engine, "--confirm", "all", "--trace-dir", "found")
+    assert (ran.status, "not compiled" in ran.out + ran.err) == (1, False), ran.err
+    assert "Counter(name='a', count=0)" in ran.out
+    (trace,) = Path("found").rglob("*.itf.json")
+    assert quorate("replay", trace).status == 0
+    if engine == "explore":
+        assert quorate("export", "own.py", "--to", "tla").status == 0
+        assert quorate("export", trace, "--to", "tlc", "--model", "own.py").status == 0
+        for light, status in ("GREEN", 0), ("RED", 1):
+            state = {"light": light, "counters": [{"name": "a", "count": 1}]}
+            write(Path(), "log.ndjson", json.dumps({"event": "go", "global": state}))
+            assert quorate("validate", "log.ndjson", "--model", "own.py").status == status

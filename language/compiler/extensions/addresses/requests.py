@@ -23,6 +23,7 @@ from ....syntax.nodes import WANT, Want, want_of
 from ....syntax.notes import Note
 from ....syntax.scopes import assigned_in, own_statements
 from ....syntax.templates import cloned, edited, located, noted, root_of, written
+from ....values.tuples import as_dataclass
 from ...analysis import aliases, effects
 from ...analysis.effects import (
     ANYWHERE,
@@ -141,12 +142,9 @@ class _Requests:
 
     def _is_made(self, node: ast.expr) -> bool:
         """True for a call of a record's class, or an empty collection."""
-        return is_dataclass(self._called(node)) or ast.unparse(node) in (
-            "[]",
-            "{}",
-            "set()",
-            "deque()",
-        )
+        called = self._called(node)
+        record = isinstance(called, type) and is_dataclass(as_dataclass(called))
+        return record or ast.unparse(node) in ("[]", "{}", "set()", "deque()")
 
     def _is_live(self, annotation: ast.expr | None) -> bool:
         hint = annotation and ast.unparse(annotation) != "None" and self.body.hint(annotation)
