@@ -19,7 +19,7 @@ from .cpython.semantics import CPython, ExactState
 from .cpython.snapshots import Snapshot
 from .declare.members import DeclarationError, DeclarationErrors
 from .evaluation.evaluator import Evaluator
-from .evaluation.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit
+from .evaluation.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit, nothing_to_pop
 from .ir.capacity import OutOfRoom, Strings, parts
 from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType
 from .schema.checking import Destination, check
@@ -192,6 +192,12 @@ class Reference:
         if not isinstance(own, Trap):
             return theirs
         if own.subject in _LOWERED and theirs.kind in (TrapKind.EMPTY, TrapKind.INDEX):
+            return replace(theirs, message=own.message)
+        if own.subject == IndexError.__name__ and theirs.kind is TrapKind.MISSING:
+            return nothing_to_pop(theirs.kind, theirs.subject, theirs.line)
+        if (
+            own.subject == IndexError.__name__ and theirs.subject == list.__name__
+        ):  # It has no name.
             return replace(theirs, message=own.message)
         if own.kind is not theirs.kind:
             return theirs

@@ -72,6 +72,7 @@ _MESSAGES = {
 }
 
 
+EMPTY_HEAP = "the heap "
 OVERFLOW = "a 64-bit int"
 NEGATIVE = "an exponent or a shift count"
 INFINITE = "an infinite number"
@@ -118,6 +119,11 @@ def may_overflow(expr: Expr) -> bool:
     return isinstance(expr.type, IntType) and not is_subtype(expr.type, INT)
 
 
+def nothing_to_pop(kind: TrapKind, subject: str, line: int | None) -> Trap:
+    """The trap of a `pop` from an empty list, deque or heap."""
+    return Trap(kind, subject, f"{subject} is empty: there is nothing to pop", line)
+
+
 def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Trap:
     """The trap of a kind raised at a node."""
     subject = _subject(kind, node)
@@ -157,6 +163,8 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
     if kind is TrapKind.NARROW and subject.startswith(NO_KEY):
         subject = subject.removeprefix(NO_KEY)
         return Trap(TrapKind.MISSING, subject, f"{subject} has no such key", line)
+    if kind is TrapKind.INDEX and subject.startswith(EMPTY_HEAP):
+        return nothing_to_pop(kind, subject.removeprefix(EMPTY_HEAP), line)
     if kind is TrapKind.NARROW and subject.startswith(NO_ELEMENT):
         kind, subject = TrapKind.MISSING, subject.removeprefix(NO_ELEMENT)
     if isinstance(node, Apply) and node.op is Op.COERCE:

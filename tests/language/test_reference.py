@@ -95,3 +95,19 @@ def test_a_trap_has_the_values_that_cpython_saw(statement, words) -> None:
     reference = instance_of(SOURCE.replace("self.n += 1", statement)).reference()
     (step,) = reference.successors((0, ()))
     assert words in step.target.message
+
+
+@pytest.mark.parametrize(
+    ("statement", "words"),
+    [
+        ("self.n = heapq.heappop(self.heap)", "heap is empty: there is nothing to pop"),
+        ("self.n = self.queue.popleft()", "queue is empty: there is nothing to pop"),
+        ("del self.log[0]", "list assignment index out of range"),
+    ],
+)
+def test_taking_from_an_empty_list_says_so(statement, words) -> None:
+    more = "    heap: list[int] = []\n    queue: deque[int] = deque()\n    @action"
+    source = SOURCE.replace("self.n += 1", statement).replace("    @action", more)
+    reference = instance_of(f"import heapq\nfrom collections import deque{source}").reference()
+    (step,) = reference.successors(*reference.initial_states())
+    assert words in step.target.message

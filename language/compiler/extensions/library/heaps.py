@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import ast
 import heapq
-from typing import Any
+from typing import Any, cast
 
 from ....base.diagnostics import Code
+from ....evaluation.traps import EMPTY_HEAP
 from ....ir.nodes import Binder, Const, Expr, If, Local, Op
 from ....ir.signatures import element_type
 from ....ir.types import IntType, NodeType, RecordType, SeqType, Type, is_mutable, is_string
@@ -55,6 +56,7 @@ def changed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> tuple[
     if not isinstance(old.type, SeqType) or DEQUE in aliases.facts_of(body.unit, old):
         body.fail(Code.TYPE, "a heap is a list", node, "declare it as `list[...]`")
     ordering.require_fixed(body, old, node)
+    label = EMPTY_HEAP + meanings.label_for(body, old, cast(ast.Attribute, node.func).value)
     old = block.let(old)
     if name == "append":
         hint = None if is_blank(old.type) else element_type(old.type)
@@ -62,7 +64,7 @@ def changed(block: blocks.Block, old: Expr, name: str, node: ast.Call) -> tuple[
         heap = block.local(block.joined(old, block.listed(item)))
         _rise(block, heap, _position(block, heap, size(old)), integer(0))
     elif name == "pop":
-        taken = block.local(block.at(old, integer(0)))
+        taken = block.local(block.at(old, integer(0), label))
         moved = block.joined(block.drop(old, integer(-1)), block.drop(old, integer(1)))
         heap = block.local(block.within(block.take(moved, integer(-1)), most_elements(old.type)))
         _sink(block, heap, integer(0))
