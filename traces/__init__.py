@@ -8,6 +8,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 from .. import moved  # noqa: F401 - keeps old import paths working
+from ..language.values.labels import Label
 from .adapter import (
     IGNORE,
     Adapter,
@@ -48,6 +49,7 @@ __all__ = [
     "IGNORE",
     "Adapter",
     "Control",
+    "Label",
     "LogMap",
     "Named",
     "NondeterministicStep",

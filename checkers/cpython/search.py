@@ -32,7 +32,7 @@ Images = tuple[Image, ...]
 
 
 class Limits(NamedTuple):
-    """Limits in states, levels, seconds and bytes."""
+    """Limits of a search under CPython, in states, levels, seconds and bytes; None is no limit."""
 
     states: int | None = None
     depth: int | None = None

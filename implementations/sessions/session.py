@@ -364,7 +364,9 @@ class CoreSession(Generic[N]):
 
     def feed(self, name: str, event: Any) -> None:
         """Pass an event to the core of a site and carry out its effects."""
-        site = self.sites[name]
+        if (site := self.sites.get(name)) is None:
+            advice = ": give a node by its `.name`" if isinstance(name, Node) else ""
+            raise UsageError(f"feed() takes a site of {list(self.sites)}, not {name!r}{advice}")
         if not site.up:
             raise StepRefused(f"{name} is down")
         late = self._probed is not None and len(self.chronicle) > self._probed

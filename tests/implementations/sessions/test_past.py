@@ -10,7 +10,7 @@ import pytest
 
 from quorate.implementations.sessions import CoreSession, Vocabulary
 from quorate.implementations.storage import Log
-from quorate.language import Node
+from quorate.language import Node, UsageError
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.tests.implementations.sessions.post import (
@@ -54,6 +54,14 @@ def test_the_past_of_all_sites_is_in_order() -> None:
         ("house1", Paper.RED),
     ]
     assert [name for name, _ in session.past(Dispatch)] == ["office", "office"]
+
+
+def test_an_event_for_no_site_is_a_usage_error() -> None:
+    session, first, _ = posted()
+    with pytest.raises(UsageError, match=r"'house2'\], not house1: give a node by its `\.name`"):
+        session.feed(first, Look())
+    with pytest.raises(UsageError, match=r"not 'shed'$"):
+        session.feed("shed", Look())
 
 
 def test_the_past_is_not_shared_with_a_copy() -> None:
