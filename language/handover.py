@@ -5,18 +5,13 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .base.diagnostics import Code, Diagnostic, Diagnostics, SpecErrors
 from .base.escaping import plain
 from .base.files import from_here
 from .base.kinds import Span
 from .compiler.declarations.methods import check_methods
-from .cpython.guards import changing
-from .cpython.machine import Machine
-from .cpython.program import program_of
-from .cpython.reach import COLLECTOR, span_in
-from .cpython.semantics import CPython
 from .declare.declarations import property_mark
 from .declare.members import assumptions_among, spec_classes
 from .declare.temporal import refined_claims
@@ -27,6 +22,9 @@ from .schema.shape import flaws_of
 from .settable import with_parameters
 from .spec import Spec, inferred_hint, sizes
 from .syntax.source import Sources
+
+if TYPE_CHECKING:  # A check that holds may never need the plain engine.
+    from .cpython.machine import Machine
 
 SLOWER = "CPython runs the spec, about 1,000 times slower"
 
@@ -59,6 +57,10 @@ def under_cpython(
     `refused` are the compiler's errors, if it has some. Raises UsageError for parameters or flaws
     that are not allowed, and SpecErrors for a class that has no meaning as a spec.
     """
+    from .cpython.machine import Machine
+    from .cpython.program import program_of
+    from .cpython.semantics import CPython
+
     require_no_mistakes(spec)
     if isinstance(refused, Mistakes):
         raise refused
@@ -86,6 +88,9 @@ def under_cpython(
 
 
 def _require_meaning(machine: Machine) -> None:
+    from .cpython.guards import changing
+    from .cpython.reach import COLLECTOR, span_in
+
     sources, sink = Sources(), Diagnostics()
     for owner in spec_classes(machine.program.spec):
         check_methods(owner, sources, sink)

@@ -5,14 +5,12 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .base.diagnostics import Code, Diagnostics, SpecErrors
 from .base.failures import UsageError
 from .base.stack import on_large_stack
 from .compiler.translation import build_ir
-from .cpython.machine import Machine
-from .cpython.program import program_of
 from .declare.assumptions import Assumption
 from .declare.declarations import property_mark
 from .declare.members import DeclarationError, DeclarationErrors
@@ -42,6 +40,9 @@ from .spec import Spec, inferred_hint, sizes
 from .string_survey import LONGEST, new_strings, rearranged
 from .syntax.source import Sources
 from .values.universe import Universe
+
+if TYPE_CHECKING:  # A check that holds may never need the plain engine.
+    from .cpython.machine import Machine
 
 
 @dataclass(frozen=True)
@@ -239,6 +240,9 @@ def _translated(request: _Request, rooms: Rooms) -> Instance:
     shown = {n: v for n, v in sizes(shape.parameters).items() if n not in known}
 
     def machine() -> Machine:
+        from .cpython.machine import Machine
+        from .cpython.program import program_of
+
         added = {**request.properties, **refined_claims(spec)}
         return Machine(program_of(spec, given, inferred_hint), added, ordering=False)
 

@@ -19,7 +19,7 @@ from itertools import combinations
 from pathlib import Path
 from typing import Any
 
-from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source
+from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_tree
 from .base.files import lines_of
 from .base.kinds import Span
 from .declare.declarations import mark_of
@@ -106,18 +106,13 @@ def _written(spec: type) -> Iterator[_Written]:
             continue
         try:
             path = inspect.getfile(owner)
-            module = _parsed(text := read_source(path))
+            module = syntax_tree(path, text := read_source(path))
         except (OSError, TypeError, ValueError, SyntaxError):
             continue
         classes = (one for one in module.body if isinstance(one, ast.ClassDef))
         found = [one for one in classes if one.name == owner.__qualname__]
         if len(found) == 1 and getattr(sys.modules[owner.__module__], found[0].name, 0) is owner:
             yield _Written(owner, path, text, module, found[0])
-
-
-@lru_cache(maxsize=16)
-def _parsed(text: str) -> ast.Module:
-    return ast.parse(text)
 
 
 def _is_spec(value: object) -> bool:

@@ -6,16 +6,19 @@ Traces, replays and reports read names and kinds from it. No engine can run it.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
-from .cpython.machine import Machine
-from .cpython.rules import Claim
-from .cpython.semantics import CPython
 from .evaluation.evaluator import Evaluator
 from .ir.bounds import lifted
 from .ir.nodes import Action, Const, Fairness, Parameter, Property, Refinement, SpecIR, Variable
 from .ir.types import BOOL, RecordType, strings
 from .values.core import Value
 from .values.universe import Universe
+
+if TYPE_CHECKING:  # A check that holds may never need the plain engine.
+    from .cpython.machine import Machine
+    from .cpython.rules import Claim
+    from .cpython.semantics import CPython
 
 OBJECT = RecordType("object", (("text", strings([])),))
 """The type of every value in an outline. It may hold anything, strings included."""
@@ -91,4 +94,4 @@ def semantics_of(spec: SpecIR, universe: Universe, *, bounded: bool = True) -> E
     if not isinstance(spec, Outline):
         return Evaluator(spec if bounded else lifted(spec), universe)
     own = spec.semantics
-    return own if bounded else CPython(own.machine, own.guard, own.machine.rules.actions)
+    return own if bounded else type(own)(own.machine, own.guard, own.machine.rules.actions)

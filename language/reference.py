@@ -10,13 +10,10 @@ import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from .base.failures import UsageError
 from .base.kinds import Kind, TrapKind
-from .cpython.machine import Cut, Machine, Step
-from .cpython.semantics import CPython, ExactState
-from .cpython.snapshots import Snapshot
 from .declare.members import DeclarationError, DeclarationErrors
 from .evaluation.evaluator import Evaluator
 from .evaluation.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit, nothing_to_pop
@@ -25,6 +22,10 @@ from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType
 from .schema.checking import Destination, check
 from .values.core import State, Value
 from .values.labels import Label, Transition, Trap, Trapped
+
+if TYPE_CHECKING:  # A check that holds may never need the plain engine.
+    from .cpython.machine import Cut, Machine, Step
+    from .cpython.snapshots import Snapshot
 
 R = TypeVar("R")
 
@@ -74,6 +75,8 @@ class Reference:
 
     @cached_property
     def _starts(self) -> list[Step] | None:
+        from .cpython.machine import Step
+
         if self.machine is not None:
             with contextlib.suppress(*_NO_OPINION), self.machine.entered():
                 found = [Step(_START, one) for one in self.machine.initial_states()]
@@ -228,11 +231,7 @@ class Reference:
         try:
             yield
         except OutOfRoom as short:
-            for one in (
-                self._asked([state], steps, list[Step]())
-                if short.room.key is Strings.JOINED
-                else ()
-            ):
+            for one in self._asked([state], steps, []) if short.room.key is Strings.JOINED else ():
                 if not isinstance(one.target, Trap):
                     with contextlib.suppress(Trapped, TypeError):
                         self.checked(self.values(one.target))
@@ -258,6 +257,8 @@ class Reference:
             return ""
         if label is not None and _limited(self.taken(state, label)):
             return ""
+        from .cpython.semantics import CPython, ExactState
+
         with contextlib.suppress(*_NO_OPINION):
             return CPython(self.machine).printed(ExactState.of(self.machine, snapshot), label)
         return ""
@@ -305,7 +306,7 @@ class Reference:
     def allowed(self, state: State) -> bool:
         """See `Semantics`."""
         theirs = partial(self._evaluator.allowed, state)
-        return self._value("the constraint", [state], Machine.allowed, theirs)
+        return self._value("the constraint", [state], lambda own, one: own.allowed(one), theirs)
 
     def abstract(self, refinement_name: str, state: State) -> State:
         """See `Semantics`."""

@@ -14,7 +14,7 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any
 
-from .base.diagnostics import read_source
+from .base.diagnostics import read_source, syntax_tree
 from .base.failures import UsageError
 from .declare.computed import deferred, names_read
 from .declare.declarations import parameter
@@ -74,7 +74,7 @@ def _refusal(name: str, reason: str, advice: str = "") -> UsageError:
 def _source(owner: type, name: str) -> tuple[str, ast.Module]:
     try:
         path = inspect.getfile(owner)
-        return path, ast.parse(read_source(path))
+        return path, syntax_tree(path, read_source(path))
     except (OSError, TypeError, ValueError, SyntaxError):
         raise _refusal(name, f"{owner.__name__} is not in a file") from None
 

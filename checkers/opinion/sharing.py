@@ -9,12 +9,9 @@ import sys
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from types import FrameType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...language.base.files import from_here
-from ...language.cpython.machine import Machine
-from ...language.cpython.reach import Reach
-from ...language.cpython.snapshots import Snapshot
 from ...language.declare.computed import parts_of
 from ...language.declare.members import assigned
 from ...language.instance import Instance
@@ -22,6 +19,10 @@ from ...language.ir.types import DictType, OptionType, RecordType, SeqType, SetT
 from ...language.ir.unions import is_mixed
 from ...language.schema.shape import computed_attributes
 from ...language.values.labels import Label
+
+if TYPE_CHECKING:  # A check that holds may never need the plain engine.
+    from ...language.cpython.machine import Machine
+    from ...language.cpython.snapshots import Snapshot
 
 
 def may_differ(instance: Instance) -> list[str]:
@@ -35,6 +36,8 @@ def may_differ(instance: Instance) -> list[str]:
     kinds = {one.name: one.type for one in instance.ir.variables}
     found = {name for name, kind in kinds.items() if any(map(_is_object, _inner(kind)))}
     if whole := {name for name, kind in kinds.items() if _is_object(kind)} - found:
+        from ...language.cpython.reach import Reach
+
         reach = Reach(instance.shape.spec, ())
         stored = {name for code in reach.codes() for name in assigned(code)}
         starts = [one.initial for one in instance.shape.variables.values()]

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import ast
 import linecache
 from dataclasses import dataclass
 from enum import Enum
+from functools import lru_cache
 
 from .escaping import plain
 from .files import lines_of, read_python
@@ -115,6 +117,12 @@ def read_source(path: str) -> str:
         if not lines:
             raise
         return "".join(lines)
+
+
+@lru_cache(maxsize=64)
+def syntax_tree(path: str, text: str) -> ast.Module:
+    """The syntax of a file's text, parsed once for all its readers. None of them may change it."""
+    return ast.parse(text)
 
 
 def _source_line(span: Span) -> str | None:

@@ -155,7 +155,10 @@ class Driver:
                 unit.settle()
                 result, sink = _settled(unit, build)
         work = Work(
-            Declared(self.shape, self.sources, sink, unit, unit.place), self.needs, result, result
+            Declared(self.shape, self.sources, sink, unit, unit.place),
+            self.needs,
+            result,
+            result,
         )
         with _refusing(unit, sink):
             for one in PASSES:

@@ -15,7 +15,7 @@ from types import FunctionType, ModuleType
 from typing import Any, Literal, get_args, get_origin
 from weakref import WeakKeyDictionary
 
-from ..base.diagnostics import read_source
+from ..base.diagnostics import read_source, syntax_tree
 from ..base.loggers import LEVELS, LOGGERS
 from ..base.origin import LANGUAGE_FOLDER
 from ..runtime.frozen import Each
@@ -106,7 +106,7 @@ def _folder(module: ModuleType) -> Path | None:
 
 def _syntax(module: ModuleType) -> ast.AST:
     try:
-        return ast.parse(read_source(module.__file__ or ""))
+        return syntax_tree(path := module.__file__ or "", read_source(path))
     except (OSError, UnicodeDecodeError, SyntaxError):
         return ast.Pass()  # The front end reports source that it cannot read.
 

@@ -28,6 +28,7 @@ from .types import (
     Type,
     UnionType,
     cardinality,
+    per_object,
 )
 
 FIRST = 4
@@ -243,9 +244,13 @@ def exceeds(size: int, capacity: int | None, subject: str = "") -> bool:
     return True
 
 
-def parts(kind: Type) -> Iterator[Type]:
+@per_object
+def parts(kind: Type) -> tuple[Type, ...]:
     """A type and all types within it."""
-    yield kind
+    return kind, *_below(kind)
+
+
+def _below(kind: Type) -> Iterator[Type]:
     match kind:
         case OptionType(inner) | SetType(inner) | SeqType(inner) | BagType(inner):
             yield from parts(inner)

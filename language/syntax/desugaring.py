@@ -1,6 +1,7 @@
 """Rewrites a parsed file into fewer forms.
 
-A named lambda becomes a `def`, a `nonlocal` a list of one item, and `getattr(x, "a")` an attribute.
+A named lambda becomes a `def`, a `nonlocal` a list of one item, `getattr(x, "a")` an attribute,
+`assert_never(x)` an `assert False`, and `suppress` a `try`.
 """
 
 from __future__ import annotations
@@ -9,18 +10,17 @@ import ast
 import keyword
 import re
 from collections import Counter
+from collections.abc import Callable
 from functools import lru_cache
 
+from ..base.diagnostics import syntax_tree
 from . import dispatch, rewrites
-from .forms import Origins, keep_text, parsed
+from .forms import keep_text
 from .notes import Note
 from .templates import cloned
 
 CODE_NAME = Note[str]()
 """The name of the code of a function that was a lambda."""
-
-_STORING_LOOP = re.compile(r"  for (\w+, )*\w+[.\[]")
-_PICKED = re.compile(r"(:|else) self\.\w+\s*[,})\n]|else (\S+\)\(|(self\.\S+|min|max)\n)")
 
 
 @lru_cache(maxsize=4096)
@@ -35,33 +35,116 @@ def flattened(function: ast.FunctionDef, parts: frozenset[tuple[str, str]]) -> a
     return made
 
 
-def desugared(text: str) -> ast.Module:
+def desugared(path: str, text: str) -> ast.Module:
     """Parse a file. Forms that cannot be rewritten stay, and are refused when they are met."""
-    tree = parsed(text)
-    if "= lambda" in text or "=lambda" in text:
-        _Lambdas(tree).visit(tree)
-    if any(word in text for word in ("getattr(", "setattr(", "map(self.")):
-        ast.fix_missing_locations(_Spellings(tree).visit(tree))
-    for loop in ast.walk(tree) if _STORING_LOOP.search(text) else ():
+    needed = [rewrite for sign, rewrite in _REWRITES if sign.search(text)]
+    tree = ast.parse(text) if needed else syntax_tree(path, text)
+    for rewrite in needed:
+        rewrite(tree)
+    return tree
+
+
+def _assert_never(tree: ast.Module) -> None:
+    imports = (n for n in tree.body if isinstance(n, ast.ImportFrom) and n.module == "typing")
+    if any(one.name == "assert_never" and not one.asname for n in imports for one in n.names):
+        _Never().visit(tree)
+
+
+def _storing_loops(tree: ast.Module) -> None:
+    for loop in ast.walk(tree):
         if isinstance(loop, ast.For) and any(map(_is_store, ast.walk(loop.target))):
             name = f"_item_{loop.lineno}"
             store = ast.Assign([loop.target], ast.Name(name, ast.Load()))
             loop.body.insert(0, ast.fix_missing_locations(ast.copy_location(store, loop.target)))
             loop.target = ast.copy_location(ast.Name(name, ast.Store()), loop.target)
-    for function in ast.walk(tree) if _PICKED.search(text) else ():
+
+
+def _picked_methods(tree: ast.Module) -> None:
+    for function in ast.walk(tree):
         if isinstance(function, ast.FunctionDef):
             dispatch.rewrite(function)
-    for function in ast.walk(tree) if "nonlocal" in text else ():
+
+
+def _nonlocals(tree: ast.Module) -> None:
+    for function in ast.walk(tree):
         if isinstance(function, ast.FunctionDef):
             shared = (one for one in ast.walk(function) if isinstance(one, ast.Nonlocal))
             for name in sorted({name for one in shared for name in one.names}):
                 rewrites.box_nonlocal(function, name)
-    return tree
+
+
+_PICKED = r"(:|else) self\.\w+\s*[,})\n]|else (\S+\)\(|(self\.\S+|min|max)\n)"
+_REWRITES: tuple[tuple[re.Pattern[str], Callable[[ast.Module], object]], ...] = (
+    (re.compile(r"assert_never"), _assert_never),
+    (
+        re.compile(r"suppress\("),
+        lambda tree: ast.fix_missing_locations(_Suppress(tree).visit(tree)),
+    ),
+    (re.compile(r"= ?lambda"), lambda tree: _Lambdas(tree).visit(tree)),
+    (
+        re.compile(r"[gs]etattr\(|map\(self\."),
+        lambda tree: ast.fix_missing_locations(_Spellings(tree).visit(tree)),
+    ),
+    (re.compile(r"  for (\w+, )*\w+[.\[]"), _storing_loops),
+    (re.compile(_PICKED), _picked_methods),
+    (re.compile(r"nonlocal"), _nonlocals),
+)
+"""The rewrites in their order, each with the text that a file needs to have for it."""
+
+
+class _Origins:
+    """The imports and other bindings of each name in a file."""
+
+    def __init__(self, tree: ast.Module) -> None:
+        self.origins: dict[str, set[str]] = {}  # of each name, anywhere; "" unless imported
+        for node in ast.walk(tree):
+            match node:
+                case ast.Import() | ast.ImportFrom():
+                    module = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
+                    for one in node.names:
+                        known = self.origins.setdefault(one.asname or one.name, set())
+                        known.add(module + one.name)
+                case (
+                    ast.Name(name, ast.Store())
+                    | ast.arg(name)
+                    | ast.FunctionDef(name)
+                    | ast.ClassDef(name)
+                ):
+                    self.origins.setdefault(name, set()).add("")
+
+    def means(self, node: ast.expr, full_name: str) -> bool:
+        """True if a dotted name can only stand for this builtin or member of a module."""
+        head, dot, rest = ast.unparse(node).partition(".")
+        return {one + dot + rest for one in self.origins.get(head, [head])} == {full_name}
+
+
+class _Suppress(ast.NodeTransformer):
+    def __init__(self, tree: ast.Module) -> None:
+        self.origins = _Origins(tree)
+
+    def visit_With(self, node: ast.With) -> ast.stmt:
+        self.generic_visit(node)
+        match node.items:
+            case [ast.withitem(ast.Call(function, [_, *_] as classes, []) as call, None)]:
+                if self.origins.means(function, "contextlib.suppress"):
+                    caught = ast.copy_location(ast.Tuple(classes, ast.Load()), call)
+                    handler = ast.ExceptHandler(caught, None, [ast.Pass()])
+                    return ast.copy_location(ast.Try(node.body, [handler], [], []), node)
+        return node
+
+
+class _Never(ast.NodeTransformer):
+    def visit_Expr(self, node: ast.Expr) -> ast.stmt:
+        match node.value:
+            case ast.Call(ast.Name("assert_never"), [value], []):
+                never = ast.copy_location(ast.Constant(False), node)
+                return ast.copy_location(ast.Assert(never, value), node)
+        return node
 
 
 class _Spellings(ast.NodeTransformer):
     def __init__(self, tree: ast.Module) -> None:
-        self.origins = Origins(tree)
+        self.origins = _Origins(tree)
         self.storing: set[str] = set()  # the functions that assign to a part of an object
         for node in ast.walk(tree):
             if isinstance(node, ast.FunctionDef) and any(map(_is_store, ast.walk(node))):

@@ -158,7 +158,7 @@ def _parsed(path: str) -> SourceFile:
         key = (path, stat.st_mtime_ns, stat.st_size) if stat else (path, read_source(path))
         if key not in _known:
             text = read_source(path)
-            _known[key] = _index(SourceFile(path, lines_of(text)), desugared(text))
+            _known[key] = _index(SourceFile(path, lines_of(text)), desugared(path, text))
     except (OSError, UnicodeDecodeError, SyntaxError, RecursionError) as error:
         raise SourceError(f"the source file {path} cannot be read: {error}") from None
     return _known[key]

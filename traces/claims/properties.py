@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from ...language.cpython.semantics import CPython
 from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
 from ...language.progress import cases
 from ...language.semantics import Semantics
@@ -48,6 +47,8 @@ def truths(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe) -
 def _of_refinement(
     refinement: Refinement, semantics: Semantics, universe: Universe, states: Sequence[State]
 ) -> Iterator[bool | Trap]:
+    from ...language.cpython.semantics import CPython
+
     if isinstance(semantics, CPython):
         yield from semantics.refines(refinement.name, states)
         return

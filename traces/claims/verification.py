@@ -7,7 +7,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from ...language.cpython.semantics import CPython
 from ...language.evaluation.evaluator import Evaluator
 from ...language.evaluation.traps import is_limit
 from ...language.ir.nodes import Property, Refinement, SpecIR, TrapKind
@@ -222,6 +221,8 @@ def _valueless(subject: _Subject) -> Shown:
 
 
 def _refinement(subject: _Subject) -> Shown:
+    from ...language.cpython.semantics import CPython
+
     name, states = subject.name, subject.trace.states
     refinement = next(one for one in subject.ir.refinements if one.name == name)
     before = states[-2] if len(states) > 1 else None

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from ...language.base.escaping import plain
-from ...language.cpython.semantics import CPython
 from ...language.instance import Instance
 from ...language.reference import Reference
 from ..trace import Trace
@@ -11,6 +10,8 @@ from ..trace import Trace
 
 def printed(trace: Trace, instance: Instance) -> dict[int, list[str]]:
     """The printed lines by step, with 0 for the start. Silent steps are left out."""
+    from ...language.cpython.semantics import CPython
+
     reference = instance.reference()
     if not isinstance(reference, Reference | CPython):
         return {}

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import dataclasses
 import inspect
 import types
 
@@ -17,12 +16,12 @@ from ..core.typing_rules import is_object
 from .effects import record_methods
 
 
-@dataclasses.dataclass
 class Inlined:
     """The copies of helpers in one round."""
 
-    copies: int = 0
-    recursive: int = 0
+    def __init__(self) -> None:
+        self.copies = 0
+        self.recursive = 0
 
 
 def method_of(body: Builder, function: ast.expr) -> Target | None:

@@ -6,7 +6,6 @@ a value into a collection and take it out again has become one of a few operator
 
 from __future__ import annotations
 
-import dataclasses
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
@@ -78,11 +77,11 @@ _RESULTS: dict[str | Boxed, str] = {
 _DEEPEST = 12  # steps; ends the rounds of a loop whatever it does
 
 
-@dataclasses.dataclass
 class ClassOrigins:
     """The expressions of one round that make a collection, by identity."""
 
-    known: dict[int, tuple[Expr, Origin]] = dataclasses.field(default_factory=dict)
+    def __init__(self) -> None:
+        self.known: dict[int, tuple[Expr, Origin]] = {}
 
 
 def meets(one: Step, other: Step) -> bool:

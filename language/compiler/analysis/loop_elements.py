@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import ast
 import contextlib
-import dataclasses
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
@@ -95,8 +94,8 @@ def changing(body: Builder, path: ast.expr) -> Iterator[None]:
             turn.active = False
 
 
-@dataclasses.dataclass
 class LoopElements:
     """The elements of the loops around the statement at hand."""
 
-    around: list[LoopElement] = dataclasses.field(default_factory=list)
+    def __init__(self) -> None:
+        self.around: list[LoopElement] = []

@@ -7,7 +7,6 @@ set. It may not be indexed, compared or stored.
 from __future__ import annotations
 
 import ast
-import dataclasses
 import re
 from collections.abc import Iterable
 
@@ -25,26 +24,26 @@ _LOOSE, _FIXED = frozenset({Order.LOOSE}), frozenset({Order.FIXED})
 _COUNTED, _NATIVE = frozenset({Order.COUNTED}), frozenset({Order.LOOSE, Order.NATIVE})
 
 
-@dataclasses.dataclass
 class Orders:
     """The collections and loops of one round whose order is an accident."""
 
-    # See NOTE(marks).
-    marks: dict[int, tuple[Span, type, frozenset[Order]]] = dataclasses.field(default_factory=dict)
-    # The loops over loose collections, with their sources.
-    loose_loops: dict[LoopKey, tuple[ast.expr, Span]] = dataclasses.field(default_factory=dict)
-    # The lists that each of them fills.
-    filled_loosely: dict[LoopKey, frozenset[str]] = dataclasses.field(default_factory=dict)
-    # The loops that pick one element, with the local of their check for a tie.
-    picks: dict[LoopKey, str] = dataclasses.field(default_factory=dict)
-    # The `while` of each pick that is a `pop`.
-    drained: dict[LoopKey, Span] = dataclasses.field(default_factory=dict)
-    # Of `any` and `all`; see `early_stops.py`.
-    loose_binders: set[str] = dataclasses.field(default_factory=set)
-    # The locals with generators that may be read only in part.
-    ahead: set[str] = dataclasses.field(default_factory=set)
-    nesting: set[str] = dataclasses.field(default_factory=set)  # the locals with loose sets inside
-    loosened: bool = False  # there is a loose list
+    def __init__(self) -> None:
+        # See NOTE(marks).
+        self.marks: dict[int, tuple[Span, type, frozenset[Order]]] = {}
+        # The loops over loose collections, with their sources.
+        self.loose_loops: dict[LoopKey, tuple[ast.expr, Span]] = {}
+        # The lists that each of them fills.
+        self.filled_loosely: dict[LoopKey, frozenset[str]] = {}
+        # The loops that pick one element, with the local of their check for a tie.
+        self.picks: dict[LoopKey, str] = {}
+        # The `while` of each pick that is a `pop`.
+        self.drained: dict[LoopKey, Span] = {}
+        # Of `any` and `all`; see `early_stops.py`.
+        self.loose_binders: set[str] = set()
+        # The locals with generators that may be read only in part.
+        self.ahead: set[str] = set()
+        self.nesting: set[str] = set()  # the locals with loose sets inside
+        self.loosened = False  # there is a loose list
 
 
 def _order(unit: Unit, expr: Expr) -> frozenset[Order]:

@@ -29,11 +29,11 @@ from ..values import dict_reads
 from . import dict_changes
 
 
-@dataclasses.dataclass
 class Walks:
     """The dicts that the loops of one round run over, by the place of the loop."""
 
-    dicts: dict[Span | None, list[Walked]] = dataclasses.field(default_factory=dict)
+    def __init__(self) -> None:
+        self.dicts: dict[Span | None, list[Walked]] = {}
 
 
 def by_key(body: Builder, node: ast.For) -> ast.For:

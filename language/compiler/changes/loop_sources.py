@@ -8,7 +8,6 @@ loop that resizes its collection and goes on is refused.
 from __future__ import annotations
 
 import ast
-import dataclasses
 from collections.abc import Callable, Iterator
 from typing import NamedTuple, cast
 
@@ -36,13 +35,11 @@ from . import links
 from .dict_loops import Walks
 
 
-@dataclasses.dataclass
 class LoopChecks:
     """The checks that loops of a function need once translated. Each returns code to run first."""
 
-    by_line: dict[int, Callable[[ast.For | ast.While], list[Stmt]]] = dataclasses.field(
-        default_factory=dict
-    )
+    def __init__(self) -> None:
+        self.by_line: dict[int, Callable[[ast.For | ast.While], list[Stmt]]] = {}
 
 
 class Indexed(NamedTuple):

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import ast
-import dataclasses
 from collections.abc import Callable
 
 from ...declare import declarations
@@ -29,11 +28,11 @@ BY_NAME = Note[bool]()
 """A loop is written out for each name in a display."""
 
 
-@dataclasses.dataclass
 class _Selections:
     """The loops of a function over picked elements, each with the number of changes at the pick."""
 
-    loops: dict[ast.stmt, tuple[Picked, int]] = dataclasses.field(default_factory=dict)
+    def __init__(self) -> None:
+        self.loops: dict[ast.stmt, tuple[Picked, int]] = {}
 
 
 def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.stmt:

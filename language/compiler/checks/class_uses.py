@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ast
 import contextlib
-import dataclasses
 from collections.abc import Callable
 from itertools import product
 
@@ -46,16 +45,16 @@ _UNHASHABLE = frozenset(
 )
 
 
-@dataclasses.dataclass
 class Uses:
     """The uses of collections in one round."""
 
-    checks: list[Callable[[ClassFlow], None]] = dataclasses.field(default_factory=list)
-    has_views: bool = False  # of dicts
-    # Puts a list, set or dict into a mixed value.
-    boxes_mutable: Span | None = None
-    # Hashes a whole tuple that may hold a collection.
-    hashes_tagged: Span | None = None
+    def __init__(self) -> None:
+        self.checks: list[Callable[[ClassFlow], None]] = []
+        self.has_views = False  # of dicts
+        # Puts a list, set or dict into a mixed value.
+        self.boxes_mutable: Span | None = None
+        # Hashes a whole tuple that may hold a collection.
+        self.hashes_tagged: Span | None = None
 
 
 def judge(unit: Unit, root: object) -> None:

@@ -10,7 +10,6 @@ The copy in a tagged tuple is frozen, so hashing such a tuple could tell too.
 from __future__ import annotations
 
 import ast
-import dataclasses
 from collections import Counter, deque
 from collections.abc import Iterator
 from functools import cached_property
@@ -40,11 +39,11 @@ _OR_DECLARE = (
 )
 
 
-@dataclasses.dataclass
 class Identities:
     """The forms of the objects that one round compares with `is`."""
 
-    identified: dict[str, Span] = dataclasses.field(default_factory=dict)
+    def __init__(self) -> None:
+        self.identified: dict[str, Span] = {}
 
 
 def note_identity(body: Builder, kind: Type, node: ast.expr) -> None:

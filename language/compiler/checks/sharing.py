@@ -12,7 +12,6 @@ deeply collections nest in it. `Set`, `Seq` and `Map` are defined to copy, so th
 from __future__ import annotations
 
 import ast
-import dataclasses
 from collections.abc import Iterable, Iterator
 
 from ...base.diagnostics import Code
@@ -60,25 +59,23 @@ Forms = frozenset[str]
 _ELSEWHERE: Position = (UNKNOWN,)  # a constant, or another key of a place that is listed
 
 
-@dataclasses.dataclass
 class Stores:
     """The stores of one round that have copied an object."""
 
-    # By site, forms and part.
-    tokens: dict[tuple[tuple[Span, ...], Forms, int], Token] = dataclasses.field(
-        default_factory=dict
-    )
-    # The places of each token, with the number of changes at the store.
-    homes: dict[Token, dict[Position, int]] = dataclasses.field(default_factory=dict)
-    # The new and old forms of the values that were rebuilt.
-    conversions: set[tuple[Forms, Forms]] = dataclasses.field(default_factory=set)
+    def __init__(self) -> None:
+        # By site, forms and part.
+        self.tokens: dict[tuple[tuple[Span, ...], Forms, int], Token] = {}
+        # The places of each token, with the number of changes at the store.
+        self.homes: dict[Token, dict[Position, int]] = {}
+        # The new and old forms of the values that were rebuilt.
+        self.conversions: set[tuple[Forms, Forms]] = set()
 
 
-@dataclasses.dataclass
 class ConstantObjects:
     """The plain classes of the constants that one round reads."""
 
-    classes: set[str] = dataclasses.field(default_factory=set)
+    def __init__(self) -> None:
+        self.classes: set[str] = set()
 
 
 def _variants(kind: Type) -> tuple[Type, ...]:

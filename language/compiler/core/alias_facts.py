@@ -5,7 +5,6 @@ A root is something that a value may share an object with. A position is a root 
 
 from __future__ import annotations
 
-import dataclasses
 from collections.abc import Iterable
 from enum import Enum, auto
 from typing import NamedTuple
@@ -102,22 +101,20 @@ class Order(Enum):
     __hash__ = object.__hash__
 
 
-@dataclasses.dataclass
 class Aliases:
     """The second names and the changes of one round. Branches merge the first three by union."""
 
-    facts: dict[str, Facts] = dataclasses.field(default_factory=dict)  # by local
-    orders: dict[str, frozenset[Order]] = dataclasses.field(default_factory=dict)  # by local
-    places: dict[Token, frozenset[Position]] = dataclasses.field(default_factory=dict)
-    # The locals whose object was changed since, with the place of that.
-    stale: dict[str, Span | None] = dataclasses.field(default_factory=dict)
-    links: list[Expr] = dataclasses.field(default_factory=list)
-    linked: dict[Root, set[Link]] = dataclasses.field(
-        default_factory=dict
-    )  # those that read a root
-    marks: dict[int, tuple[Expr, Facts]] = dataclasses.field(default_factory=dict)  # NOTE(marks)
-    # All changed positions, with their sites.
-    changes: list[tuple[Position, tuple[Span, ...]]] = dataclasses.field(default_factory=list)
-    removed: set[str] = dataclasses.field(default_factory=set)  # the locals that took a `pop`
-    writing: Position = ()  # the position that the statement at hand changes
-    gains: Facts | None = None  # the facts of what that statement puts in
+    def __init__(self) -> None:
+        self.facts: dict[str, Facts] = {}  # by local
+        self.orders: dict[str, frozenset[Order]] = {}  # by local
+        self.places: dict[Token, frozenset[Position]] = {}
+        # The locals whose object was changed since, with the place of that.
+        self.stale: dict[str, Span | None] = {}
+        self.links: list[Expr] = []
+        self.linked: dict[Root, set[Link]] = {}  # those that read a root
+        self.marks: dict[int, tuple[Expr, Facts]] = {}  # NOTE(marks)
+        # All changed positions, with their sites.
+        self.changes: list[tuple[Position, tuple[Span, ...]]] = []
+        self.removed: set[str] = set()  # the locals that took a `pop`
+        self.writing: Position = ()  # the position that the statement at hand changes
+        self.gains: Facts | None = None  # the facts of what that statement puts in

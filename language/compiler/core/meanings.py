@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import dataclasses
 import inspect
 import itertools
 import math
@@ -117,11 +116,11 @@ def constant_named(body: Builder, node: ast.expr) -> Any:
     return value if value is not None and is_table(value) else None
 
 
-@dataclasses.dataclass
 class _StandIns(Lasting):
     """The names that `named` has made up."""
 
-    names: set[str] = dataclasses.field(default_factory=set)
+    def __init__(self) -> None:
+        self.names: set[str] = set()
 
 
 def is_stand_in(body: Builder, name: str) -> bool:

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import replace
 from itertools import combinations
+from types import BuiltinFunctionType, FunctionType
 
 from ...base.origin import LANGUAGE_PACKAGE
 from ...declare.plain_classes import admitted
@@ -250,6 +251,9 @@ LARGEST = 1024
 COLLECTIONS = (Mapping, AbstractSet, list, tuple, deque, range)
 
 
+_NO_OBJECTS = (type, FunctionType, BuiltinFunctionType, int, str, *COLLECTIONS)
+
+
 def is_table(value: object) -> bool:
     """True for a collection or a record."""
     return has_fields(value) or isinstance(value, COLLECTIONS)
@@ -257,7 +261,7 @@ def is_table(value: object) -> bool:
 
 def is_object(value: object) -> bool:
     """True for an instance of a dataclass or a plain class of the author's."""
-    if isinstance(value, (int, str, *COLLECTIONS)):
+    if isinstance(value, _NO_OBJECTS):
         return False
     return not type(value).__module__.startswith(LANGUAGE_PACKAGE) and admitted(type(value))
 
@@ -300,6 +304,7 @@ def is_address(kind: Type) -> bool:
     return isinstance(kind, RecordType) and kind.fields[:1] == (("_0", ADDRESS_TAG.type),)
 
 
+@per_object
 def has_default(kind: Type) -> bool:
     """True if a type has a `defaultdict` in it."""
     return any(isinstance(one, DictType) and one.family == "defaultdict" for one in parts(kind))

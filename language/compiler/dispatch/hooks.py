@@ -41,9 +41,7 @@ def _has_chains(body: Builder) -> bool:
 
 
 def _reads_default_dict(_: Builder, root: object) -> bool:
-    return any(
-        map(has_default, {one.type for one in parts_of(root) if isinstance(one, Var | Local)})
-    )
+    return any(has_default(one.type) for one in parts_of(root) if type(one) in (Var, Local))
 
 
 def _reads_most_common(_: Builder, node: ast.Subscript) -> bool:

@@ -119,7 +119,7 @@ def _sum_from(body: Builder, node: ast.Call) -> Expr:
     if is_counter(start) and aliases.is_new(body.unit, start):
         return hooks.sum_of_counters(body, start, found["iterable"], node)
     if not isinstance(start.type, IntType):
-        start = comprehensions.as_int(body, start, found["start"])
+        start = body.require_int(start, found["start"])
     total = body.expression(edited(node, args=node.args[:1], keywords=[]))
     return body.binary(ast.Add(), start, total, node)
 

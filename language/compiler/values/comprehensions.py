@@ -9,10 +9,8 @@ from collections.abc import Iterator
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Stmt
 from ...ir.types import (
-    ANY_INT,
     BOOL,
     BagType,
-    BoolType,
     DictType,
     EnumType,
     IntType,
@@ -24,23 +22,14 @@ from ...ir.types import (
     is_string,
 )
 from ...ir.unions import NUMBERS
-from ..analysis import aliases, ordering
+from ...syntax import scopes
+from ..analysis import aliases, narrowing, ordering
 from ..analysis.narrowing import learn
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.typing_rules import BLANK_SET, describe, is_blank, most_elements
 from ..dispatch import blocks, hooks
-from . import (
-    constants,
-    dict_reads,
-    eager,
-    enumerations,
-    key_orders,
-    none_checks,
-    streams,
-    targets,
-    tuples,
-)
+from . import constants, dict_reads, eager, key_orders, none_checks, streams, targets, tuples
 
 
 def source_of(body: Builder, node: ast.expr) -> Expr:
@@ -138,23 +127,13 @@ def _unpacking(body: Builder, target: ast.expr, value: Expr, binder: Binder) -> 
 
 
 def _filtered(body: Builder, generator: ast.comprehension, binder: Binder) -> Binder:
-    for bound in ast.walk(generator.target):
-        if isinstance(bound, ast.Name):
-            body.narrowed = _without(body.narrowed, bound.id)
+    for name in scopes.names_in(generator.target) if body.narrowed else ():
+        narrowing.forget(body, name)
     tests = []
     for test in generator.ifs:
         tests.append(body.condition(test))
         body.narrowed = {**body.narrowed, **learn(body, test, True)}
     return construct.where(binder, construct.junction(Op.AND, tests)) if tests else binder
-
-
-def _without(narrowed: dict[str, Type], name: str) -> dict[str, Type]:
-    """Forget what was shown of a name that is bound anew."""
-    return {
-        key: kind
-        for key, kind in narrowed.items()
-        if name not in {n.id for n in ast.walk(ast.parse(key)) if isinstance(n, ast.Name)}
-    }
 
 
 def _map_view(body: Builder, generator: ast.comprehension) -> tuple[Expr, tuple[str, Expr]] | None:
@@ -213,7 +192,7 @@ def fold_int(body: Builder, fold: Fold, node: ast.GeneratorExp, default: ast.exp
         value = none_checks.present(body, value, node.elt) if fold is Fold.SUM else value
         if fold is Fold.SUM and value.type == NUMBERS:
             return hooks.sum_of_floats(body, binders, value, node)
-        value = as_int(body, value, node.elt)
+        value = body.require_int(value, node.elt)
     return folded(body, fold, binders, value, node, default)
 
 
@@ -236,23 +215,11 @@ def folded(
         return construct.checked(Comprehension(kind, fold, binders, value, span=span))
     if default is None:
         return Comprehension(value.type, fold, binders, value, span=span)
-    other = as_int(body, body.expression(default), default)
+    other = body.require_int(body.expression(default), default)
     assert isinstance(other.type, IntType)
     kind = IntType(min(value.type.low, other.type.low), max(value.type.high, other.type.high))
     value, other = body.coerce(value, kind, node.elt), body.coerce(other, kind, default)
     return eager.after(body, [other], Comprehension(kind, fold, binders, value, other, span=span))
-
-
-def as_int(body: Builder, expr: Expr, node: ast.expr) -> Expr:
-    """An int; a bool counts as 0 or 1, as in sum(test for ...)."""
-    if isinstance(expr.type, BoolType):
-        unit = IntType(0, 1)
-        return construct.conditional(expr, Const(unit, 1), Const(unit, 0), body.span(node))
-    expr = construct.plain_part(expr)
-    if not isinstance(expr.type, IntType):
-        advice = enumerations.apart(body, ANY_INT, expr.type)
-        body.fail(Code.TYPE, f"an int is needed, this is {describe(expr.type)}", node, advice)
-    return expr
 
 
 def set_comprehension(

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import dataclasses
 from collections.abc import Iterable
 
 from ...evaluation.traps import INFINITE, OTHER_TYPE, may_be_unbound
@@ -16,16 +15,16 @@ from ..core.builder import Builder
 _FAILING = Op.AT, Op.CHECK, Op.FLOORDIV, Op.MOD
 
 
-@dataclasses.dataclass
 class Claims:
     """The checks of one round that have to survive constant folding."""
 
-    # The expressions with assertions in their helpers.
-    claiming: dict[ast.AST, Expr] = dataclasses.field(default_factory=dict)
-    # The locals that may have no value, each with a read.
-    late: dict[str, ast.Name] = dataclasses.field(default_factory=dict)
-    late_reads: int = 0
-    assertions: int = 0
+    def __init__(self) -> None:
+        # The expressions with assertions in their helpers.
+        self.claiming: dict[ast.AST, Expr] = {}
+        # The locals that may have no value, each with a read.
+        self.late: dict[str, ast.Name] = {}
+        self.late_reads = 0
+        self.assertions = 0
 
 
 def evaluated(body: Builder, operands: Iterable[Expr]) -> list[Stmt]:

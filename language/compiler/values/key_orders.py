@@ -8,7 +8,6 @@ order may remove, the spec is translated again, and their keys are a sequence.
 from __future__ import annotations
 
 import ast
-import dataclasses
 
 from ...base.diagnostics import Code, Diagnostics
 from ...evaluation.traps import TIE
@@ -25,12 +24,12 @@ from ..dispatch import hooks
 from . import dict_reads
 
 
-@dataclasses.dataclass
 class Keyed:
     """The dicts that one round runs over in no order, each with its function, and in order."""
 
-    dicts: dict[tuple[str, ast.expr], Builder] = dataclasses.field(default_factory=dict)
-    listings: set[Listing] = dataclasses.field(default_factory=set)
+    def __init__(self) -> None:
+        self.dicts: dict[tuple[str, ast.expr], Builder] = {}
+        self.listings: set[Listing] = set()
 
 
 def keys(body: Builder, whole: Expr, node: ast.expr) -> Expr:

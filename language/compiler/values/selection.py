@@ -98,7 +98,7 @@ def _numbered(block: blocks.Block, key: Expr) -> Expr:
             [_numbered(block, part) for part in construct.fields_of(key)]
         )
     if isinstance(key.type, BoolType):
-        return comprehensions.as_int(block.body, key, block.node)
+        return block.body.require_int(key, block.node)
     return key
 
 

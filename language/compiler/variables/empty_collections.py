@@ -7,7 +7,6 @@ type from a later store, and the unit is translated again with that knowledge.
 from __future__ import annotations
 
 import ast
-import dataclasses
 from typing import cast
 
 from ...base.diagnostics import Code
@@ -31,18 +30,18 @@ from ..core.typing_rules import has_blank, is_blank, join
 from ..dispatch import blocks
 
 
-@dataclasses.dataclass
 class ElementTypes(Lasting):
     """The types that later stores have shown, by the place of the empty collection."""
 
-    known: dict[object, Type] = dataclasses.field(default_factory=dict)
+    def __init__(self) -> None:
+        self.known: dict[object, Type] = {}
 
 
-@dataclasses.dataclass
 class Unfilled:
     """The locals of one round that were only given `[]` or `set()`."""
 
-    locals: dict[str, list[object]] = dataclasses.field(default_factory=dict)
+    def __init__(self) -> None:
+        self.locals: dict[str, list[object]] = {}
 
 
 def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:

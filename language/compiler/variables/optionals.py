@@ -7,7 +7,6 @@ other value is noted in `OptionalTypes`, and the translation starts again.
 from __future__ import annotations
 
 import ast
-import dataclasses
 from typing import cast
 
 from ...ir.nodes import Const, Expr, Local, Span, Stmt
@@ -19,11 +18,11 @@ from ..core.context import Lasting, Restart
 _UNKNOWN = OptionType(BOOL)
 
 
-@dataclasses.dataclass
 class OptionalTypes(Lasting):
     """The types that later stores have shown, by the place of the first None."""
 
-    known: dict[tuple[Span, ...], Type] = dataclasses.field(default_factory=dict)
+    def __init__(self) -> None:
+        self.known: dict[tuple[Span, ...], Type] = {}
 
 
 def parameter(child: Builder, name: str, out: list[Stmt]) -> Local:

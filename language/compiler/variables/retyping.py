@@ -8,7 +8,6 @@ the function in each arm.
 from __future__ import annotations
 
 import ast
-import dataclasses
 
 from ...ir.nodes import Expr, Local
 from ...ir.types import SeqType, SetType
@@ -23,11 +22,11 @@ from ..core.typing_rules import join
 from .empty_collections import ElementTypes
 
 
-@dataclasses.dataclass
 class Released:
     """The names of a function that were taken from their locals, each with its earlier meaning."""
 
-    names: list[tuple[str, Meaning]] = dataclasses.field(default_factory=list)
+    def __init__(self) -> None:
+        self.names: list[tuple[str, Meaning]] = []
 
 
 def _is_top_level(body: Builder, target: ast.expr) -> bool:

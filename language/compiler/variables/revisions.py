@@ -9,7 +9,6 @@
 from __future__ import annotations
 
 import ast
-import dataclasses
 from typing import NoReturn
 
 from ...base.diagnostics import Code
@@ -31,11 +30,11 @@ _POSITION = Note[bool]()
 """A subscript only picks a position for `by_position`."""
 
 
-@dataclasses.dataclass
 class Revised(Lasting):
     """The latest form of each function that was rewritten."""
 
-    functions: dict[ast.FunctionDef, ast.FunctionDef] = dataclasses.field(default_factory=dict)
+    def __init__(self) -> None:
+        self.functions: dict[ast.FunctionDef, ast.FunctionDef] = {}
 
 
 def latest(unit: Unit, function: ast.FunctionDef) -> ast.FunctionDef:

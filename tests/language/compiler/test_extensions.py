@@ -75,6 +75,14 @@ def test_an_extension_is_imported_when_a_spec_uses_it():
     assert output_of(script) == ["[]", "['library', 'library.heaps']"]
 
 
+def test_a_translation_loads_nothing_of_the_plain_engine():
+    script = "from quorate.language import instantiate\n"
+    script += "from quorate.models.atomic_commit.two_phase import TwoPhaseCommit\n"
+    script += "instantiate(TwoPhaseCommit, {'rms': 2})\n"
+    script += "print([name for name in sys.modules if 'language.cpython' in name])"
+    assert output_of(script) == ["[]"]
+
+
 def test_a_translation_cannot_depend_on_the_extensions_that_earlier_ones_have_loaded():
     assert all(map(load, NAMES))
     for one in HOOKS:

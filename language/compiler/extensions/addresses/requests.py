@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import ast
 import builtins
-import dataclasses
 import itertools
 from collections import defaultdict
 from collections.abc import Iterator
@@ -63,13 +62,11 @@ REREADS = Note[bool]()
 """A statement reads a stored object back."""
 
 
-@dataclasses.dataclass
 class Requested(Lasting):
     """The functions with their requests, by whether the caller wants an address."""
 
-    functions: dict[tuple[ast.FunctionDef, bool], ast.FunctionDef] = dataclasses.field(
-        default_factory=dict
-    )
+    def __init__(self) -> None:
+        self.functions: dict[tuple[ast.FunctionDef, bool], ast.FunctionDef] = {}
 
 
 @hooks.request_addresses.register
