@@ -184,6 +184,7 @@ language.frontend.classes > language.compiler.checks.classes
 language.frontend.closures > language.compiler.extensions.closures
 language.frontend.collection_methods > language.compiler.primitives.lists
 language.frontend.comprehensions > language.compiler.build.displays language.compiler.values.comprehensions
+language.frontend.comprehensions:as_int = language.compiler.build.conversions:require_int
 language.frontend.construct > language.compiler.core.construct
 language.frontend.constructors > language.compiler.extensions.constructors
 language.frontend.context > language.compiler.core.context language.compiler.functions.inlining
@@ -206,7 +207,7 @@ language.frontend.early_stops > language.compiler.passes.early_stops
 language.frontend.edits > language.compiler.changes.edits
 language.frontend.effects > language.compiler.analysis.effects
 language.frontend.endless > language.compiler.extensions.iterators.endless
-language.frontend.entries > language.compiler.values.entries
+language.frontend.entries > language.compiler.extensions.library.typed_dicts
 language.frontend.enumerations > language.compiler.values.enumerations
 language.frontend.every_order > language.compiler.extensions.order_trials.permutations
 language.frontend.expansion > language.compiler.extensions.comprehension_effects
@@ -217,7 +218,7 @@ language.frontend.fairness > language.compiler.declarations.fairness
 language.frontend.fields > language.compiler.values.fields
 language.frontend.flags > language.compiler.extensions.library.flags
 language.frontend.flow > language.compiler.analysis.flow
-language.frontend.following > language.compiler.analysis.widening
+language.frontend.following > language.compiler.variables.widening
 language.frontend.formulas > language.compiler.extensions.floats.formulas
 language.frontend.functions > language.compiler.primitives.sequences
 language.frontend.generators > language.compiler.extensions.generators

@@ -231,7 +231,11 @@ class Reference:
         try:
             yield
         except OutOfRoom as short:
-            for one in self._asked([state], steps, []) if short.room.key is Strings.JOINED else ():
+            for one in (
+                self._asked([state], steps, list["Step"]())
+                if short.room.key is Strings.JOINED
+                else ()
+            ):
                 if not isinstance(one.target, Trap):
                     with contextlib.suppress(Trapped, TypeError):
                         self.checked(self.values(one.target))
@@ -306,7 +310,11 @@ class Reference:
     def allowed(self, state: State) -> bool:
         """See `Semantics`."""
         theirs = partial(self._evaluator.allowed, state)
-        return self._value("the constraint", [state], lambda own, one: own.allowed(one), theirs)
+
+        def own(machine: Machine, snapshot: Snapshot) -> bool:
+            return machine.allowed(snapshot)
+
+        return self._value("the constraint", [state], own, theirs)
 
     def abstract(self, refinement_name: str, state: State) -> State:
         """See `Semantics`."""

@@ -61,7 +61,7 @@ def is_tagged(kind: object) -> TypeGuard[SeqType]:
 
 def holds_member(kind: Type) -> bool:
     """True for the variant of an enumeration. Its members have no attribute for the field."""
-    return is_variant(kind) and isinstance(content(kind), EnumType)
+    return isinstance(kind, RecordType) and is_variant(kind) and type(content(kind)) is EnumType
 
 
 def content(variant: RecordType) -> Type:

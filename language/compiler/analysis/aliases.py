@@ -128,7 +128,7 @@ def repeated(unit: Unit, element: Expr) -> Facts:
 
 def elements_of(unit: Unit, collection: Expr) -> Facts:
     """The facts that a new collection gets by taking the elements of this one."""
-    kind = collection.type.inner if isinstance(collection.type, OptionType) else collection.type
+    kind = without_none(collection.type)
     inner = [kind.value] if hasattr(kind, "value") else inner_types(kind)
     return as_element(facts_of(unit, collection)) if any(map(holds_live, inner)) else _NONE
 
@@ -226,7 +226,7 @@ def without(facts: Facts, gone: frozenset[str]) -> Facts:
 
 def declared(kind: Type) -> Facts:
     """The facts that a declared type gives."""
-    kind = kind.inner if isinstance(kind, OptionType) else kind
+    kind = without_none(kind)
     deque = getattr(kind, "spelled", "") == "deque"
     return frozenset({FROZEN} if is_immutable(kind) else {DEQUE} if deque else ())
 

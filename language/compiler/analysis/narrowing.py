@@ -31,7 +31,7 @@ from ...values.tuples import is_record_class
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
-from ..core.typing_rules import describe, typed_dict
+from ..core.typing_rules import describe, typed_dict, without_none
 from . import aliases, effects
 from .effects import ANYWHERE, CHANGING, effects_of, own_effects, record_methods
 
@@ -111,7 +111,7 @@ def _instance(
     if key is None:
         return {}
     kind = body.expression(subject).type
-    union = kind.inner if isinstance(kind, OptionType) else kind
+    union = without_none(kind)
     if (decided := decided_instance(body, kind, classes)) is not None:
         if outcome and decided:
             return {key: union} if union is not kind else {}
@@ -195,7 +195,7 @@ def note_stored(body: Builder, target: ast.expr, kind: Type, value: Expr) -> Non
         value = value.args[0]
     if key is None or isinstance(value.type, OptionType):
         return
-    plain = kind.inner if isinstance(kind, OptionType) else kind
+    plain = without_none(kind)
     if isinstance(plain, UnionType) and isinstance(value.type, RecordType):
         body.narrowed[key] = value.type
     elif isinstance(kind, OptionType):
@@ -308,7 +308,7 @@ def _fields_read(body: Builder, key: str) -> set[object] | None:
 
 def decided_instance(body: Builder, kind: Type, node: ast.expr) -> bool | None:
     """`isinstance` of a value other than None, if its type decides. None for unions and records."""
-    kind = kind.inner if isinstance(kind, OptionType) else kind
+    kind = without_none(kind)
     own: type | None = None
     if is_tuple(kind) and not aliases.may_be_live(kind):
         own = tuple

@@ -13,12 +13,13 @@ from collections.abc import Iterable
 from ...base.diagnostics import Code
 from ...ir.capacity import parts
 from ...ir.nodes import Apply, Bind, Binder, Comprehension, Do, Expr, Local, Op, Span
-from ...ir.types import OptionType, SeqType, SetType, Type, is_tuple, per_object
+from ...ir.types import SeqType, SetType, Type, is_tuple, per_object
 from ...ir.walk import find
 from ...syntax import idioms
 from ..core.alias_facts import CONVERTED, Aliases, Order
 from ..core.builder import Builder
 from ..core.context import LoopKey, Unit
+from ..core.typing_rules import without_none
 
 _LOOSE, _FIXED = frozenset({Order.LOOSE}), frozenset({Order.FIXED})
 _COUNTED, _NATIVE = frozenset({Order.COUNTED}), frozenset({Order.LOOSE, Order.NATIVE})
@@ -47,7 +48,7 @@ class Orders:
 
 
 def _order(unit: Unit, expr: Expr) -> frozenset[Order]:
-    kind = expr.type.inner if isinstance(expr.type, OptionType) else expr.type
+    kind = without_none(expr.type)
     if not isinstance(kind, SetType | SeqType):
         return frozenset()
     if (mark := unit[Orders].marks.get(id(expr.span))) and mark[1] is type(kind):
@@ -171,7 +172,7 @@ def require_fixed(body: Builder, value: Expr, node: ast.AST, advice: str = "") -
     """Refuse a loose list."""
     if not body.unit[Orders].loosened:
         return
-    kind = value.type.inner if isinstance(value.type, OptionType) else value.type
+    kind = without_none(value.type)
     if isinstance(kind, SeqType) and kind.capacity > 1 and is_loose(body.unit, value):
         message = "this depends on the order of a set or dict, which is not fixed"
         advice = advice or "fix an order with `sorted(...)`, or take any element with `choose(...)`"

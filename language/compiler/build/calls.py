@@ -24,19 +24,19 @@ from ..core.typing_rules import VIEWS, describe, is_positional, typed_dict
 from ..dispatch import hooks, refusals
 from ..dispatch.tables import EXPRESSIONS, FUNCTIONS, ITERATORS, METHODS, python_class
 from ..functions import passing
-from ..values import arguments, entries, fields, members, none_checks, records
+from ..values import arguments, fields, members, none_checks, records
 
 
 @EXPRESSIONS.entry(ast.Call)
 def call(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     """Translate a call used as a value."""
-    node = passing.spread(body, node)
+    node = hooks.spread_keywords(body, node)
     if callees.calls_value(body, node) and (called := hooks.call_object(body, node)):
         return called
     target = method_of(body, node.func)
     if target is not None:
         return body.inline_value(target, node)
-    if shown := entries.as_display(body, node):
+    if shown := hooks.as_display(body, node):
         return body.translate(shown, expected)
     found = body.meaning(node.func)
     if isinstance(found, Constant):

@@ -35,7 +35,15 @@ from ..checks import class_uses
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.meanings import untyped_field
-from ..core.typing_rules import describe, fits, is_counter, is_positional, join, typed_dict
+from ..core.typing_rules import (
+    describe,
+    fits,
+    is_counter,
+    is_positional,
+    join,
+    typed_dict,
+    with_none,
+)
 from ..dispatch import hooks
 from ..dispatch.tables import EXPRESSIONS, operate
 from ..values import (
@@ -221,7 +229,7 @@ def _membership(body: Builder, left: ast.expr, right: ast.expr, node: ast.expr) 
 def _has_none(body: Builder, node: ast.expr) -> Expr:
     """`None in items`."""
     binders, item = streams.evaluated(body, node)
-    kind = item.type if isinstance(item.type, OptionType) else OptionType(item.type)
+    kind = with_none(item.type)
     test = Apply(BOOL, Op.IS_NONE, (body.coerce(item, kind, node),))
     ordering.note_search(body.unit, binders)
     return Comprehension(BOOL, Fold.ANY, binders, test, span=body.span(node))

@@ -6,7 +6,6 @@ import ast
 from dataclasses import replace
 
 from ...base.diagnostics import Code
-from ...ir import dicts
 from ...ir.nodes import Apply, Comprehension, Const, Expr, Fold, Op
 from ...ir.types import (
     ANY_INT,
@@ -26,13 +25,11 @@ from ...ir.types import (
 from ...ir.unions import NUMBERS, family, variant_for
 from ...schema.tables import Feature
 from ..analysis import aliases, class_flow
-from ..checks import sharing
 from ..core import construct, meanings
 from ..core.builder import Builder
-from ..core.typing_rules import describe, fits, has_blank, is_positional, join, typed_dict
+from ..core.typing_rules import describe, fits, has_blank, is_positional, join, with_none
 from ..dispatch import hooks
 from ..values import enumerations, none_checks, texts, tuples, unions
-from ..values.dict_making import with_item
 from ..variables.empty_collections import converted
 
 
@@ -55,7 +52,7 @@ def coerce(body: Builder, expr: Expr, target: Type, node: ast.expr, label: str =
         expr = none_checks.stored(body, expr, target, node, label) if label else expr
     expr = unions.wrapped(body, expr, target, node)
     if label and getattr(expr.type, "spelled", "") == "TypedDict":
-        expr = _copied_entries(body, expr, target, node)
+        expr = hooks.copied_entries(body, expr, target, node)
     if isinstance(expr, Const) and is_string(expr.type):
         expr = texts.retyped(body, expr, target, node)
     if expr.type == target:
@@ -181,7 +178,7 @@ def unify(body: Builder, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr,
     common = join(left.type, right.type)
     for one, other in ((left, right.type), (right, left.type)):
         if body.unit.is_blank(one):
-            common = other if isinstance(other, OptionType) else OptionType(other)
+            common = with_none(other)
     if common is None:
         if advice := meanings.untyped_field(body, *given):
             body.fail(
@@ -224,7 +221,7 @@ def common_type(body: Builder, items: list[Expr], node: ast.expr) -> Type:
         join(present[0].type, one.type) is None for one in items if one not in present
     ):
         kind = common_type(body, present, node)  # A bare None has no type of its own.
-        return kind if isinstance(kind, OptionType) else OptionType(kind)
+        return with_none(kind)
     common = items[0].type
     for item in items[1:]:
         joined = join(common, item.type) or hooks.mixed_type(body, [common, item.type], node)
@@ -233,27 +230,3 @@ def common_type(body: Builder, items: list[Expr], node: ast.expr) -> Type:
             body.fail(Code.TYPE, message, node)
         common = joined
     return common
-
-
-def _copied_entries(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
-    """A dict with fixed keys, copied into a plain dict or another TypedDict with these keys."""
-    own, wanted = typed_dict(value.type), typed_dict(target)
-    if (
-        own
-        and isinstance(plain := getattr(target, "inner", target), DictType)
-        and plain.family == "dict"
-    ):
-        made = dicts.empty(plain)
-        for (name, _), part in zip(own.fields, construct.fields_of(value), strict=True):
-            made = with_item(body, made, construct.string(name, None), part, node)
-        return sharing.converted(body, value, made, plain, node)
-    if (
-        not (own and wanted)
-        or own == wanted
-        or dict(own.fields).keys() != dict(wanted.fields).keys()
-    ):
-        return value
-    pairs = zip(construct.fields_of(value), wanted.fields, strict=True)
-    args = (coerce(body, one, kind, node, f"{wanted.name}.{name}") for one, (name, kind) in pairs)
-    made = Apply(wanted, Op.RECORD, tuple(args), span=value.span)
-    return sharing.converted(body, value, made, wanted, node)

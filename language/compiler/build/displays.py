@@ -23,7 +23,7 @@ from ...syntax import scopes
 from ..analysis import aliases, ordering
 from ..core import construct
 from ..core.builder import Builder
-from ..core.typing_rules import BLANK_LIST, is_blank, is_blank_dict
+from ..core.typing_rules import BLANK_LIST, is_blank, is_blank_dict, without_none
 from ..dispatch.tables import EXPRESSIONS
 from ..functions import passing
 from ..values import comprehensions, dict_making, tuples, unions
@@ -78,7 +78,7 @@ def list_display(body: Builder, node: ast.List, expected: Type | None) -> Expr:
 @EXPRESSIONS.entry(ast.Tuple)
 def tuple_expression(body: Builder, node: ast.Tuple, expected: Type | None) -> Expr:
     """`(a, b)`. Empty, starred, or where `tuple[T, ...]` is expected, it is a sequence."""
-    expected = expected.inner if isinstance(expected, OptionType) else expected
+    expected = expected and without_none(expected)
     grows = not node.elts and not is_tuple(expected)
     if (
         grows

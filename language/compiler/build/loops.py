@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...ir.nodes import Apply, Bind, Binder, Expr, For, If, Local, Op, Stmt
-from ...ir.types import BOOL, OptionType, Type
+from ...ir.types import BOOL, Type
 from ...ir.walk import find, has_choice, locals_bound, rewritten
 from ...syntax import scopes
 from ...syntax.nodes import Limit
@@ -23,18 +23,18 @@ from ..analysis.aliases import note_element
 from ..analysis.effects import CHOICE, effects_of
 from ..analysis.flow import Flow
 from ..analysis.ordering import Orders
-from ..analysis.widening import passes
 from ..changes import loop_sources
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Loop, Lost, Skip
-from ..core.typing_rules import most_elements
+from ..core.typing_rules import most_elements, with_none
 from ..dispatch import hooks
 from ..dispatch.tables import BRANCHES, STATEMENTS
 from ..functions import assertions, returns, searches
 from ..values import targets
 from ..values.comprehensions import element_type
 from ..variables import local_variables
+from ..variables.widening import passes
 
 _TRUE, _FALSE = construct.truth(True), construct.truth(False)
 
@@ -183,7 +183,7 @@ def _flagged(
     leaving[current.result or ""] = current.returned
     kinds = {one.name: one.type for one in find(made, Bind) if one.name in leaving}
     for name, kind in kinds.items():
-        option = kind if isinstance(kind, OptionType) else OptionType(kind)
+        option = with_none(kind)
         kept = Local(option, body.unit.fresh("kept"))
         out.append(Bind(kept.name, option, construct.none(option), made.span))
         made = _redirected(made, name, kept)

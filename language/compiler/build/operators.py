@@ -18,11 +18,11 @@ from ..core.alias_facts import FROZEN
 from ..core.builder import Builder
 from ..core.construct import where
 from ..core.meanings import declines, described
-from ..core.typing_rules import BLANK_SET, join
+from ..core.typing_rules import BLANK_SET, join, with_none
 from ..dispatch import hooks, refusals, tables
 from ..dispatch.blocks import Block
 from ..dispatch.tables import EXPRESSIONS
-from ..values import arithmetic, eager, entries, enumerations, none_checks, tuples, unions
+from ..values import arithmetic, eager, enumerations, none_checks, tuples, unions
 from ..values.comprehensions import as_set
 
 
@@ -40,7 +40,7 @@ def unary(body: Builder, node: ast.UnaryOp, _: Type | None) -> Expr:
 @EXPRESSIONS.entry(ast.BinOp)
 def binary_operator(body: Builder, node: ast.BinOp, expected: Type | None) -> Expr:
     """The operand that is a display takes its element type from the other."""
-    if isinstance(node.right, ast.Dict) and (merged := entries.as_display(body, node)):
+    if isinstance(node.right, ast.Dict) and (merged := hooks.as_display(body, node)):
         return body.translate(merged, expected)
     displays = (ast.Set, ast.List, ast.SetComp)
     if isinstance(node.left, ast.List) and isinstance(node.op, ast.Mult):
@@ -187,7 +187,7 @@ def _item_by_item(
 
 def _with_none(body: Builder, then: Expr, orelse: Expr, node: ast.IfExp) -> tuple[Expr, Expr]:
     other = orelse if is_none(node.body) else then
-    kind = other.type if isinstance(other.type, OptionType) else OptionType(other.type)
+    kind = with_none(other.type)
     none = construct.none(kind, body.span(node))
     return (none, orelse) if is_none(node.body) else (then, none)
 

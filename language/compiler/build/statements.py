@@ -256,7 +256,7 @@ def _is_parameter(body: Builder, name: str) -> bool:
 def _augmented(body: Builder, node: ast.AugAssign) -> list[Stmt]:
     if isinstance(node.target, ast.Name):
         name = node.target.id
-        current = body.expression(ast.Name(name, ast.Load(), **_at(node.target)))
+        current = stores.read(body, node.target)
         if may_be_live(current.type):
             message = "a local collection is not changed in place: other names may share it"
             body.fail(Code.ALIAS, message, node, f"write `{name} = {name} | ...`")
@@ -276,15 +276,6 @@ def _augmented(body: Builder, node: ast.AugAssign) -> list[Stmt]:
     operand = body.expression_hinted(node.value, hint)
     class_uses.joined(body, current, operand, node.value)
     return [assign(body, where, body.binary(node.op, current, operand, node.value), node.value)]
-
-
-def _at(node: ast.expr) -> dict[str, int]:
-    return {
-        "lineno": node.lineno,
-        "col_offset": node.col_offset,
-        "end_lineno": node.end_lineno or node.lineno,
-        "end_col_offset": node.end_col_offset or node.col_offset,
-    }
 
 
 @BRANCHES.entry(ast.If)

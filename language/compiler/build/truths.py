@@ -31,7 +31,7 @@ from ..analysis.callees import helper_of
 from ..analysis.narrowing import contradictory, learn, narrowed
 from ..core import construct
 from ..core.builder import Builder
-from ..core.typing_rules import describe, join
+from ..core.typing_rules import describe, join, with_none, without_none
 from ..dispatch import hooks
 from ..dispatch.tables import EXPRESSIONS
 
@@ -130,7 +130,7 @@ def bool_operator(body: Builder, node: ast.BoolOp, expected: Type | None) -> Exp
 
     def operand(value: ast.expr, earlier: list[Expr]) -> Expr:
         hint = earlier[-1].type if earlier else expected
-        hint = hint.inner if isinstance(hint, OptionType) else hint
+        hint = hint and without_none(hint)
         if is_none(value):
             return construct.none(OptionType(hint or BOOL), body.span(value))
         return narrowed(body, value, body.translate(value, hint))
@@ -157,7 +157,7 @@ def _either(body: Builder, first: Expr, second: Expr, node: ast.BoolOp) -> Expr:
                 kept = inner
             elif construct.is_true(_truth(body, inner, node)):
                 kind = second.type
-                kept = construct.none(kind if isinstance(kind, OptionType) else OptionType(kind))
+                kept = construct.none(with_none(kind))
         if is_or:
             kept = hooks.mixed_part(body, kept, second.type)
         if join(kept.type, second.type) is None:

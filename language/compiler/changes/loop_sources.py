@@ -148,7 +148,8 @@ class Watch:
     def __init__(self, body: Builder, node: ast.For, source: Expr) -> None:
         self.body, self.node = body, node
         known = INDEXED.get(node)
-        self.indexed, self.since = (known.whole, known.since) if known else (None, None)
+        self.indexed: ast.expr | None = known.whole if known else None
+        self.since: int | None = known.since if known else None
         self.excused = known.excused if known else frozenset()
         self.first = len(body.unit[Aliases].changes) if self.since is None else self.since
         self.kind = source.type

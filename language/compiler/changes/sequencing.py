@@ -38,7 +38,7 @@ from ..core.context import Constant, Skip
 from ..dispatch import hooks
 from ..functions import assertions
 from ..functions.inlining import inline_effects
-from ..values import entries, none_checks
+from ..values import none_checks
 from . import dict_changes, dict_loops, edits, links, loop_sources, places, references
 
 
@@ -61,19 +61,15 @@ def _method(body: Builder, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
 def sequenced(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
     """Translate the effects inside a statement into `out`, and return the remaining statement."""
     order = _Order(body, out)
-    node = entries.as_stores(body, node)
+    node = hooks.as_stores(body, node)
     if Feature.SPECIAL in body.shape.resolver.features:
         node = hooks.special_statement(body, node)
-    if isinstance(node, ast.For) and meanings.endless_function(body, node.iter):
-        return hooks.endless_loop(body, node, order.emit)
-    if isinstance(node, ast.For) and (loop := hooks.growing_loop(body, node, order.emit)):
+    if isinstance(node, ast.For) and (loop := hooks.as_while(body, node, order.emit)):
         return loop
     if body.unit.lost is None or references.BY_NAME.get(node):
         node = references.by_key(body, node, order.emit)
     else:
-        out += hooks.reread_names(body, node)
-        node = hooks.split_link(body, hooks.thinning_loop(body, node), order.emit)
-        node = hooks.by_receiver(body, node, out)
+        node = hooks.addressed_statement(body, node, out, order.emit)
     match node:
         case ast.If() if effects_of(body, node.test):
             return order.branch(node)

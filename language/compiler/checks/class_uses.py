@@ -119,14 +119,9 @@ def rebound(body: Builder, old: Expr, node: ast.AugAssign) -> None:
         body.unit[Uses].checks.append(use)
 
 
-def _require_equality(body: Builder, value: Expr, node: ast.expr) -> None:
-    if Feature.SPECIAL in body.shape.resolver.features:
-        hooks.require_equality(body, value.type, node)
-
-
 def compared(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
     """Note a comparison."""
-    _require_equality(body, left, node)
+    hooks.require_equality(body, left.type, node)
     if _has_sequences(left.type, right.type):
         body.unit[Uses].checks.append(
             lambda flow: _compare(body, flow.of(left), flow.of(right), node)
@@ -135,7 +130,7 @@ def compared(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
 
 def refuse_counters(body: Builder, left: Expr, right: Expr, node: ast.expr) -> None:
     """Refuse to compare Counters by their items, since Python ignores counts of 0."""
-    _require_equality(body, left, node)
+    hooks.require_equality(body, left.type, node)
     counters = (
         any(isinstance(kind, DictType) and kind.family == "Counter" for kind in parts(one.type))
         for one in (left, right)

@@ -51,7 +51,7 @@ from ..core.alias_facts import (
 from ..core.builder import Builder
 from ..core.context import Unit
 from ..core.ir_paths import bare, path_of
-from ..core.typing_rules import has_blank
+from ..core.typing_rules import has_blank, without_none
 from . import class_uses
 
 Forms = frozenset[str]
@@ -79,7 +79,7 @@ class ConstantObjects:
 
 
 def _variants(kind: Type) -> tuple[Type, ...]:
-    kind = kind.inner if isinstance(kind, OptionType) else kind
+    kind = without_none(kind)
     return kind.variants if isinstance(kind, UnionType) else (kind,)
 
 

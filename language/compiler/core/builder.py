@@ -99,14 +99,7 @@ class Builder(abc.ABC):
 
     def _is_made_up(self, node: ast.AST) -> bool:
         """True for syntax with an address in it, or a name that is none of the author's."""
-        code = self.function.__code__
-        known = {
-            *self.interim,
-            *code.co_names,
-            *code.co_varnames,
-            *code.co_cellvars,
-            *code.co_freevars,
-        }
+        known = {*self.interim, *_names_in(self.function.__code__)}
         within = [one for one in ast.walk(node) if isinstance(one, ast.expr)]
         values = (self.unit.translated[one] for one in within if one in self.unit.translated)
         return any(is_address(kind) for one in values for kind in parts(one.type)) or any(
@@ -243,14 +236,7 @@ class Builder(abc.ABC):
 
     def new_name(self, node: ast.expr, stem: str = "value") -> ast.Name:
         """A new local for the value of an expression."""
-        code = self.function.__code__
-        taken = {
-            *self.names,
-            *code.co_names,
-            *code.co_varnames,
-            *code.co_cellvars,
-            *code.co_freevars,
-        }
+        taken = {*self.names, *_names_in(self.function.__code__)}
         names = (f"{stem}{number}" for number in count(1))
         name = next(n for n in names if n not in taken)
         self.interim[name] = node
@@ -401,6 +387,10 @@ class Builder(abc.ABC):
     @abc.abstractmethod
     def pattern(self, node: ast.pattern, subject: Expr, source: ast.expr) -> Matched:
         """Translate a pattern against a subject."""
+
+
+def _names_in(code: CodeType) -> tuple[str, ...]:
+    return *code.co_names, *code.co_varnames, *code.co_cellvars, *code.co_freevars
 
 
 @lru_cache(maxsize=8192)

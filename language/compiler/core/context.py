@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
-from ...ir.nodes import Binder, Expr, For, Local, Span
+from ...ir.nodes import Binder, Expr, For, Local, Span, Stmt
 from ...ir.types import ANY_INT, Type
 from .typing_rules import join
 
@@ -243,6 +243,14 @@ class Doubts:
 
     orders: set[LoopKey] = field(default_factory=set)
     guards: set[LoopKey] = field(default_factory=set)
+
+
+class Verdicts(NamedTuple):
+    """The outcome for the loops over sets in a unit. Statements are given by their identity."""
+
+    doubts: Doubts
+    checks: dict[int, list[Stmt]]  # by the statement that they precede
+    filters: dict[int, Expr]  # by loop: elements whose rounds do nothing need not be permuted
 
 
 def loop_key(loop: For) -> LoopKey:

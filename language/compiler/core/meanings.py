@@ -23,7 +23,7 @@ from ...values.mutable_records import original
 from .alias_facts import ITEM, LocalRoot, Position
 from .builder import Builder
 from .context import Constant, Formula, Lasting, SpecObject
-from .typing_rules import describe, is_table
+from .typing_rules import describe, is_table, typed_dict
 
 
 def require_known(body: Builder, node: ast.expr) -> None:
@@ -273,3 +273,8 @@ def whiles(body: Builder, node: ast.Call | ast.For) -> list[ast.While]:
     """The `while` loops around a node."""
     loops = (one for one in own_statements(body.node) if isinstance(one, ast.While))
     return [one for one in loops if one.lineno <= node.lineno <= (one.end_lineno or 0)]
+
+
+def has_typed_dicts(body: Builder) -> bool:
+    """True if the spec has met a TypedDict so far."""
+    return any(map(typed_dict, body.shape.resolver.record_types.values()))

@@ -298,6 +298,11 @@ def without_none(kind: Type) -> Type:
     return kind.inner if isinstance(kind, OptionType) else kind
 
 
+def with_none(kind: Type) -> OptionType:
+    """The option of a type. An option stays as it is."""
+    return kind if isinstance(kind, OptionType) else OptionType(kind)
+
+
 def is_address(kind: Type) -> bool:
     """True for an address, or an optional one."""
     kind = without_none(kind)

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import asdict, astuple
 from enum import Enum
 from typing import Any, NoReturn, TypeVar
 
 from ...base.hooks import hook
+from ...ir.analysis.commutativity import Rounds
+from ...ir.analysis.definedness import Known
 from ...ir.nodes import Assign, Binder, Expr, For, Local, Op, Span, Stmt, Var
 from ...ir.types import RecordType, Type, UnionType
 from ...ir.unions import family, is_mixed, variant_for
@@ -21,8 +24,8 @@ from ..analysis import loop_elements
 from ..core import meanings
 from ..core.alias_facts import Facts
 from ..core.builder import Builder, Closure, Target
-from ..core.context import Doubts, Listing, Matched
-from ..core.typing_rules import has_default, without_none
+from ..core.context import Constant, Doubts, Keywords, Listing, Matched, Meaning, Unit, Verdicts
+from ..core.typing_rules import has_default, typed_dict, without_none
 from . import blocks
 
 N = TypeVar("N")
@@ -49,6 +52,26 @@ def _reads_most_common(_: Builder, node: ast.Subscript) -> bool:
         case ast.Subscript(ast.Call(ast.Attribute(attr="most_common"))):
             return True
     return False
+
+
+def _may_know_keys(body: Builder, node: ast.Call | ast.BinOp) -> bool:
+    """False unless an expression or its first operand may be a dict whose keys the source shows."""
+    if isinstance(node, ast.BinOp):
+        parts = [node.left]
+    else:
+        parts = [node, getattr(node.func, "value", node), *node.args[:1]]
+    for one in parts:
+        if type(getattr(body.names.get(getattr(one, "id", "")), "value", None)) is Keywords:
+            return True
+        if isinstance(one, ast.Call) and (
+            getattr(one.func, "attr", "") == "_asdict" or body.called(one) in (asdict, astuple)
+        ):
+            return True
+    return meanings.has_typed_dicts(body)
+
+
+def _may_be_record(_: Builder, node: ast.Dict, expected: Type | None) -> bool:
+    return bool(typed_dict(expected)) or not all(node.keys) or len(node.keys) > 1
 
 
 def _calls_heapq(body: Builder, node: ast.Call) -> bool:
@@ -90,29 +113,16 @@ def kept_as_address(body: Builder, local: str, value: Expr, target: ast.expr) ->
 
 
 @hook("addresses")
-def split_link(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.stmt:
-    """Split `x = ...` so that `x` is a plain second name, whose value outlasts a move."""
-
-
-@hook("addresses")
-def reread_names(body: Builder, node: ast.stmt) -> list[Stmt]:
-    """Read stale second names again, as long as their objects are in place."""
-
-
-@hook("addresses")
-def thinning_loop(body: Builder, node: ast.stmt) -> ast.stmt:
-    """`for x in list(xs)` with `xs.remove(x)` in it, as a loop over distances from the end."""
+def addressed_statement(
+    body: Builder, node: ast.stmt, out: list[Stmt], emit: Callable[[ast.stmt], None]
+) -> ast.stmt:
+    """The rest of a statement, once its second names and its receiver have been dealt with."""
 
 
 @hook("addresses", when=_with_addresses)
 def branch_on_move(body: Builder, node: ast.stmt, rest: Sequence[ast.stmt]) -> ast.If | None:
     """A statement as a branch on what it does to a name that is changed later, if there is one."""
     return None
-
-
-@hook("addresses")
-def by_receiver(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
-    """A statement with a call for each class of its receiver. `out` gets the check for None."""
 
 
 @hook("addresses", when=_with_addresses)
@@ -354,15 +364,13 @@ def name_iterator(body: Builder, source: ast.expr) -> None:
     """Turn an iterator into a list and an index, if only `next` and `in` read it. Else returns."""
 
 
-@hook("iterators", when=lambda _, node: appends_to_source(node))
-def growing_loop(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt | None:
-    """A loop that appends to the local list that it runs over, as a `while`; else None."""
+@hook(
+    "iterators",
+    when=lambda body, node: meanings.endless_function(body, node.iter) or appends_to_source(node),
+)
+def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt | None:
+    """A loop over an endless iterator, or over a list that it appends to, as a `while`."""
     return None
-
-
-@hook("iterators")
-def endless_loop(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt:
-    """A loop over an endless iterator. Emits the evaluation of its arguments."""
 
 
 @hook("iterators", when=lambda body, node: body.called(node) is zip)
@@ -394,8 +402,8 @@ def evaluate_message(body: Builder, call: ast.Call) -> list[Stmt]:
 
 
 @hook("messages")
-def is_text(body: Builder, node: ast.expr) -> bool:
-    """True for an expression that gives a string."""
+def evaluate_reason(body: Builder, call: ast.Call) -> list[Stmt]:
+    """Statements that fail where the reason of a `require` does."""
 
 
 @hook("mixed_values")
@@ -648,3 +656,81 @@ def compare_members(body: Builder, op: Op, left: Expr, right: Expr, node: ast.ex
 @hook("library.enum_values")
 def member_attribute(body: Builder, member: Expr, node: ast.Attribute) -> Expr:
     """`x.name`, `x.value`, or an attribute that `__init__` gives each member."""
+
+
+@hook("long_loops")
+def extrapolate(
+    unit: Unit, loop: ast.For, names: Mapping[str, Meaning], before: dict[str, Type], left: int
+) -> Callable[[dict[str, Type]], bool]:
+    """Extend the ranges of locals by the rounds that are left. The result tests each later pass."""
+
+
+@hook("library.dict_iteration")
+def dict_loop(
+    body: Builder, node: ast.For, whole: Expr, source: ast.expr, view: str, live: bool
+) -> ast.For:
+    """A loop over a view of a dict, or a copy of one unless `live`, as a loop over its keys."""
+
+
+@hook("library.dict_iteration")
+def check_dict_loops(body: Builder, root: object) -> None:
+    """Refuse the loops of a unit that change their dict, other than at the key of the round."""
+
+
+@hook("loop_ties")
+def judge_ties(
+    body: Builder,
+    loop: For,
+    rounds: Rounds,
+    carried: frozenset[str],
+    known: Known,
+    verdicts: Verdicts,
+) -> None:
+    """Judge a loop over a set whose rounds may not commute, or may hide each other's failures."""
+
+
+@hook("library.typed_dicts", when=_may_know_keys)
+def as_display(body: Builder, node: ast.Call | ast.BinOp) -> ast.expr | None:
+    """`x.copy()`, `dict(x, k=v)`, `x | {...}`, `asdict(x)` or `astuple(x)`, of a known dict."""
+    return None
+
+
+@hook(
+    "library.typed_dicts",
+    when=lambda body, node: type(node) is ast.Expr and meanings.has_typed_dicts(body),
+)
+def as_stores(body: Builder, node: ast.stmt) -> ast.stmt:
+    """`x.update(a=1, b=2)` of a TypedDict as `x["a"], x["b"] = 1, 2`."""
+    return node
+
+
+@hook("library.typed_dicts", when=_may_be_record)
+def with_known_keys(body: Builder, node: ast.Dict, expected: Type | None) -> Expr | ast.Dict:
+    """A display as a record, if it is a TypedDict; else with its known `**x` written out."""
+    return node
+
+
+@hook("library.typed_dicts")
+def inferred_typed_dict(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
+    """A TypedDict for a dict whose keys are names, if its values have no common type."""
+
+
+@hook("library.typed_dicts")
+def copied_entries(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
+    """A TypedDict, copied into a plain dict or another TypedDict with these keys."""
+
+
+@hook("library.typed_dicts", when=lambda _, node: node.keywords and not node.keywords[-1].arg)
+def spread_keywords(body: Builder, node: ast.Call) -> ast.Call:
+    """A call with a keyword for each of the `**fields` at its end."""
+    return node
+
+
+@hook("library.typed_dicts")
+def gathered_keywords(body: Builder, given: dict[str, ast.expr], out: list[Stmt]) -> Constant:
+    """Evaluate the arguments for `**fields`."""
+
+
+@hook("library.typed_dicts")
+def record_of_dict(body: Builder, cls: type, kind: RecordType, node: ast.Call) -> Expr:
+    """`Record(..., **d)`."""

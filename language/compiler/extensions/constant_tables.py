@@ -30,9 +30,17 @@ from ...ir.types import (
 )
 from ..core import construct
 from ..core.builder import Builder
-from ..core.typing_rules import BLANK_SET, COLLECTIONS, LARGEST, describe, is_table, join
+from ..core.typing_rules import (
+    BLANK_SET,
+    COLLECTIONS,
+    LARGEST,
+    describe,
+    is_table,
+    join,
+    without_none,
+)
 from ..dispatch import hooks
-from ..values import constants, fields
+from ..values import constants
 
 
 @hooks.constant_table.register
@@ -62,7 +70,7 @@ def _common(
     """The least type of some values. The hint is the type of none at all."""
     if not values:
         return hint or IntType(0, 0)
-    hint = hint.inner if isinstance(hint, OptionType) else hint
+    hint = hint and without_none(hint)
     present = [value for value in values if value is not None]
     if len(present) < len(values):
         return OptionType(_common(body, present, node, hint or BOOL, items=items))
@@ -108,7 +116,7 @@ def _collection(body: Builder, values: Sequence[Any], node: ast.expr, hint: Type
         )
     if type(first) is dict and not isinstance(hint, DictType) and _are_records(values):
         columns = {key: _common(body, [one[key] for one in values], node, None) for key in first}
-        if record := fields.inferred(body, columns):
+        if record := hooks.inferred_typed_dict(body, columns):
             return record
     items = [item for value in values for item in value]
     element = _common(

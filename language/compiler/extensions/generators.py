@@ -29,7 +29,7 @@ from ..core import construct, meanings
 from ..core.builder import Builder, Target
 from ..dispatch import blocks, hooks
 from ..dispatch.tables import EXPRESSIONS
-from ..functions import inlining, passing
+from ..functions import inlining
 from ..values import members, streams
 from ..variables import revisions
 
@@ -149,7 +149,7 @@ def taken(body: Builder, target: Target, node: ast.Call, made: Expr, *, may_fail
     if isinstance(reader, ast.For):
         free = target.function.__code__.co_freevars
         apart = assigned_in([reader]).keys().isdisjoint(free)
-        apart = apart and passing.is_stable(body, written, made, reader.body)
+        apart = apart and streams.is_stable(body, written, made, reader.body)
         may_fail &= reader.iter is not written or any(map(scopes.jumps, reader.body))
         may_fail |= any(not one.root for one in effects_of(body, reader))
     else:

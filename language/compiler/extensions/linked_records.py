@@ -10,11 +10,12 @@ from ...schema.recursive_records import is_end
 from ...schema.tables import Feature
 from ..core import construct
 from ..core.builder import Builder
+from ..core.typing_rules import without_none
 from ..dispatch import blocks, hooks
 
 
 def _inner(kind: Type) -> Type:
-    return kind.inner if isinstance(kind, OptionType) else kind
+    return without_none(kind)
 
 
 @hooks.outermost_level.register

@@ -14,6 +14,7 @@ from ..core.builder import Builder
 from ..core.context import Constant, SpecObject
 from ..dispatch import hooks
 from ..functions import assertions
+from ..values import eager
 
 
 @hooks.evaluate_message.register
@@ -85,7 +86,17 @@ def _converts(body: Builder, node: ast.expr) -> bool:
     return any(body.is_call_of(node, one) for one in (str, repr))
 
 
-@hooks.is_text.register
+@hooks.evaluate_reason.register
+def reason(body: Builder, call: ast.Call) -> list[Stmt]:
+    """Statements that fail where the reason of a `require` does."""
+    (given,) = *call.args[1:], *(one.value for one in call.keywords)
+    if not is_text(body, given):
+        message = "require() takes one condition, and a string as its reason"
+        body.fail(Code.CALL, message, call, "join conditions with `and`")
+    shown = evaluated(body, ast.copy_location(ast.Call(call.func, [given], []), call))
+    return [*eager.evaluated(body, [body.condition(call.args[0])]), *shown] if shown else []
+
+
 def is_text(body: Builder, node: ast.expr) -> bool:
     """True for an expression that gives a string."""
     if isinstance(node, ast.BinOp) and isinstance(node.op, ast.Add):

@@ -95,7 +95,7 @@ def bind_arguments(
     hooks.request_addresses(child, node)
     count = target.function.__code__.co_argcount - (target.spec is not None or target.bound)
     exact = not (child.node.args.defaults or child.node.args.vararg or node.keywords)
-    node = tuples.unstarred(body, passing.spread(body, node), count if exact else None)
+    node = tuples.unstarred(body, hooks.spread_keywords(body, node), count if exact else None)
     named = node.args[: max(0, count)] if child.node.args.vararg else node.args
     if any(isinstance(a, ast.Starred) for a in named) or any(not k.arg for k in node.keywords):
         advice = "pass the collection itself: drop the `*` here and in the helper's parameters"
@@ -109,9 +109,9 @@ def bind_arguments(
     binds: list[Stmt] = []
     for name, argument in arguments.items():
         if name == getattr(child.node.args.kwarg, "arg", None):
-            child.names[name] = passing.keywords(body, argument, binds)
+            child.names[name] = hooks.gathered_keywords(body, argument, binds)
             continue
-        if items := passing.iterator(body, child, name, argument, node):
+        if items := passing.iterator(body, argument, child, name, node):
             child.names[name] = child.bind_local(name, items, binds, node)
             continue
         child.names[name] = _argument(

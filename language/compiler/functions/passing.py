@@ -1,56 +1,29 @@
-"""Iterators and `**fields` on their way to their use. Neither is a value of the IR."""
+"""Iterators that are kept, returned or passed on. Each becomes a list, if that means the same."""
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Sequence
 
 from ...base.diagnostics import Code
-from ...ir.nodes import Expr, Local, Stmt
+from ...ir.nodes import Expr, Local
 from ...ir.types import Type
 from ...ir.walk import find, state_read
-from ...syntax import idioms, scopes
+from ...syntax import idioms
 from ...syntax.scopes import assigned_in, parents_in
-from ...syntax.templates import edited
 from ..analysis import aliases, effects
-from ..analysis.effects import OfSpec, effects_of, position_of
+from ..analysis.effects import OfSpec, effects_of
 from ..core.alias_facts import Root
 from ..core.builder import Builder
-from ..core.context import Constant, Keywords
 from ..dispatch import hooks
-from ..values import entries, streams
+from ..values import streams
 from ..variables import revisions
 
 _FOLDS = "all", "any", "frozenset", "list", "max", "min", "set", "sorted", "sum", "tuple"
 _METHODS = "difference", "difference_update", "extend", "intersection", "union", "update"
 
 
-def keywords(body: Builder, given: dict[str, ast.expr], out: list[Stmt]) -> Constant:
-    """Evaluate the arguments for `**fields`."""
-    values: dict[str, Expr | None] = dict.fromkeys(given)
-    for name, node in given.items():
-        if not scopes.is_none(node):
-            value = body.expression(node)
-            if aliases.holds_live(value.type) and not aliases.is_value(body.unit, value):
-                message = "`**` cannot pass on anything mutable"
-                body.fail(Code.SUBSET, message, node, f"give the helper a parameter `{name}`")
-            values[name] = body.bind_local(name, value, out, node)
-    return Constant(Keywords(values))
-
-
-def spread(body: Builder, node: ast.Call) -> ast.Call:
-    """A call with a keyword for each of the `**fields` at its end."""
-    match node.keywords:
-        case [*first, ast.keyword(None, whole)]:
-            found = entries.known(body, whole)
-            if found is not None and not any(one.arg in found for one in first):
-                more = [ast.copy_location(ast.keyword(*pair), whole) for pair in found.items()]
-                return edited(node, keywords=first + more)
-    return node
-
-
 def iterator(
-    body: Builder, child: Builder, name: str, node: ast.expr, call: ast.Call
+    body: Builder, node: ast.expr, child: Builder, name: str, call: ast.Call
 ) -> Expr | None:
     """An iterator as a list, if the helper that takes it could not tell them apart."""
     if not body.is_lazy(node) or not _is_run_once(child.node, name):
@@ -86,33 +59,6 @@ def is_undisturbed(body: Builder, node: ast.expr) -> bool:
         if used:
             return True
     return False
-
-
-def is_stable(body: Builder, node: ast.expr, items: Expr, later: Sequence[ast.AST]) -> bool:
-    """True if later code cannot change the elements that an iterable has yet to give."""
-    if isinstance(node, ast.List | ast.Tuple | ast.ListComp) or any(
-        body.is_call_of(node, one) for one in (list, tuple, sorted, range)
-    ):
-        return True
-    changed = {one.root for part in later for one in effects_of(body, part)} - {None}
-    parts = [one for part in later for one in ast.walk(part)]
-    changed |= {position_of(one.target).root for one in parts if isinstance(one, ast.AugAssign)}
-    names = {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}
-    stored = {one.id for one in parts if isinstance(one, ast.Name) and type(one.ctx) is ast.Store}
-    if stored & names and body.is_lazy(node):
-        return False
-    for root in changed:
-        found = body.names.get(root) if isinstance(root, str) else None
-        if variable := isinstance(root, OfSpec) and body.shape.variables.get(root.name):
-            shared = (aliases.variables_shared(body.unit, one) for one in find(items, Local))
-            if variable.name in set(state_read(items)).union(*shared):
-                return False
-        elif not isinstance(found, Expr) or (
-            aliases.holds_live(found.type)
-            and (root in stored or aliases.reads_object(body, items, found))
-        ):
-            return False
-    return True
 
 
 def _updates_locals(node: ast.AST) -> bool:

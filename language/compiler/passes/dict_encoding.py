@@ -67,7 +67,8 @@ N = TypeVar("N")
 
 def encoded(body: Builder, root: N, *, remember: bool = True) -> N:
     """Encode the dicts of a translated unit."""
-    dict_loops.check(body, root)
+    if body.unit[dict_loops.Walks].dicts:
+        hooks.check_dict_loops(body, root)
     root = hooks.insert_defaults(body, root)
     if body.sink.all():
         return root

@@ -1,37 +1,29 @@
 """Judges loops over built-in sets and dicts, whose order is an accident.
 
-A loop whose rounds commute is accepted. One that picks an element by a test gets a run-time check
-that there is no tie. One that plainly keeps the order is refused. Any other is tried in every order
-at run time (`placement.py`).
+A loop whose rounds commute is accepted. The extension `loop_ties` deals with any other.
 """
 
 from __future__ import annotations
 
-import ast
-import re
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any, TypeVar, cast
 
-from ...base.diagnostics import Code
-from ...evaluation.traps import TIE, may_overflow
+from ...evaluation.traps import may_overflow
 from ...ir import walk
-from ...ir.analysis.commutativity import Rounds, Touched, is_key_of
+from ...ir.analysis.commutativity import Rounds, Touched
 from ...ir.analysis.definedness import FITS, Known
-from ...ir.analysis.order_conditions import Claim, claim_of
 from ...ir.capacity import is_open
 from ...ir.nodes import (
     Action,
     Apply,
-    Assign,
     Bind,
     Binder,
     Change,
     Choose,
     Comprehension,
     Const,
-    Do,
     Expr,
     Fold,
     For,
@@ -45,15 +37,15 @@ from ...ir.nodes import (
     Require,
     Stmt,
 )
-from ...ir.types import BOOL, INT, BagType, DictType, SeqType, SetType, strings
+from ...ir.types import BOOL, INT, BagType, DictType, SetType, strings
 from ...symmetry.order_dependence import loops_in
 from ..analysis import aliases
 from ..analysis.ordering import Orders
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import Doubts, loop_key
-from ..core.ir_paths import bare, store_of
-from ..dispatch import blocks
+from ..core.context import Doubts, Verdicts, loop_key
+from ..core.ir_paths import bare
+from ..dispatch import hooks
 
 N = TypeVar("N")
 
@@ -61,21 +53,21 @@ N = TypeVar("N")
 def judged(body: Builder, root: N, doubts: Doubts) -> N:
     """A translated unit with its checks for ties. Other loops become doubts, or errors."""
     loose = body.unit[Orders].loose_loops
-    checks: dict[int, list[Stmt]] = defaultdict(list)  # by the statement that they precede
-    filters: dict[int, Expr] = {}  # Elements whose rounds do nothing need not be permuted.
+    verdicts = Verdicts(doubts, defaultdict(list), {})
     trees: tuple[Any, ...] = root.mapping if isinstance(root, Refinement) else (root,)
     for tree in trees:
         for loop, carried, known in loops_in(tree.body if isinstance(tree, Action) else tree):
             if loop_key(loop) not in loose:
                 continue
-            found = _judge(body, loop, carried, known, doubts)
-            for stmt, before in found or ():
-                checks[id(stmt)] += before
-            if found is None:
-                doubts.orders.add(loop_key(loop))
-                if (claim := claim_of(loop, carried, known)) and claim.tests:
-                    test = construct.junction(Op.AND, claim.tests)
-                    filters[id(loop)] = _preparing(body, claim)(test)
+            filled = body.unit[Orders].filled_loosely[loop_key(loop)]
+            rounds = Rounds(_simplified(loop, filled), carried, known)
+            rounds.touched = dict(
+                part for one in rounds.touched.items() for part in _by_field(*one)
+            )
+            trouble = rounds.trouble()
+            if (trouble and trouble.name) or may_hide(loop, carried, known):
+                hooks.judge_ties(body, loop, rounds, carried, known, verdicts)
+    _, checks, filters = verdicts
 
     def visit(node: Any) -> Any:
         made = walk.mapped(node, visit)
@@ -86,76 +78,7 @@ def judged(body: Builder, root: N, doubts: Doubts) -> N:
     return cast(N, visit(root)) if checks or filters else root
 
 
-def _judge(
-    body: Builder, loop: For, carried: frozenset[str], known: Known, doubts: Doubts
-) -> list[tuple[Stmt, list[Stmt]]] | None:
-    """The checks to put before statements of a loop. None if it has to be tried in every order."""
-    source, _ = body.unit[Orders].loose_loops[loop_key(loop)]
-    filled = body.unit[Orders].filled_loosely[loop_key(loop)]
-    rounds = Rounds(_simplified(loop, filled), carried, known)
-    rounds.touched = dict(part for one in rounds.touched.items() for part in _by_field(*one))
-    trouble = rounds.trouble()
-    claim = claim_of(loop, carried, known) if trouble and trouble.name else None
-    if claim is not None and _picks(loop, claim, rounds):
-        return [(loop, _watched(body, loop, claim, source))]
-    checks: list[tuple[Stmt, list[Stmt]]] = []
-    while trouble is not None and trouble.name:
-        touched = rounds.touched.pop(trouble.name)
-        if not _is_only_stored(touched):
-            if (trouble.kept and _is_unconditional(touched, loop)) or not can_try(loop):
-                _refuse(body, loop, trouble.name)
-            return None
-        checks += _agreeing(body, loop, trouble.name, source)
-        trouble = rounds.trouble()
-    if not _may_hide(loop, carried, known):
-        return checks
-    if any(_wears_out(one, rounds) for one in rounds.touched.values()):
-        if not can_try(loop):
-            _refuse(body, loop, "broken")
-        return None
-    doubts.guards.add(loop_key(loop))
-    return checks
-
-
-def _refuse(body: Builder, loop: For, name: str) -> None:
-    source, span = body.unit[Orders].loose_loops[loop_key(loop)]
-    name, text = re.sub(r"_\d+$", "", name), ast.unparse(source)
-    name = "the way out of this loop" if name in ("kept", "broken", "returned") else name
-    message = f"{name} may depend on the order of Python's own sets and dicts, which is not fixed"
-    advice = (
-        f"take any element with `choose({text})`, "
-        f"or loop in one fixed order: over `sorted({text})`, or for nodes `Set({text})`"
-    )
-    body.sink.error(Code.ORDER, message, span, advice)
-
-
-def _is_unconditional(touched: Touched, loop: For) -> bool:
-    """True if every round changes the same place, and none looks at it."""
-    stops = stops_of(loop)
-    return not touched.reads and all(
-        loop.binder.name not in walk.locals_read(one.keys)
-        and all(part in stops for test in one.guards for part in walk.conjuncts(test))
-        for one in touched.writes
-    )
-
-
-def _picks(loop: For, claim: Claim, rounds: Rounds) -> bool:
-    """True if a loop is there to pick one element, so that a tie shows its order."""
-    if claim.same or not claim.tests:
-        return bool(claim.same)
-    if not can_try(loop):
-        return not any(one.change is Change.APPEND for one in walk.find(loop.body, Mutate)) or bool(
-            stops_of(loop)
-        )
-    tests = walk.conjuncts(cast(If, loop.body[-1]).condition)
-    held = tuple(one for one in tests if one not in claim.tests)
-    if any(one.op not in (Op.NOT, Op.IS_NONE) for one in walk.find(held, Apply)):
-        return False
-    changed = [one for one in rounds.touched.values() if one.writes]
-    return bool(held) or all(map(_is_only_stored, changed))
-
-
-def _may_hide(loop: For, carried: frozenset[str], known: Known) -> bool:
+def may_hide(loop: For, carried: frozenset[str], known: Known) -> bool:
     """True if one round may disable the step, and another may fail other than for lack of room."""
     if all(construct.is_true(not_disabling(one)) for one in walk.statements_of(loop.body)):
         return False
@@ -168,18 +91,6 @@ def _may_hide(loop: For, carried: frozenset[str], known: Known) -> bool:
         return replace(node, label=FITS) if wide else node
 
     return Rounds(walk.rewritten(loop, Apply | Mutate, roomy), carried, known).may_fail()
-
-
-def _wears_out(touched: Touched, rounds: Rounds) -> bool:
-    """True if a round that succeeds as the first one may fail after others."""
-    repeats = isinstance(rounds.loop.binder.source.type, SeqType)
-    if touched.reads and touched.writes and (repeats or changes_bag(rounds.loop)):
-        return True
-    taking = [one for one in touched.writes if one.form in ("remove", "pop_first", "pop_last")]
-    if len(taking) == 1 and not repeats:
-        named = (*taking[0].keys, taking[0].value)
-        return not any(one and is_key_of(one, rounds.element) for one in named)
-    return bool(taking)
 
 
 def _by_field(name: str, touched: Touched) -> Iterator[tuple[str, Touched]]:
@@ -198,32 +109,6 @@ def _by_field(name: str, touched: Touched) -> Iterator[tuple[str, Touched]]:
 def _field(keys: tuple[Expr, ...], at: int) -> str | None:
     key = bare(keys[at]) if at < len(keys) else None
     return key.value if isinstance(key, Const) and isinstance(key.value, str) else None
-
-
-def _is_only_stored(touched: Touched) -> bool:
-    """True if rounds overwrite a whole variable or local under a test, and never read it."""
-    plain = (one.form == "store" and one.guards and not one.steps for one in touched.writes)
-    return all(plain) and not touched.reads
-
-
-def _agreeing(
-    body: Builder, loop: For, name: str, source: ast.expr
-) -> Iterator[tuple[Stmt, list[Stmt]]]:
-    """Checks that all rounds which store to a name store the same value."""
-    first, stored = blocks.Block(body, source), None
-    for stmt in walk.statements_of(loop.body):
-        if isinstance(stmt, Assign | Bind) and store_of(stmt)[0] == name:
-            kind = stmt.type if isinstance(stmt, Bind) else stmt.place.type
-            stored = stored or first.empty(kind, 1)
-            block = blocks.Block(body, source)
-            block.span = loop.span or block.span
-            value = block.let(block.listed(stmt.value))
-            unset = construct.calculated(Op.EQ, construct.size(stored), 0)
-            block.require(
-                construct.junction(Op.OR, [unset, block.equal(stored, value)]), f"{TIE}for"
-            )
-            yield stmt, [*block.out, block.set(stored, value)]
-    yield loop, first.out
 
 
 def _simplified(loop: For, filled: frozenset[str]) -> For:
@@ -264,36 +149,6 @@ def _simplified(loop: For, filled: frozenset[str]) -> For:
 
 def _is_mutable(record: Expr) -> bool:
     return aliases.may_be_live(record.type) and not isinstance(record.type, DictType)
-
-
-def _preparing(body: Builder, claim: Claim) -> Callable[[Expr], Expr]:
-    """A function that gives a part of a claim the locals that it reads."""
-    names = {one.name: body.unit.fresh(one.name) for one in claim.binds}
-
-    def prepared(value: Expr) -> Expr:
-        made = Do(value.type, claim.binds, value) if claim.binds else value
-        return walk.rewritten(
-            made, Local | Bind, lambda n: replace(n, name=names.get(n.name, n.name))
-        )
-
-    return prepared
-
-
-def _watched(body: Builder, loop: For, claim: Claim, source: ast.expr) -> list[Stmt]:
-    """Statements that trap unless a claim holds of the elements."""
-    block = blocks.Block(body, source)
-    block.span = loop.span or block.span
-    prepared = _preparing(body, claim)
-    binder = construct.where(loop.binder, prepared(construct.junction(Op.AND, claim.tests)))
-
-    def distinct(*parts: Expr) -> Expr:
-        value = parts[0] if len(parts) == 1 else construct.tuple_display(parts)
-        return construct.size(block.gathered([binder], prepared(value)))
-
-    groups = distinct(*claim.same) if claim.same else 1
-    found = distinct(*claim.same, *claim.alike)
-    block.require(construct.calculated(Op.LE, found, groups), f"{TIE}for")
-    return block.out
 
 
 def changes_bag(stmt: Stmt) -> bool:

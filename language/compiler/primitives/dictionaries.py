@@ -8,7 +8,7 @@ from typing import cast
 from ...base.diagnostics import Code
 from ...ir import dicts
 from ...ir.nodes import Apply, Expr, Op, Stmt
-from ...ir.types import DictType, MapType, OptionType, SetType, Type, is_subtype
+from ...ir.types import DictType, MapType, SetType, Type, is_subtype
 from ...syntax import idioms, scopes
 from ...syntax.nodes import WANT, Want, want_of
 from ...syntax.scopes import parents_in
@@ -21,7 +21,7 @@ from ..core import construct
 from ..core.alias_facts import FROZEN, SAME, VIEW, Aliases
 from ..core.builder import Builder
 from ..core.meanings import label_of
-from ..core.typing_rules import VIEWS, is_blank_dict
+from ..core.typing_rules import VIEWS, is_blank_dict, with_none
 from ..dispatch.tables import DICT_CHANGES, FUNCTIONS, METHODS, Outcome
 from ..values import dict_making, dict_reads, eager
 from ..values.dict_reads import as_dict, key_for, of_family
@@ -94,7 +94,7 @@ def _get(body: Builder, whole: Expr, name: str, node: ast.Call) -> Expr | None:
     key = key_for(body, kind, node.args[0])
     hint = None if is_blank_dict(kind) else kind.value
     if len(node.args) == 1 or scopes.is_none(node.args[1]):
-        optional = kind.value if isinstance(kind.value, OptionType) else OptionType(kind.value)
+        optional = with_none(kind.value)
         default: Expr = construct.none(optional, span)
     elif (
         isinstance(hint, SetType)

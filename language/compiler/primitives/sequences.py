@@ -7,13 +7,13 @@ import collections
 
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Expr, Op
-from ...ir.types import OptionType, SeqType, Type
+from ...ir.types import SeqType, Type
 from ...runtime.collections import Seq
 from ..analysis import aliases, ordering
 from ..core import construct
 from ..core.alias_facts import CONVERTED, DEQUE, FROZEN, UNKNOWN, Facts
 from ..core.builder import Builder
-from ..core.typing_rules import BLANK_LIST
+from ..core.typing_rules import BLANK_LIST, without_none
 from ..dispatch import blocks
 from ..dispatch.tables import FUNCTIONS
 from ..functions.signatures import without_keywords
@@ -24,7 +24,7 @@ from ..values import arguments, initial, ranges, selection, streams
 def _converted(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     function = body.called(node)
     source = arguments.given(body, node, "iterable=").get("iterable")
-    expected = expected.inner if isinstance(expected, OptionType) else expected
+    expected = expected and without_none(expected)
     made = body.listed(source, expected) if source else Apply(BLANK_LIST, Op.SEQ)
     if function is tuple:
         return streams.as_tuple(body, made, node)

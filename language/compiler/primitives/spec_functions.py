@@ -19,7 +19,7 @@ from ..core.typing_rules import describe, join
 from ..dispatch import hooks
 from ..dispatch.tables import PROCEDURES
 from ..functions.signatures import without_keywords
-from ..values import arguments, dict_making, eager, initial
+from ..values import arguments, dict_making, initial
 
 
 @without_keywords(declarations.empty)
@@ -60,24 +60,10 @@ def _statement_only(body: Builder, node: ast.Call, expected: Type | None) -> Exp
 
 @PROCEDURES.entry(declarations.require)
 def _require(body: Builder, node: ast.Call) -> list[Stmt]:
-    if not node.args or [
-        *node.args[2:],
-        *(one for one in node.keywords if one.arg != "reason" or node.args[1:]),
-    ]:
+    count = len(node.args) + len(node.keywords)
+    if not node.args or count > 2 or any(one.arg != "reason" for one in node.keywords):
         body.fail(Code.CALL, "require() takes a condition, and perhaps a reason", node)
-    reasons = [*node.args[1:], *(one.value for one in node.keywords)]
-    if reasons and not hooks.is_text(body, reasons[0]):
-        advice = "join conditions with `and`"
-        body.fail(
-            Code.CALL, "require() takes one condition, and a string as its reason", node, advice
-        )
-    shown = (
-        hooks.evaluate_message(body, ast.copy_location(ast.Call(node.func, reasons, []), node))
-        if reasons
-        else []
-    )
-    first = eager.evaluated(body, [body.condition(node.args[0])]) if shown else []
-    return [*first, *shown, *_guard(body, node, "")]
+    return [*(hooks.evaluate_reason(body, node) if count == 2 else ()), *_guard(body, node, "")]
 
 
 @PROCEDURES.entry(declarations.within)

@@ -9,14 +9,14 @@ import operator
 from ...base.diagnostics import Code
 from ...ir.nodes import Expr
 from ...ir.signatures import element_type
-from ...ir.types import OptionType, Type
+from ...ir.types import Type
 from ...syntax import scopes
 from ...syntax.templates import located
 from ..analysis import narrowing, ordering
 from ..core import construct, meanings
 from ..core.builder import Builder
 from ..core.context import Constant
-from ..core.typing_rules import describe, is_blank
+from ..core.typing_rules import describe, is_blank, with_none
 from . import constants
 
 
@@ -118,7 +118,7 @@ def _called(body: Builder, function: ast.expr, args: list[ast.expr]) -> ast.expr
 def item(body: Builder, node: ast.expr, hint: Type | None) -> Expr:
     """An element for a collection. It need not fit the hint, which only types `None` and `[]`."""
     if scopes.is_none(node) and hint is not None:
-        return construct.none(hint if isinstance(hint, OptionType) else OptionType(hint))
+        return construct.none(with_none(hint))
     made = narrowing.narrowed(body, node, body.translate(node, hint))
     ordering.require_fixed(body, made, node)
     return made

@@ -17,17 +17,7 @@ from ...ir import dicts
 from ...ir.analysis.commutativity import is_key_of
 from ...ir.capacity import exceeds, has_built_strings, is_open, parts
 from ...ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
-from ...ir.types import (
-    INT,
-    DictType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    Type,
-    cardinality,
-    is_subtype,
-)
+from ...ir.types import INT, DictType, IntType, MapType, OptionType, Type, cardinality, is_subtype
 from ...ir.unions import variant_for
 from ...ir.walk import locals_read
 from ...runtime.frozen import Each, Empty
@@ -37,7 +27,6 @@ from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.templates import written
 from ..analysis import aliases, narrowing, ordering
-from ..analysis.aliases import may_be_live
 from ..core import construct
 from ..core.alias_facts import Aliases
 from ..core.builder import Builder
@@ -48,16 +37,16 @@ from ..core.typing_rules import (
     LARGEST,
     describe,
     is_blank_dict,
-    typed_dict,
+    without_none,
 )
 from ..dispatch import blocks, hooks
-from . import dict_reads, entries, fields, none_checks, unions
+from . import dict_reads, none_checks, unions
 from .dict_reads import after, as_dict, held, key_for, of_family
 
 
 def wanted_type(expected: Type | None) -> DictType | None:
     """The dict that a context expects, if it says what is in it."""
-    kind = expected.inner if isinstance(expected, OptionType) else expected
+    kind = expected and without_none(expected)
     if isinstance(kind, MapType):
         return dicts.dict_of(kind.key, kind.value)
     return kind if isinstance(kind, DictType) and not is_blank_dict(kind) else None
@@ -93,11 +82,9 @@ def with_entry(body: Builder, whole: Expr, index: ast.expr, value: Expr) -> Expr
 
 def display(body: Builder, node: ast.Dict, expected: Type | None) -> Expr:
     """`{k: v, **other}`."""
-    node = entries.written_out(body, node)
-    if record := typed_dict(expected) or (
-        None if wanted_type(expected) else _as_record(body, node)
-    ):
-        return fields.display(body, node, record)
+    if not isinstance(made := hooks.with_known_keys(body, node, expected), ast.Dict):
+        return made
+    node = made
     result, hint = empty_dict(body, expected), wanted_type(expected)
     inner = None if hint is None else hint.value
     if inner is None and any(map(scopes.is_none, node.values)):
@@ -116,25 +103,6 @@ def display(body: Builder, node: ast.Dict, expected: Type | None) -> Expr:
             wanted = inner or (None if is_blank_dict(kind) else kind.value)
             result = with_item(body, result, at, value_for(body, value, wanted), value)
     return result
-
-
-def _as_record(body: Builder, node: ast.Dict) -> RecordType | None:
-    keys = [key.value if isinstance(key, ast.Constant) else None for key in node.keys]
-    if (
-        len(keys) < 2
-        or any(type(key) is not str for key in keys)
-        or any(map(scopes.is_none, node.values))
-    ):
-        return None
-    names = dict(body.unit.names)
-    kinds = [value_for(body, one, None).type for one in node.values]
-    body.unit.names = names
-    # A field takes a copy, where Python would share a collection.
-    return (
-        None
-        if any(map(may_be_live, kinds))
-        else fields.inferred(body, dict(zip(keys, kinds, strict=True)))
-    )
 
 
 def value_for(body: Builder, node: ast.expr, hint: Type | None) -> Expr:

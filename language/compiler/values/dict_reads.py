@@ -29,7 +29,7 @@ from ..analysis import narrowing
 from ..checks import class_uses
 from ..core import construct, meanings
 from ..core.builder import Builder
-from ..core.typing_rules import describe, is_blank_dict, join
+from ..core.typing_rules import describe, is_blank_dict, join, with_none
 from ..dispatch import blocks
 from . import eager
 
@@ -51,9 +51,7 @@ def as_dict(body: Builder, whole: Expr, node: ast.expr) -> Expr:
 def key_for(body: Builder, kind: DictType | MapType, node: ast.expr) -> Expr:
     """Translate a key to look up. It may be None or out of bounds, and is absent then."""
     if scopes.is_none(node):
-        return construct.none(
-            kind.key if isinstance(kind.key, OptionType) else OptionType(kind.key)
-        )
+        return construct.none(with_none(kind.key))
     hint = None if is_blank_dict(kind) else kind.key
     key = narrowing.narrowed(body, node, body.translate(node, hint))
     if isinstance(key.type, DictType):

@@ -3,31 +3,13 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Mapping
-from dataclasses import replace
-from itertools import combinations
-from typing import Any
 
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Const, Expr, Key, Op, Path
-from ...ir.types import (
-    INT,
-    DictType,
-    IntType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    is_mutable,
-    is_string,
-)
-from ...schema.tables import Feature
-from ...values.mutable_records import FrozenEntries, unnamed_entries
+from ...ir.types import DictType, RecordType, SetType, Type, UnionType, is_mutable
 from ..core import construct
 from ..core.builder import Builder
-from ..core.typing_rules import describe, is_blank, join
+from ..core.typing_rules import describe
 from . import eager
 
 
@@ -49,54 +31,6 @@ def entry(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
     assert isinstance(whole.type, RecordType)
     name = key_of(body, whole.type, node.slice)
     return Apply(dict(whole.type.fields)[name], Op.FIELD, (whole,), name, span=body.span(node))
-
-
-def display(body: Builder, node: ast.Dict, kind: RecordType) -> Expr:
-    """`{"key": value}` where a TypedDict is expected."""
-    names = [key and key_of(body, kind, key) for key in node.keys]
-    if len(names) != len(kind.fields) or set(names) != set(dict(kind.fields)):
-        advice = f"write `{{{', '.join(f'{name!r}: ...' for name, _ in kind.fields)}}}`"
-        body.fail(Code.TYPE, f"a {kind.name} needs each of its keys once", node, advice)
-    given = dict(zip(names, node.values, strict=True))
-    args = (body.expression(given[n], k, f"{kind.name}.{n}") for n, k in kind.fields)
-    return Apply(kind, Op.RECORD, tuple(args), span=body.span(node))
-
-
-def inferred(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
-    """A TypedDict for a dict whose keys are names, if its values have no common type."""
-    if not all(
-        type(key) is str and key.isidentifier() and not hasattr(FrozenEntries, key)
-        for key in entries
-    ):
-        return None
-    if all(join(*pair) for pair in combinations(entries.values(), 2)):
-        return None
-    resolver = body.shape.resolver
-
-    def widened(kind: Type) -> Type:
-        if is_blank(kind):
-            return kind
-        if isinstance(kind, OptionType):
-            return OptionType(widened(kind.inner))
-        if isinstance(kind, SeqType | SetType):
-            make = resolver.list_of if isinstance(kind, SeqType) else resolver.set_of
-            return replace(
-                make(widened(kind.element)),
-                spelled=kind.spelled or ("list" if isinstance(kind, SeqType) else "set"),
-            )
-        return (
-            resolver.resolve(str) if is_string(kind) else INT if isinstance(kind, IntType) else kind
-        )
-
-    keys = tuple(sorted(entries))
-    own, name = tuple((key, widened(entries[key])) for key in keys), "_".join(("dict_of", *keys))
-    while (
-        known := resolver.record_types.setdefault(name, RecordType(name, own, "TypedDict"))
-    ).fields != own:
-        name += "_"
-    resolver.records[name] = unnamed_entries(name, keys)
-    resolver.features.add(Feature.DICTS)
-    return known
 
 
 def optional_entry(body: Builder, whole: Expr, node: ast.Call) -> Expr:

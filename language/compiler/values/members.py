@@ -11,12 +11,13 @@ from typing import Any
 from ...base.diagnostics import Code
 from ...declare.records import options_of, own_method
 from ...ir.nodes import Apply, Expr, Op
-from ...ir.types import BOOL, OptionType, RecordType, Type, UnionType
+from ...ir.types import BOOL, RecordType, Type, UnionType
 from ...syntax.notes import Note
 from ...syntax.templates import standing_for
 from ..core import construct, meanings
 from ..core.builder import Builder, Target
 from ..core.context import Constant
+from ..core.typing_rules import without_none
 from . import eager, none_checks
 
 AS_WRITTEN = Note[ast.expr]()
@@ -41,7 +42,7 @@ def use(
     body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | None = None
 ) -> Expr | None:
     """The value of a property or of a method's call; None if the class has no such member."""
-    kind = base.type.inner if isinstance(base.type, OptionType) else base.type
+    kind = without_none(base.type)
     kinds = kind.variants if isinstance(kind, UnionType) else (kind,)
     if any(defined(body, one, node.attr) is None for one in kinds):
         if call and isinstance(base.type, UnionType):

@@ -30,7 +30,7 @@ from ...syntax import scopes
 from ...syntax.templates import edited
 from ..core import construct, meanings
 from ..core.builder import Builder
-from ..core.typing_rules import fits
+from ..core.typing_rules import fits, without_none
 from . import eager
 
 
@@ -142,7 +142,7 @@ def by_variant(
     span = body.span(node)
     arms = [use(Apply(one, Op.NARROW, (value,), span=span)) for one in able]
     if len(able) < len(value.type.variants):
-        kind = arms[0].type.inner if isinstance(arms[0].type, OptionType) else arms[0].type
+        kind = without_none(arms[0].type)
         label = _label(body, node, f"{{}} has no {member!r}")
         nothing = construct.none(OptionType(kind))
         arms.append(Apply(kind, Op.NARROW, (nothing,), label=label, span=span))
@@ -184,7 +184,7 @@ def may_fit(source: Type, target: Type) -> bool:
 
 def exceeds_hint(value: Expr, hint: Type) -> bool:
     """True if a value fits an annotation but for None, or for other variants of its union."""
-    kind = value.type.inner if isinstance(value.type, OptionType) else value.type
+    kind = without_none(value.type)
     if isinstance(kind, UnionType) and not is_mixed(kind):
         return fits(hint, OptionType(kind)) or may_fit(kind, hint)
     return not isinstance(value, Const) and may_fit(value.type, hint)

@@ -4,22 +4,20 @@ from __future__ import annotations
 
 import ast
 import dataclasses
-from typing import Any, NoReturn
+from typing import NoReturn
 
 from ...base.diagnostics import Code
 from ...declare.records import default_of, own_method, positional
-from ...ir import dicts
-from ...ir.nodes import UNTESTED, Apply, Expr, Op
-from ...ir.types import BOOL, DictType, OptionType, RecordType, Type, UnionType, is_string
+from ...ir.nodes import Apply, Expr, Op
+from ...ir.types import DictType, OptionType, RecordType, Type, UnionType
 from ...syntax.idioms import needs_hint
 from ...syntax.scopes import is_none
-from ...syntax.templates import edited, written
+from ...syntax.templates import edited
 from ...values.tuples import field_names
-from ..analysis import aliases
-from ..core import construct, meanings
+from ..core import meanings
 from ..core.builder import Builder
 from ..core.typing_rules import describe, is_positional
-from ..dispatch import blocks, hooks
+from ..dispatch import hooks
 from . import eager, none_checks, tuples
 
 
@@ -36,8 +34,8 @@ def made(body: Builder, cls: type, node: ast.Call) -> Expr:
     if init := own_method(cls, "__init__"):
         return hooks.run_constructor(body, kind, init, {}, node)
     if node.keywords and node.keywords[-1].arg is None:
-        return _record_of_dict(body, cls, kind, node)
-    given = _by_name(body, cls, node)
+        return hooks.record_of_dict(body, cls, kind, node)
+    given = by_name(body, cls, node)
     hooks.require_default_deques(body, kind, given)
     defaults = {name: default_of(cls, name) for name, _ in kind.fields if name not in given}
     args = {}
@@ -53,53 +51,22 @@ def made(body: Builder, cls: type, node: ast.Call) -> Expr:
             if changeable and default_of(cls, name) is defaults[name]:
                 advice = "have its `default_factory` make a copy"
                 body.fail(Code.ALIAS, f"every {label} would be the same object", node, advice)
-            args[name] = _plain(body, defaults[name], field, node)
-        elif _is_argument(cls, name) or not own_method(cls, "__post_init__"):
+            args[name] = body.plain_value(defaults[name], field, node)
+        elif is_argument(cls, name) or not own_method(cls, "__post_init__"):
             body.fail(Code.CALL, f"{kind.name} needs a value for {name!r}", node)
     return _finished(body, kind, args, node)
 
 
-def _record_of_dict(body: Builder, cls: type, kind: RecordType, node: ast.Call) -> Expr:
-    """`Record(..., **d)`. It traps for a key too many or too few, where Python raises."""
-    *named, last = node.keywords
-    block, taken = blocks.Block(body, node), _by_name(body, cls, edited(node, keywords=named))
-    whole = block.let(none_checks.operand(body, last.value))
-    plain = isinstance(whole.type, DictType) and is_string(whole.type.key)
-    if not plain or aliases.holds_live(dicts.type_of(whole).value):
-        _refuse_spread(body, cls, last)
-    source = meanings.named(body, whole, last.value)
-    names = [one for one in field_names(cls) if one not in taken and _is_argument(cls, one)]
-    others = written(f"all(_key in {tuple(names)!r} for _key in D)", last, D=source)
-    _require_keys(block, body.expression(others), f"{cls.__name__} gets a key too many")
-    for name in names:
-        present = body.expression(written(f"{name!r} in D", last, D=source))
-        value = body.expression(written(f"dict(D)[{name!r}]", last, D=source))
-        if (default := default_of(cls, name)) is dataclasses.MISSING:
-            _require_keys(block, present, f"{cls.__name__} gets no value for {name}")
-        else:
-            field = dict(kind.fields)[name]
-            if aliases.holds_live(field):
-                _refuse_spread(body, cls, last)
-            value = block.either(present, value, _plain(body, default, field, node))
-        named.append(ast.keyword(name, meanings.named(body, block.let(value), last.value)))
-    return block.done(made(body, cls, edited(node, keywords=named)))
-
-
-def _require_keys(block: blocks.Block, test: Expr, message: str) -> None:
-    """Trap where Python raises a `TypeError`, unless a test holds."""
-    found = block.either(test, construct.truth(True), construct.none(OptionType(BOOL)))
-    if isinstance(found.type, OptionType):
-        block.local(Apply(BOOL, Op.NARROW, (found,), label=UNTESTED + message, span=block.span))
-
-
-def _refuse_spread(body: Builder, cls: type, keyword: ast.keyword) -> NoReturn:
+def refuse_spread(body: Builder, cls: type, keyword: ast.keyword) -> NoReturn:
+    """Refuse a `**` in the call of a record's class."""
     first, text = (*field_names(cls), "field")[0], ast.unparse(keyword.value)
     message = "`**` must come last, with a dict from strings to values that cannot change"
     advice = f'name the fields: `{cls.__name__}({first}={text}["{first}"], ...)`'
     body.fail(Code.CALL, message, keyword, advice)
 
 
-def _is_argument(cls: type, field: str) -> bool:
+def is_argument(cls: type, field: str) -> bool:
+    """True for a field that the constructor takes."""
     return not dataclasses.is_dataclass(cls) or cls.__dataclass_fields__[field].init
 
 
@@ -111,22 +78,19 @@ def _finished(body: Builder, kind: RecordType, args: dict[str, Expr], node: ast.
     return Apply(kind, Op.RECORD, tuple(args.values()), span=body.span(node))
 
 
-def _plain(body: Builder, value: Any, kind: Type, node: ast.expr) -> Expr:
-    return body.plain_value(value, kind, node)
-
-
-def _by_name(body: Builder, cls: type, node: ast.Call) -> dict[str, ast.expr]:
+def by_name(body: Builder, cls: type, node: ast.Call) -> dict[str, ast.expr]:
+    """The arguments in the call of a record's class, by their fields."""
     names, what = positional(cls), cls.__name__
     if len(node.args) > len(names) or any(isinstance(a, ast.Starred) for a in node.args):
         body.fail(Code.CALL, f"{what} takes {len(names)} value(s): {', '.join(names)}", node)
     given = dict(zip(names, node.args, strict=False))
     for keyword in node.keywords:
         if keyword.arg is None:
-            _refuse_spread(body, cls, keyword)
+            refuse_spread(body, cls, keyword)
         if (
             keyword.arg not in field_names(cls)
             or keyword.arg in given
-            or not _is_argument(cls, keyword.arg)
+            or not is_argument(cls, keyword.arg)
         ):
             body.fail(Code.CALL, f"{what} has no further field {keyword.arg!r}", node)
         given[keyword.arg] = keyword.value
@@ -161,7 +125,7 @@ def _replaced(body: Builder, base: Expr, node: ast.Call, named: bool) -> Expr:
         advice = f"write `{ast.unparse(node.args[0])}._replace(...)`"
         body.fail(Code.CALL, "replace() is for dataclasses", node, advice)
     cls = meanings.class_of(body, base.type)
-    if own_method(cls, "__init__") or not all(_is_argument(cls, n) for n, _ in base.type.fields):
+    if own_method(cls, "__init__") or not all(is_argument(cls, n) for n, _ in base.type.fields):
         message = f"the arguments of {cls.__name__} are not its fields"
         body.fail(Code.CALL, message, node, "call the class")
     given = {k.arg: k.value for k in node.keywords}

@@ -7,7 +7,7 @@ import heapq
 import itertools
 import math
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ...base.diagnostics import Code
@@ -15,9 +15,11 @@ from ...ir.analysis.definedness import Known, defined
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Var
 from ...ir.signatures import element_type
 from ...ir.types import BOOL, BagType, IntType, SeqType, SetType, Type
+from ...ir.walk import find, state_read
 from ...syntax.notes import Note
 from ..analysis import aliases, class_flow, ordering
 from ..analysis.class_flow import ClassOrigins
+from ..analysis.effects import OfSpec, effects_of, position_of
 from ..checks import class_uses
 from ..core import construct, meanings
 from ..core.alias_facts import FROZEN
@@ -260,3 +262,30 @@ def is_elements(body: Builder, node: ast.expr) -> bool:
             named = isinstance(body.meaning(whole), SpecObject | Constant)
             return not named and is_counter(body.expression(whole))
     return False
+
+
+def is_stable(body: Builder, node: ast.expr, items: Expr, later: Sequence[ast.AST]) -> bool:
+    """True if later code cannot change the elements that an iterable has yet to give."""
+    if isinstance(node, ast.List | ast.Tuple | ast.ListComp) or any(
+        body.is_call_of(node, one) for one in (list, tuple, sorted, range)
+    ):
+        return True
+    changed = {one.root for part in later for one in effects_of(body, part)} - {None}
+    parts = [one for part in later for one in ast.walk(part)]
+    changed |= {position_of(one.target).root for one in parts if isinstance(one, ast.AugAssign)}
+    names = {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}
+    stored = {one.id for one in parts if isinstance(one, ast.Name) and type(one.ctx) is ast.Store}
+    if stored & names and body.is_lazy(node):
+        return False
+    for root in changed:
+        found = body.names.get(root) if isinstance(root, str) else None
+        if variable := isinstance(root, OfSpec) and body.shape.variables.get(root.name):
+            shared = (aliases.variables_shared(body.unit, one) for one in find(items, Local))
+            if variable.name in set(state_read(items)).union(*shared):
+                return False
+        elif not isinstance(found, Expr) or (
+            aliases.holds_live(found.type)
+            and (root in stored or aliases.reads_object(body, items, found))
+        ):
+            return False
+    return True

@@ -7,10 +7,11 @@ from collections.abc import Sequence
 
 from ...base.diagnostics import Code
 from ...ir.nodes import Const, Expr, Op
-from ...ir.types import EnumType, OptionType, Type, is_string, strings
+from ...ir.types import EnumType, Type, is_string, strings
 from ...syntax.notes import Note
 from ..core import construct
 from ..core.builder import Builder
+from ..core.typing_rules import without_none
 from . import eager
 
 BUILT = Note[bool]()
@@ -19,7 +20,7 @@ BUILT = Note[bool]()
 
 def retyped(body: Builder, text: Const, target: Type, node: ast.expr) -> Expr:
     """A literal in the target's type of strings. One that is written there must be among them."""
-    target = target.inner if isinstance(target, OptionType) else target
+    target = without_none(target)
     if isinstance(target, EnumType) and is_string(target):
         if text.value in target.members:
             return Const(target, text.value, text.span)

@@ -14,7 +14,7 @@ from ...ir.unions import is_mixed, is_tagged
 from ..analysis import ordering
 from ..core import construct, meanings
 from ..core.builder import Builder
-from ..core.typing_rules import BLANK_LIST, describe, fits, is_positional
+from ..core.typing_rules import BLANK_LIST, describe, fits, is_positional, without_none
 from ..dispatch import blocks
 from . import eager, none_checks, unions
 
@@ -65,7 +65,7 @@ def converted(
     body: Builder, whole: Expr, target: Type, node: ast.expr, label: str, *, checked: bool = True
 ) -> Expr:
     """A tuple in the form of the target type and, if `checked`, within its bounds."""
-    target = target.inner if isinstance(target, OptionType) else target
+    target = without_none(target)
     if isinstance(target, SeqType):
         return as_sequence(body, whole, node, target.element)
     built = isinstance(whole, Apply) and whole.op is Op.RECORD
@@ -93,7 +93,7 @@ def alike(body: Builder, left: Expr, right: Expr, node: ast.expr) -> tuple[Expr,
 
 def of_sequence(body: Builder, sequence: Expr, target: Type, label: str) -> Expr:
     """A `tuple(...)` where one of fixed length is stored. Its length is checked as a bound."""
-    target = target.inner if isinstance(target, OptionType) else target
+    target = without_none(target)
     if not (isinstance(target, RecordType) and is_tuple(target) and class_of(sequence) == "tuple"):
         return sequence
     count, span = len(target.fields), sequence.span
@@ -108,7 +108,7 @@ def class_of(value: Expr) -> str:
     """The class of a sequence, if its type shows it."""
     while isinstance(value, Apply) and value.op is Op.COERCE:
         value = value.args[0]
-    kind = value.type.inner if isinstance(value.type, OptionType) else value.type
+    kind = without_none(value.type)
     if isinstance(value, Apply) and value.op is Op.CONCAT:
         return getattr(kind, "spelled", "") or class_of(value.args[0])
     return kind.spelled if isinstance(kind, SeqType) else "tuple" if is_positional(kind) else ""

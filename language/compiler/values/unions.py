@@ -25,13 +25,13 @@ from ...ir.unions import BOOLS, is_mixed, is_variant, variant_for
 from ...schema.tables import Feature
 from ..core import construct
 from ..core.builder import Builder
-from ..core.typing_rules import is_blank, join
+from ..core.typing_rules import is_blank, join, with_none, without_none
 from ..dispatch import hooks
 
 
 def wrapped(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
     """A plain value as a variant of the target, if that has one for it."""
-    target = target.inner if isinstance(target, OptionType) else target
+    target = without_none(target)
     if type(target) is not UnionType:
         return value
     if is_mixed(target):
@@ -85,7 +85,7 @@ def with_typed_none(parts: list[Expr]) -> list[Expr]:
     others = (one.type for at, one in enumerate(parts) if at not in bare and not is_blank(one.type))
     if (element := getattr(next(others, None), "element", None)) is None:
         return parts
-    kind = element if isinstance(element, OptionType) else OptionType(element)
+    kind = with_none(element)
     typed = list(parts)
     for at, part in bare.items():
         assert isinstance(part.type, SeqType | SetType)

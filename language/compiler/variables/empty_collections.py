@@ -26,7 +26,7 @@ from ..analysis import aliases, class_flow
 from ..core import construct
 from ..core.builder import Builder
 from ..core.context import Constant, Lasting, Restart
-from ..core.typing_rules import has_blank, is_blank, join
+from ..core.typing_rules import has_blank, is_blank, join, without_none
 from ..dispatch import blocks
 
 
@@ -47,7 +47,7 @@ class Unfilled:
 def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
     """A value with blanks in it, with the element types of the target in their place."""
     if isinstance(value, Local):
-        _learn(body, value.name, target.inner if isinstance(target, OptionType) else target)
+        _learn(body, value.name, without_none(target))
     block = blocks.Block(body, node)
     made = block.done(_converted(block, value, target))
     made = aliases.marked(body, made, node, aliases.facts_of(body.unit, value))

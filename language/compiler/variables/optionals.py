@@ -14,6 +14,7 @@ from ...ir.types import BOOL, OptionType, Type
 from ..core import construct
 from ..core.builder import Builder
 from ..core.context import Lasting, Restart
+from ..core.typing_rules import with_none
 
 _UNKNOWN = OptionType(BOOL)
 
@@ -49,4 +50,4 @@ def typed(body: Builder, local: str, value: Expr, node: ast.expr) -> Expr:
     if known is None or (key not in unit[OptionalTypes].known and local not in unit.bound):
         unit.blank[local] = key
         return value
-    return construct.none(known if isinstance(known, OptionType) else OptionType(known), value.span)
+    return construct.none(with_none(known), value.span)

@@ -18,17 +18,7 @@ from dataclasses import replace
 from ....base.diagnostics import Code
 from ....ir import dicts
 from ....ir.nodes import Apply, Expr, Local, Op, Var
-from ....ir.types import (
-    BOOL,
-    DictType,
-    IntType,
-    MapType,
-    OptionType,
-    SeqType,
-    Type,
-    UnionType,
-    is_tuple,
-)
+from ....ir.types import BOOL, DictType, IntType, MapType, OptionType, SeqType, UnionType, is_tuple
 from ....syntax.nodes import WANT, Want, want_of
 from ....syntax.templates import edited, located, noted, written
 from ...analysis import aliases, narrowing
@@ -38,7 +28,7 @@ from ...core import construct, meanings
 from ...core.alias_facts import SAME
 from ...core.builder import Builder
 from ...core.context import Restart
-from ...core.typing_rules import ADDRESS_TAG, is_address, without_none
+from ...core.typing_rules import ADDRESS_TAG, is_address, with_none, without_none
 from ...dispatch import blocks, hooks
 from ...values import dict_reads, eager
 from ...variables.empty_collections import ElementTypes
@@ -123,13 +113,9 @@ def _along(block: blocks.Block, root: Var, steps: tuple[Apply, ...]) -> Expr:
             {},
         )  # They may hold shorter addresses.
         raise Restart
-    own = [construct.integer(1), *(block.fitted(key, _optional(key.type)) for key in keys)]
+    own = [construct.integer(1), *(block.fitted(key, with_none(key.type)) for key in keys)]
     slots = (own if one == route else [construct.integer(0), *_no_keys(one)] for one in routes)
     return construct.tuple_display([ADDRESS_TAG, *map(construct.tuple_display, slots)], block.span)
-
-
-def _optional(kind: Type) -> OptionType:
-    return OptionType(without_none(kind))
 
 
 def _present(value: Expr) -> Expr:
@@ -140,7 +126,7 @@ def _present(value: Expr) -> Expr:
 def _no_keys(route: Expr) -> Iterator[Expr]:
     if isinstance(route, Apply):
         yield from _no_keys(route.args[0])
-        yield from (construct.none(_optional(key.type)) for key in route.args[1:])
+        yield from (construct.none(with_none(key.type)) for key in route.args[1:])
 
 
 def _elements(body: Builder, value: Expr, node: ast.expr, want: Want) -> Expr:
@@ -249,7 +235,6 @@ def bound(body: Builder, local: str, value: Expr, target: ast.expr) -> Expr:
     return taken(body, value, target) if varies else value
 
 
-@hooks.split_link.register
 def linked(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.stmt:
     """Split `x = ...` so that `x` is a plain second name, whose value outlasts a move."""
     if not isinstance(node, ast.Assign):

@@ -1,22 +1,33 @@
-"""Calls of a method with effects on a record that may be None, or one of several classes."""
+"""Statements with addresses, and calls of a method on a record that may be None or of a union."""
 
 from __future__ import annotations
 
 import ast
 import inspect
+from collections.abc import Callable
 
 from ....ir.nodes import Apply, Expr, Op, Stmt
-from ....ir.types import BOOL, OptionType, UnionType
+from ....ir.types import BOOL, UnionType
 from ....syntax.templates import edited, located, root_of
 from ...analysis.effects import effects_of, own_effects, record_methods
 from ...core import meanings
 from ...core.builder import Builder
+from ...core.typing_rules import without_none
 from ...dispatch import hooks
 from ...values import eager, none_checks
+from . import encoding, relocation
 
 
-@hooks.by_receiver.register
-def resolved(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
+@hooks.addressed_statement.register
+def prepared(
+    body: Builder, node: ast.stmt, out: list[Stmt], emit: Callable[[ast.stmt], None]
+) -> ast.stmt:
+    """The rest of a statement, once its second names and its receiver have been dealt with."""
+    out += relocation.before(body, node)
+    return _resolved(body, encoding.linked(body, relocation.thinning(body, node), emit), out)
+
+
+def _resolved(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
     """A statement with a call for each class of its receiver. `out` gets the check for None."""
     call = node.value if isinstance(node, ast.Expr | ast.Assign) else None
     if not (isinstance(call, ast.Call) and isinstance(method := call.func, ast.Attribute)):
@@ -31,7 +42,7 @@ def resolved(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
     ):
         return node
     kind = body.peek(receiver).type
-    plain = kind.inner if isinstance(kind, OptionType) else kind
+    plain = without_none(kind)
     variants = plain.variants if isinstance(plain, UnionType) else (plain,)
     if variants == (kind,) or any(getattr(one, "name", "") not in known for one in variants):
         return node

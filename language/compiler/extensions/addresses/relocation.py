@@ -48,7 +48,6 @@ def _linked(body: Builder) -> Iterator[tuple[str, Local, Expr]]:
                 yield name, found, path
 
 
-@hooks.reread_names.register
 def before(body: Builder, node: ast.stmt) -> list[Stmt]:
     """Read stale second names again, as long as their objects are in place."""
     out = []
@@ -221,7 +220,6 @@ class _Move:
         return steady and found is not None and ir_paths.path_of(found) == ir_paths.path_of(path)
 
 
-@hooks.thinning_loop.register
 def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
     """`for x in list(xs)` with `xs.remove(x)` in it, as a loop over distances from the end.
 

@@ -18,7 +18,6 @@ from ...core import meanings
 from ...core.alias_facts import DEQUE, UNKNOWN
 from ...core.builder import Builder
 from ...dispatch import blocks, hooks
-from ...functions import passing
 from ...values import arguments, streams
 from ...variables import revisions
 from . import endless
@@ -66,7 +65,7 @@ def revise(body: Builder, source: ast.expr) -> None:
             source = arguments.given(body, cast(ast.Call, source), "iterable")["iterable"]
         listed = streams.items_of(blocks.Block(body, source), source, [])
         items = written("[*S]", source, S=source)
-        if aliases.holds_live(element_type(listed.type)) or not passing.is_stable(
+        if aliases.holds_live(element_type(listed.type)) or not streams.is_stable(
             body, source, body.peek(items), later
         ):
             return
@@ -88,8 +87,15 @@ def _read(body: Builder, user: ast.AST, use: ast.AST, kind: Any) -> tuple[str, a
     return "", ast.Constant(None)
 
 
-@hooks.growing_loop.register
-def growing(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt | None:
+@hooks.as_while.register
+def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt | None:
+    """A loop over an endless iterator, or over a list that it appends to, as a `while`."""
+    if meanings.endless_function(body, node.iter):
+        return endless.as_while(body, node, emit)
+    return _growing(body, node, emit)
+
+
+def _growing(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt | None:
     """A loop that appends to the local list that it runs over, as a `while`; else None."""
     lines = appends_to_source(node)
     if not lines or lines <= set(scopes.last_lines(node.body, ast.Break | ast.Return)):

@@ -20,9 +20,8 @@ from ...core import construct, meanings
 from ...core.alias_facts import UNKNOWN
 from ...core.builder import Builder
 from ...core.context import Stream
-from ...dispatch import blocks, hooks
+from ...dispatch import blocks
 from ...dispatch.tables import ITERATORS
-from ...functions import passing
 from ...values import arguments, streams
 
 
@@ -84,7 +83,6 @@ def stream(block: blocks.Block, node: ast.Call) -> Stream:
     return Stream((*binders, binder), source.at(at))
 
 
-@hooks.endless_loop.register
 def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt:
     """A loop over an endless iterator. Emits the evaluation of its arguments."""
     call = node.iter
@@ -104,7 +102,7 @@ def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> 
         if meanings.endless_function(body, call) is itertools.repeat:
             source = located(ast.List([source], ast.Load()), call)
         copy = written("[*S]", call, S=source)
-        if not passing.is_stable(body, source, body.peek(copy), [node]):
+        if not streams.is_stable(body, source, body.peek(copy), [node]):
             message = "the loop may change what it runs over"
             body.fail(
                 Code.ALIAS, message, source, f"run over a copy: `list({ast.unparse(source)})`"

@@ -9,13 +9,13 @@ from typing import cast
 from ....base.diagnostics import Code
 from ....ir import dicts
 from ....ir.nodes import Apply, Expr, Op, Stmt
-from ....ir.types import DictType, MapType, OptionType, Type
+from ....ir.types import DictType, MapType, Type
 from ....syntax.templates import written
 from ...analysis import aliases
 from ...changes import dict_changes, stores
 from ...core import construct, meanings
 from ...core.builder import Builder
-from ...core.typing_rules import is_positional
+from ...core.typing_rules import is_positional, with_none
 from ...dispatch import blocks
 from ...dispatch.tables import DICT_CHANGES, FUNCTIONS, Outcome
 from ...values import arguments, dict_making, dict_reads, streams
@@ -108,7 +108,7 @@ def _end(body: Builder, whole: Expr, node: ast.Call) -> Expr:
     found = block.at(
         dicts.keys(whole), block.either(last, construct.integer(-1), construct.integer(0))
     )
-    nothing = construct.none(key if isinstance(key, OptionType) else OptionType(key))
+    nothing = construct.none(with_none(key))
     empty = construct.calculated(Op.EQ, dicts.size(whole), 0)
     block.local(
         dicts.item(

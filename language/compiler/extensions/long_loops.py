@@ -1,0 +1,99 @@
+"""Calculates the ranges of locals in a loop that is too long to follow to its end.
+
+What is only added to grows steadily: its range is extended by what the last pass added, times the
+rounds that are left. A pass that begins with that range, and adds no more than was said, shows that
+it holds all values.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable, Mapping
+
+from ...ir.nodes import Local
+from ...ir.types import IntType
+from ...syntax.scopes import assigned_in
+from ..core.context import Meaning, Unit
+from ..dispatch import hooks
+from ..variables import widening
+
+TRIES = 4
+"""Retries with a higher growth rate, needed when one local is added to another."""
+
+
+@hooks.extrapolate.register
+def extrapolate(
+    unit: Unit, loop: ast.For, names: Mapping[str, Meaning], before: widening.Types, left: int
+) -> Callable[[widening.Types], bool]:
+    """Extend the ranges of the locals that a loop only adds to."""
+    return _Steady(unit, before, _summed(loop, names), left).still
+
+
+class _Steady:
+    """Locals that are taken to grow by no more than `growth` in each of the rounds left."""
+
+    def __init__(self, unit: Unit, before: widening.Types, summed: set[str], left: int) -> None:
+        assert unit.flow is not None
+        self.unit = unit
+        self.left = left
+        self.flow, self.followed = dict(unit.flow), dict(unit.followed)
+        self.growth = _growth(before, self.flow, summed)
+        self.tries = TRIES
+        self._extend()
+
+    def _extend(self) -> None:
+        assert self.unit.flow is not None
+        for local, (down, up) in self.growth.items():
+            kind = self.flow[local]
+            assert isinstance(kind, IntType)
+            extended = IntType(kind.low + self.left * down, kind.high + self.left * up)
+            self.unit.flow[local] = extended
+
+    def still(self, before: widening.Types) -> bool:
+        """Allow for what a pass has added. False: too much, and back to where this began."""
+        if not self.tries:
+            return True
+        assert self.unit.flow is not None
+        more = False
+        for local, (down, up) in _growth(before, self.unit.flow, set(self.growth)).items():
+            least, most = self.growth[local]
+            more |= down < least or up > most
+            self.growth[local] = min(down, least), max(up, most)
+        self.tries -= more
+        if self.tries:
+            self._extend()
+        else:
+            self.unit.flow, self.unit.followed = self.flow, self.followed
+        return self.tries > 0
+
+
+def _growth(
+    before: widening.Types, after: widening.Types, among: set[str]
+) -> dict[str, tuple[int, int]]:
+    """By how much the ranges of some locals have grown, down and up, where they have."""
+    found = {}
+    for local in among:
+        match before.get(local), after.get(local):
+            case IntType(low, high), IntType(least, most) if (low, high) != (least, most):
+                found[local] = least - low, most - high
+    return found
+
+
+def _summed(loop: ast.For, names: Mapping[str, Meaning]) -> set[str]:
+    """The locals from before a loop that it stores to only by adding or subtracting something."""
+    sums: dict[str, int] = {}
+    for node in (inner for statement in loop.body for inner in ast.walk(statement)):
+        match node:
+            case ast.AugAssign(target=ast.Name(id=name), op=ast.Add() | ast.Sub()):
+                sums[name] = sums.get(name, 0) + 1
+            case ast.Assign(
+                targets=[ast.Name(id=name)],
+                value=ast.BinOp(left=ast.Name(id=read), op=ast.Add() | ast.Sub()),
+            ) if name == read:
+                sums[name] = sums.get(name, 0) + 1
+    stored = assigned_in(loop.body)
+    return {
+        found.name
+        for name, found in names.items()
+        if isinstance(found, Local) and name in sums and sums[name] == stored[name]
+    }
