@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -13,6 +14,7 @@ import pytest
 from typer.testing import CliRunner
 
 from quorate.cli.commands.table import app
+from quorate.cli.commands.table import run as run_table
 from quorate.cli.terminal import progress
 from quorate.tests.cli.specs import LOCK, write
 from quorate.tests.imports import forgetting
@@ -65,6 +67,16 @@ def quorate(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Quorate:
         return Ran(result.exit_code, result.stdout, result.stderr)
 
     return run
+
+
+def run_program(*words: object) -> int:
+    """The exit status of the whole program, run in this process on the streams of `sys`."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(sys, "argv", ["quorate", *map(str, words)])
+        with pytest.raises(SystemExit) as ended:
+            run_table()
+    assert isinstance(ended.value.code, int)
+    return ended.value.code
 
 
 @pytest.fixture(autouse=True)

@@ -7,11 +7,13 @@ differ from run to run are not compared, and a command that does not end with st
 
 from __future__ import annotations
 
+import io
 import re
+import runpy
 import shlex
-import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import redirect_stdout
 from pathlib import Path
 
 import pytest
@@ -63,14 +65,17 @@ def same(expected: str, printed: str) -> bool:
 
 
 def run(command: str, quorate: Quorate) -> tuple[int, str]:
-    """Run a command; Quorate's own in this process, which is quicker."""
+    """Run a command in this process, which is quicker than another."""
     program, *words = shlex.split(command)
     if program == "quorate":
         ran = quorate(*words)
         return ran.status, ran.out
     assert program == "python"
-    done = subprocess.run([sys.executable, *words], capture_output=True, text=True, check=False)
-    return done.returncode, done.stdout
+    with pytest.MonkeyPatch.context() as patch, redirect_stdout(io.StringIO()) as printed:
+        patch.setattr(sys, "argv", words)
+        patch.syspath_prepend(Path.cwd())
+        runpy.run_path(words[0], run_name="__main__")
+    return 0, printed.getvalue()
 
 
 @pytest.mark.parametrize(

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import json
+import contextlib
 import os
 import pty
 import re
-import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -15,6 +15,7 @@ import pytest
 from quorate.cli.judging.specs import unreadable
 from quorate.reports.annotations import workflow_commands
 from quorate.reports.markdown import markdown
+from quorate.tests.cli.conftest import run_program
 from quorate.tests.cli.specs import write
 
 SPEC = '''
@@ -44,29 +45,34 @@ title = "[red]Odd\\u001b[2J :bug:"
 name = "one"
 parameters = {}
 """
-PROGRAM = Path(sys.executable).parent / "quorate"
 STYLE = re.compile(r"\x1b\[[0-9;]*[mK]")  # colours, and the end of a line that is written again
 
 
 def on_terminal(folder: Path, *words: str) -> str:
     """A command's output on a terminal, without Quorate's own styles."""
     ours, theirs = pty.openpty()
-    settings = {**os.environ, "TERM": "xterm-256color", "COLUMNS": "200"}
-    with subprocess.Popen(
-        [PROGRAM, *words], cwd=folder, stdin=theirs, stdout=theirs, stderr=theirs, env=settings
+    with (
+        pytest.MonkeyPatch.context() as patch,
+        ThreadPoolExecutor(1) as pool,
+        open(theirs, "w", encoding="utf-8") as terminal,
     ):
-        os.close(theirs)
-        said = b""
-        while True:
-            try:
-                piece = os.read(ours, 1 << 16)
-            except OSError:  # Linux says so where the other end is closed
-                break
-            if not piece:
-                break
+        said = pool.submit(_read_all, ours)
+        patch.chdir(folder)
+        patch.setenv("TERM", "xterm-256color")
+        patch.setenv("COLUMNS", "200")
+        patch.setattr(sys, "stdout", terminal)
+        patch.setattr(sys, "stderr", terminal)
+        run_program(*words)
+    return said.result().decode()
+
+
+def _read_all(terminal: int) -> bytes:
+    said = b""
+    with contextlib.suppress(OSError):  # Linux says so where the other end is closed
+        while piece := os.read(terminal, 1 << 16):
             said += piece
-    os.close(ours)
-    return said.decode()
+    os.close(terminal)
+    return said
 
 
 @pytest.mark.parametrize(
@@ -82,6 +88,7 @@ def test_a_terminal_gets_text(tmp_path: Path, words: tuple[str, ...]) -> None:
         on_terminal(tmp_path, "check", "odd.py:Odd", "--trace-dir", "kept")
     said = on_terminal(tmp_path, *words)
     assert "calm" in said
+    assert "\r\n" in said  # as only a terminal ends a line
     if words[0] in ("list", "check"):
         assert "[blue]Never␛[2J[/blue] :bug:" in said
     assert "🐛" not in said
@@ -91,18 +98,18 @@ def test_a_terminal_gets_text(tmp_path: Path, words: tuple[str, ...]) -> None:
 
 
 @pytest.mark.parametrize("words", [("check", "a", "b{}"), ("list", "--a{}"), ("a{}",)])
-def test_a_wrong_command_is_told_as_text(words: tuple[str, ...]) -> None:
+def test_a_wrong_command_is_told_as_text(words: tuple[str, ...], capsys) -> None:
     given = [word.format("\x1b[2J\u202e") for word in words]
-    ran = subprocess.run([PROGRAM, *given], capture_output=True, encoding="utf-8", check=False)
-    assert (ran.returncode, "[2J" in ran.stderr) == (2, True)
-    assert not re.search("[\x1b\u202e]", ran.stderr)
+    status, said = run_program(*given), capsys.readouterr().err
+    assert (status, "[2J" in said) == (2, True)
+    assert not re.search("[\x1b\u202e]", said)
 
 
-def test_files_keep_the_text_whole(tmp_path: Path) -> None:
-    write(tmp_path, "odd.py", SPEC)
-    words = [str(PROGRAM), "list", "odd.py:Odd", "--json", "-"]
-    ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True, check=True)
-    (model,) = json.loads(ran.stdout)["models"]
+def test_files_keep_the_text_whole(quorate) -> None:
+    write(Path(), "odd.py", SPEC)
+    ran = quorate("list", "odd.py:Odd", "--json", "-")
+    assert ran.status == 0
+    (model,) = ran.json["models"]
     assert model["flaws"][0]["text"] == "a \x1b[8mhidden\x1b[0m flaw"
 
 

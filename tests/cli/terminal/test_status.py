@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import io
 import json
 import os
 import re
@@ -16,6 +18,7 @@ from quorate.cli.terminal.outputs import JsonOutput, require_writable
 from quorate.cli.terminal.status import Status, outcome
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
 from quorate.language.base.failures import UsageError
+from quorate.tests.cli.conftest import run_program
 
 PROGRAM = Path(sys.executable).parent / "quorate"
 
@@ -113,27 +116,26 @@ def test_a_folder_is_made_only_when_it_is_needed(tmp_path: Path) -> None:
         require_writable(tmp_path / "file" / "b", "--trace-dir", create=True)
 
 
-@pytest.mark.parametrize(
-    "words", [["list"], ["--help"], ["check", "--help"], ["check", "no-such-model"]]
-)
-def test_light_commands_import_nothing_heavy(words: list[str]) -> None:
+def test_light_commands_import_nothing_heavy() -> None:
+    commands = [["list"], ["--help"], ["check", "--help"], ["check", "no-such-model"]]
     code = (
         "import sys\nfrom quorate.cli.main import main\n"
-        f"sys.argv = ['quorate', *{words!r}]\n"
-        "try: main()\nexcept SystemExit: pass\n"
-        "heavy = {'numba', 'llvmlite', 'numpy', 'rich'} & set(sys.modules)\n"
-        "sys.stderr.write(f'heavy: {sorted(heavy)}')\n"
+        f"for words in {commands!r}:\n"
+        " sys.argv = ['quorate', *words]\n"
+        " try: main()\n except SystemExit: pass\n"
+        " heavy = {'numba', 'llvmlite', 'numpy', 'rich'} & set(sys.modules)\n"
+        " sys.stderr.write(f'heavy: {sorted(heavy)}\\n')\n"
     )
     ran = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert ran.stderr.endswith("heavy: []")
+    assert re.findall("heavy: (.*)", ran.stderr) == ["[]"] * len(commands)
 
 
-def test_the_program_reports_usage_errors_without_a_traceback() -> None:
+def test_the_program_reports_usage_errors_without_a_traceback(capsys) -> None:
     for words in (["chek"], ["check"], ["check", "x", "--workers", "0"], ["check", "--sett", "a"]):
-        ran = subprocess.run([PROGRAM, *words], capture_output=True, text=True, check=False)
-        assert (ran.returncode, ran.stdout) == (2, "")
-        assert "Error: " in ran.stderr
-        assert "Traceback" not in ran.stderr
+        status, said = run_program(*words), capsys.readouterr()
+        assert (status, said.out) == (2, "")
+        assert "Error: " in said.err
+        assert "Traceback" not in said.err
 
 
 def run_unread(*words: object) -> tuple[int, bytes]:
@@ -150,6 +152,19 @@ def run_unread(*words: object) -> tuple[int, bytes]:
         return ran.wait(), b"".join(line for line in said if not re.search(rb"\(\d+ s\)$", line))
 
 
+def run_unread_here(*words: object) -> tuple[int, bytes]:
+    """The same in this process, which does not show what Python does at its exit."""
+    ours, theirs = os.pipe()
+    os.close(ours)
+    with (
+        open(theirs, "w", encoding="utf-8") as unread,
+        contextlib.redirect_stdout(unread),
+        contextlib.redirect_stderr(io.StringIO()) as said,
+    ):
+        status = run_program(*words)
+    return status, re.sub(r"(?m)^.*\(\d+ s\)\n", "", said.getvalue()).encode()
+
+
 def test_nobody_reads_the_output() -> None:
     assert run_unread("list") == (0, b"")
 
@@ -157,16 +172,16 @@ def test_nobody_reads_the_output() -> None:
 def test_the_answer_does_not_depend_on_who_reads_it(lock: str, tmp_path: Path) -> None:
     saved = tmp_path / "out.json"
     check = ["check", lock, "--set", "clients=3", "--trace-dir", tmp_path]
-    assert run_unread(*check, "--json", saved) == (0, b"")
+    assert run_unread_here(*check, "--json", saved) == (0, b"")
     assert json.loads(saved.read_text())["verdict"] == "holds"
     assert run_unread(*check, "--flaw", "steal") == (1, b"")
-    assert run_unread(*check, "--flaw", "steal", "--json", "-") == (1, b"")
+    assert run_unread_here(*check, "--flaw", "steal", "--json", "-") == (1, b"")
     (trace,) = tmp_path.glob("*.itf.json")
-    assert run_unread("replay", trace, "--model", lock) == (0, b"")
+    assert run_unread_here("replay", trace, "--model", lock) == (0, b"")
     text = trace.read_text()
     other = tmp_path / "other.itf.json"
     other.write_text(text.replace('"outcome": "reproduced"', '"outcome": "not_reproduced"'))
-    assert run_unread("replay", trace, other, "--model", lock) == (1, b"")
+    assert run_unread_here("replay", trace, other, "--model", lock) == (1, b"")
 
 
 @pytest.mark.parametrize(
