@@ -71,7 +71,7 @@ def renewed(text: str, results: Iterable[Mapping[str, Any]]) -> str:
     table = [head + _line(_COLUMNS), _line(["---"] * len(_COLUMNS)), *_ordered(found), ""]
     left = [f"`{name}`" for name in _missing(found)]
     if left:
-        table += [f"Not judged yet: {', '.join(left)}.", ""]
+        table += [f"Not in the table: {', '.join(left)}.", ""]
     return "\n".join(table)
 
 

@@ -191,7 +191,8 @@ def test_a_new_result_takes_the_place_of_the_old_row() -> None:
 
 def test_the_row_of_a_core_does_not_cover_one_that_is_built_on_it() -> None:
     lines = mutation_table.DOCUMENT.read_text(encoding="utf-8").splitlines()
-    kept = (line for line in lines if "--against" not in line or line.startswith("| `raft "))
-    missing = mutation_table.renewed("\n".join(kept), []).partition("Not judged yet")[2]
+    specs = "\n".join(line for line in lines if "--against" not in line)
+    result: dict[str, object] = {"model": "raft", "against": "raft", "mutants": []}
+    missing = mutation_table.renewed(specs, [result]).partition("Not in the table")[2]
     assert "`--against chubby`" in missing
     assert "`--against raft-prevote`" not in missing
