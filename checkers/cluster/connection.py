@@ -194,6 +194,7 @@ def _reached(address: str) -> str:
     """Resolve the head's address and try it: `ray.init` would retry for minutes."""
     import ray
     from ray._private import services
+    from ray._private.authentication import authentication_token_setup
 
     try:
         head: str = services.canonicalize_bootstrap_address(address)
@@ -213,6 +214,8 @@ def _reached(address: str) -> str:
         ray._raylet.Config.initialize("")
     ray._raylet.AuthenticationTokenLoader.instance().reset_cache()
     try:
+        # The client would end the process if it needs a token and has none.
+        authentication_token_setup.ensure_token_if_auth_enabled(create_token_if_missing=False)
         client = ray._raylet.GcsClient(address=head)
     except Exception as error:  # noqa: BLE001 - Ray has no common class for these
         raise UsageError(f"no Ray cluster lets us in there ({gist(error)})") from None

@@ -19,6 +19,7 @@ from quorate.tests.checkers.cluster.isolated import (
     on_two_nodes,
     private_folder,
 )
+from quorate.tests.depth import when_deep
 
 
 @pytest.mark.parametrize(
@@ -81,7 +82,7 @@ def test_the_loss_of_the_head_is_an_error_and_no_verdict():
 
 
 @on_two_nodes
-def test_a_new_driver_joins_in_silence_and_needs_the_token():
+def test_a_new_driver_joins_in_silence_and_needs_the_token(tmp_path):
     def driver(**environment):
         command = [sys.executable, "-P", "-c", DRIVER, cluster.address]
         ran = subprocess.run(command, env=os.environ | environment, capture_output=True, text=True)
@@ -89,9 +90,10 @@ def test_a_new_driver_joins_in_silence_and_needs_the_token():
 
     with joined("local") as cluster:
         assert driver() == "2 machines\n"
-        refused = driver(RAY_AUTH_TOKEN="another")
-        assert refused.startswith(f"--cluster {cluster.address}: no Ray cluster lets us in")
-        assert refused.count("\n") == 1
+        for token in ("", *when_deep("another")):
+            refused = driver(RAY_AUTH_TOKEN=token, HOME=str(tmp_path))
+            assert refused.startswith(f"--cluster {cluster.address}: no Ray cluster lets us in")
+            assert refused.count("\n") == 1
     assert attempts_to_leave() == 0
 
 
