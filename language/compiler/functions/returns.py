@@ -45,9 +45,6 @@ def leave(body: Builder, node: ast.Return, result: str | None) -> list[Stmt]:
             made = body.expression_hinted(value, body.unit.hints.get(result))
         out.append(body.store_local(result, made, value))
     elif not is_none(value):
-        if len(body.calls) == 1:
-            advice = "write `return`; to disable the step, write `require(...)`"
-            body.fail(Code.EFFECT, "an action returns no value", node, advice)
         made = (body.condition if isinstance(value, ast.BoolOp) else body.expression)(value)
         out.append(Bind(body.unit.fresh("unused"), made.type, made, made.span))
     return [*out, *returned(body, node)]
