@@ -198,7 +198,8 @@ def only_asserts(function: Any) -> bool:
     """True for a claim that returns nothing: it is true unless one of its assertions fails."""
     before = None
     for step in dis.get_instructions(inspect.unwrap(function)):
-        constant = step if step.opname == "RETURN_CONST" else before
+        # A jump to the return, as in `a if b else None`, brings another value.
+        constant = step if step.opname == "RETURN_CONST" else not step.is_jump_target and before
         if step.opname.startswith("RETURN_") and not (
             constant and "CONST" in constant.opname and constant.argval is None
         ):
