@@ -64,9 +64,10 @@ lint: install
 types: install
 	$(BIN)/mypy -p quorate
 
-# After a change of checkers/explorer/kernels/ or control.py: the bitcode that the package carries.
+# After a change of checkers/explorer/kernels/, control.py or histories/kernel.py: their bitcode.
 kernels: install
 	$(BIN)/python -c "from quorate.checkers.explorer.jit.bitcode import renew; renew()"
+	$(BIN)/python -c "from quorate.checkers.histories.native import renew; renew()"
 
 # The page of `quorate report` in Chromium.
 browser-test: browser

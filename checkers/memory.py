@@ -76,6 +76,11 @@ def peak_memory() -> int:
     return peak if sys.platform == "darwin" else peak * 1024
 
 
+def resident_memory() -> int:
+    """The bytes that this process has resident; the peak, where the system does not tell."""
+    return _status("VmRSS") or peak_memory()
+
+
 def _status(figure: str) -> int:
     """A figure of this process in bytes; 0 on other systems than Linux."""
     _, found, rest = _read(_PROC / "status").partition(f"\n{figure}:")

@@ -9,12 +9,13 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
 import pytest
 
 if TYPE_CHECKING:
     from ..checkers.conformance import Conformance
+    from ..checkers.histories import Judgement, Recorder
     from ..checkers.result import CheckResult
     from ..language.spec import Spec
     from ..reports.judged import Judged
@@ -155,6 +156,34 @@ def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
         return replayed(places, against=code, fixed=fixed)
 
     return _failing_plainly(replay)
+
+
+@pytest.fixture
+def history_recorder() -> Recorder:
+    """A new `Recorder`, which wraps a client and records its history."""
+    from ..checkers.histories import Recorder
+
+    return Recorder()
+
+
+@pytest.fixture
+def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., Judgement]:
+    """`check_history(HISTORY, MODEL, ...)` fails unless the history is shown to be linearizable.
+
+    It takes what the function of that name takes, and also `path/to/file.py:Class` as the model.
+    """
+    from .testing import linearized
+
+    def check(history: Any, model: Any, **options: Any) -> Judgement:
+        history = (
+            _from_root(request.config, history) if isinstance(history, str | Path) else history
+        )
+        if isinstance(model, str) and model.endswith(".py"):
+            model = str(_from_root(request.config, model))
+        model = _found(request.config, model) if isinstance(model, str) else model
+        return linearized(history, model, tmp_path, options)
+
+    return _failing_plainly(check)
 
 
 def _found(config: pytest.Config, name: str) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 from ..checkers.conformance import Conformance
 from ..checkers.growth import keeps_growing
@@ -29,6 +30,9 @@ from .running.engines import Limits
 from .running.instances import CORRECT
 from .running.results import CheckReport
 from .terminal.status import Status
+
+if TYPE_CHECKING:
+    from ..checkers.histories import Judgement
 
 
 class NotAsExpected(AssertionError):
@@ -162,3 +166,23 @@ def replayed(paths: Sequence[Path], *, against: str | None, fixed: bool = False)
     if wrong:
         raise NotAsExpected("\n".join(wrong))
     return len(traces)
+
+
+def linearized(history: Any, model: Any, folder: Path, options: Mapping[str, Any]) -> Judgement:
+    """Check a history. Raises NotAsExpected unless it holds, and leaves a page in the folder."""
+    from ..checkers.histories import Recorder, check_history
+    from ..checkers.histories.models import MODELS
+    from ..reports.histories import drawing, render
+    from .catalog.history_models import spec_model
+
+    if isinstance(model, str) and model not in MODELS:
+        model = spec_model(model, None, None, None, ())
+    found = check_history(history, model, **options)
+    if found:
+        return found
+    page, saved = folder / "history.html", folder / "history.jsonl"
+    page.write_text(render([drawing(found)]), encoding="utf-8")
+    if isinstance(history, Recorder):
+        history.save(saved)
+    kept = f"\nhistory: {saved}" if isinstance(history, Recorder) else ""
+    raise NotAsExpected(f"{found}\npage: {page}{kept}")

@@ -87,6 +87,26 @@ def under_cpython(
     )
 
 
+def machine_of(spec: type[Spec], parameters: Mapping[str, Any], flaws: tuple[str, ...]) -> Machine:
+    """The steps of a spec under CPython, for a caller that gives the arguments of each.
+
+    Raises UsageError, SpecErrors.
+    """
+    from .cpython.machine import Machine
+    from .cpython.program import program_of
+
+    require_no_mistakes(spec)
+    with _refusing(spec, None):
+        spec = with_parameters(spec, parameters)
+        check_flaws(spec, flaws_of(spec), flaws)
+        given = {**parameters, **dict.fromkeys(flaws, True)}
+        machine = Machine(program_of(spec, given, inferred_hint), {})
+        _require_meaning(machine)
+        with machine.entered():
+            machine.initial_states()
+    return machine
+
+
 def _require_meaning(machine: Machine) -> None:
     from .cpython.guards import changing
     from .cpython.reach import COLLECTOR, span_in

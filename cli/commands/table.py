@@ -22,6 +22,7 @@ _COMMANDS = {
     "ci": ("ci", "Check everything in a project's manifests."),
     "replay": ("replay", "Replay traces on a spec and an implementation."),
     "validate": ("validate", "Validate an implementation's log against a spec."),
+    "histories": ("histories", "Check that clients' histories are linearizable."),
     "report": ("report", "Write an HTML report."),
     "bisect": ("bisect", "Find the package versions that have a bug."),
     "export": ("export", "Export a model to TLA+, or a trace to another format."),

@@ -76,6 +76,13 @@ def _seconds(text: str) -> float:
     return number
 
 
+def _bytes(text: str) -> int:
+    found = re.fullmatch(r"([0-9]{1,9}(?:\.[0-9]{1,9})?) ?([KMGT])(?:I?B)?", text.upper())
+    if not found or not float(found[1]):
+        raise typer.BadParameter(f"{brief(text)!r} is not a size such as 500M or 2G")
+    return int(float(found[1]) * 1024 ** " KMGT".index(found[2]))
+
+
 def parse_confirm(text: str) -> float:
     """Convert the budget of a second opinion to seconds."""
     if text in ("all", "none"):
@@ -114,6 +121,10 @@ MaxStatesOption = Annotated[int | None, int_option("Stop as inconclusive after N
 TimeLimitOption = Annotated[
     float | None,
     typer.Option(metavar="SECONDS", parser=_seconds, help="Stop as inconclusive after this time."),
+]
+MaxMemoryOption = Annotated[
+    int | None,
+    typer.Option(metavar="SIZE", parser=_bytes, help="Stop as inconclusive at this much memory."),
 ]
 _CONFIRM = "Seconds in which CPython confirms the compiled spec. Default: QUORATE_CONFIRM, or 1."
 ConfirmOption = Annotated[

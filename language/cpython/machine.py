@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 from collections import deque
-from collections.abc import Callable, Container, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from ..base.failures import Disabled, LeftOut
@@ -90,6 +91,15 @@ class Machine(Judge):
         if self._runs != runs:
             self._require_no_change(None)
         return found
+
+    @contextlib.contextmanager
+    def unbounded(self) -> Iterator[None]:
+        """Within it, `within` does nothing in the steps that are `taken`."""
+        self._run.lifted = True
+        try:
+            yield
+        finally:
+            self._run.lifted = False
 
     def _recall(self, rule: Rule, state: Snapshot, found: list[Step], cuts: list[Cut]) -> None:
         """Add the steps of an action. It runs only where it reads values that are new to it."""

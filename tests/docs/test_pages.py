@@ -85,6 +85,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
         ("how-to/read-a-counterexample.md", "tutorial.md"),
         ("reference/api.md", "../README.md"),
         ("progress.md", None),
+        ("histories.md", None),
     ],
 )
 def test_a_page_is_true(page: str, before: str | None, quorate: Quorate, monkeypatch) -> None:

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from quorate.checkers.histories import check_history
 from quorate.checkers.validation import Limits, read_log, validate
 from quorate.cli.catalog import manifest
 from quorate.language import instantiate
@@ -151,7 +152,31 @@ def _irs() -> list[str]:
     return [print_ir(INSTANCE.ir), *texts]
 
 
+def _read_history(path: Path) -> None:
+    str(check_history(path, "key-value"))
+
+
+def _histories() -> list[str]:
+    return [
+        (
+            ';\n[{:process 0, :type :invoke, :f :put, :key "a", :value #{1 2.5 [nil]}, :time 3}\n'
+            ' #a.Op{:process 0 :type :ok :f :put :value {:a "x\\n\ny"} #_ \\a :time 4}\n'
+            ' {:process 1, :type :invoke, :f :get, :key "a", :value nil, :time 2}\n'
+            ' {:process 1, :type :ok, :f :get, :key "a", :value "b", :time 5}]\n'
+        ),
+        (
+            "INFO  jepsen.util - 0\t:invoke\t:cas\t[nil 2]\n:nemesis :info :start nil\n"
+            '0 :ok :cas [nil 2]\n1 :invoke :append "a"\n1 :info :append :timed-out\n'
+        ),
+        (
+            '{"process": 0, "type": "invoke", "f": "txn", "value": [["r", 1, null]], "time": 1}\n'
+            '{"process": 0, "type": "ok", "f": "txn", "value": [["r", 1, [2]]], "time": 2}\n'
+        ),
+    ]
+
+
 TARGETS = {
+    "history": Target(_as_file(_read_history), UsageError, _histories),
     "trace": Target(_read_trace, UsageError, _traces),
     "foreign": Target(_as_file(_read_foreign), UsageError, _foreign),
     "log": Target(_read_log, UsageError, _logs),

@@ -7,11 +7,16 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator
+from random import Random
 from typing import Any
 
 import pytest
 
+from quorate.checkers.histories import check_history
+from quorate.reports import histories
 from quorate.reports.html import render
+from quorate.tests.checkers.histories.generated import history
+from quorate.tests.depth import by_depth
 from quorate.tests.reports.pages import commit, contents, lock
 
 browsers = pytest.importorskip(
@@ -139,3 +144,21 @@ def test_the_page_works_without_scripts(browser: Any, address: str) -> None:
     tab.goto(address)
     assert tab.locator("table.steps:visible").count() == 2
     context.close()
+
+
+def test_a_long_history_can_be_searched_and_its_text_stays_text(page: Any, tmp_path: Any) -> None:
+    events = history(Random(0), "register", by_depth(5000, 100_000), 30)
+    nasty = {"process": "<img src=x>", "f": "read", "value": "</script><b>"}
+    events += [nasty | {"type": "invoke"}, nasty | {"type": "ok"}]
+    file = tmp_path / "history.html"
+    file.write_text(histories.render([histories.drawing(check_history(events, "register"))]))
+    page.goto(file.as_uri())
+    assert "not linearizable" in page.locator("h1").inner_text()
+    page.locator("#conflict button").click()
+    assert '<img src=x>: read() → "</script><b>"' in page.locator("#detail").inner_text()
+    picture = page.evaluate("canvas.toDataURL()")
+    page.locator("#all").click()
+    assert page.evaluate("canvas.toDataURL()") != picture
+    page.locator("#find").fill("write(77")
+    page.locator("#find").press("Enter")
+    assert "write(77" in page.locator("#detail").inner_text()

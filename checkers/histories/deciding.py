@@ -1,0 +1,104 @@
+"""Decides if the operations of one object have an order, and finds the longest prefix that has."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from .distinct import Conflict, unwritten
+from .history import NEVER, Operation, before
+from .limits import Budget, Undecided
+from .models import Model
+from .search import Search
+
+
+@dataclass(frozen=True)
+class Refutation:
+    """Operations without an order, none of them failed, and what has shown it."""
+
+    operations: Sequence[Operation]
+    conflict: Conflict | None = None
+    search: Search | None = None
+
+
+@dataclass(frozen=True)
+class Judge:
+    """A model with the limits, and the kind of order that is asked for."""
+
+    model: Model
+    budget: Budget
+    sequential: bool = False
+
+    def refute(self, operations: Sequence[Operation]) -> Refutation | None:
+        """None if the operations have an order. Raises Undecided."""
+        model, budget = self.model, self.budget
+        cells = model.cells(operations, budget)
+        conflict = None if self.sequential else model.quickly(operations, cells, budget)
+        if conflict is None and cells and not self.sequential:
+            conflict = unwritten(operations, cells, model.cell_initial, budget)
+        if conflict is not None:
+            return Refutation(operations, conflict) if conflict.operations else None
+        search = Search(model, operations, cells, budget, sequential=self.sequential)
+        if search.run():
+            return None
+        if model.failure:
+            stop = Undecided(model.failure)
+            stop.reached = 0 if self.sequential else search.reached
+            raise stop
+        return Refutation(operations, search=search)
+
+
+class Prefix:
+    """Narrows down the first event after which some operations are not linearizable.
+
+    The operations that are under way at that event count as open, even if they fail later. So a
+    search of the whole tells only where to begin.
+    """
+
+    def __init__(self, judge: Judge, operations: Sequence[Operation], refuted: Refutation) -> None:
+        self._judge, self._operations, self.refuted = judge, operations, refuted
+        self._ends = sorted(one.end for one in operations if one.outcome in ("ok", "fail"))
+        last = max(one.answered for one in refuted.operations if one.answered != NEVER)
+        known = {one.call for one in refuted.operations}
+        failed = (one for one in operations if one.outcome == "fail" and one.call not in known)
+        last = max(last, max((one.end for one in failed if one.call < last), default=0))
+        self._low, self._high = 0, bisect_left(self._ends, last)
+
+    @property
+    def right(self) -> int:
+        """The events before this position are linearizable."""
+        return self._ends[self._low]
+
+    @property
+    def wrong(self) -> int:
+        """The events up to and with this position are not."""
+        return self._ends[self._high]
+
+    def narrow(self) -> None:
+        """Go on until `right` is `wrong`. Raises Undecided."""
+        guess, step, misses = self._guess(), 1, 0
+        while self._low < self._high:
+            at = max(self._low, min(guess, self._high - 1))
+            known = before(self._operations, self._ends[at] + 1, self._judge.budget)
+            if refuted := self._judge.refute(known):
+                self._high, self.refuted, misses = at, refuted, misses + 1
+                guess = self._guess() if misses < 3 else (self._low + at) // 2
+            else:
+                self._low = at + 1
+                guess, step = min(at + step, (self._low + self._high) // 2), 2 * step
+
+    def _guess(self) -> int:
+        search, conflict = self.refuted.search, self.refuted.conflict
+        if search is not None:
+            self._low = max(self._low, bisect_left(self._ends, search.reached))
+            return bisect_left(self._ends, search.stuck) - (search.stuck > search.reached)
+        assert conflict is not None
+        few = conflict.operations
+        if conflict.closed and 2 * len(few) < len(self._operations):
+            inner = Prefix(self._judge, few, Refutation(few, conflict))
+            inner.narrow()
+            return bisect_left(self._ends, inner.wrong) - 1
+        return (
+            bisect_left(self._ends, max(one.answered for one in few if one.answered != NEVER)) - 1
+        )

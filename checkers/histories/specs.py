@@ -1,0 +1,309 @@
+"""A spec as a model: its actions are the operations. CPython runs them, so any spec will do."""
+
+from __future__ import annotations
+
+import dataclasses
+import inspect
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager
+from enum import Enum
+from typing import Any
+
+from ...language.base.failures import UsageError
+from ...language.cpython.declared import Declared, Ints, Keyed, Listed, Many, OneOf, Record
+from ...language.cpython.machine import Machine, Step
+from ...language.cpython.rules import Rule, only_asserts
+from ...language.cpython.snapshots import Snapshot
+from ...language.handover import machine_of
+from ...language.spec import Spec
+from ...language.values.core import Node
+from ...language.values.labels import Trap
+from .history import NEVER, Operation
+from .limits import Budget
+from .models import NOTHING, Model, Outcome, WrongOperation
+from .values import FALSE, TRUE, Table, frozen, named, shown, thawed
+
+_START = "any initial state"
+_COST = 600
+"""The time of an action, in steps of the kernel."""
+_DONE = (None, TRUE, "ok", "OK")
+
+
+class SpecModel(Model):
+    """A spec with its parameters and flaws. Its `unlogged` actions may happen at any time."""
+
+    initial = _START
+
+    def __init__(
+        self,
+        spec: type[Spec],
+        parameters: Mapping[str, Any] | None = None,
+        flaws: Sequence[str] = (),
+        unlogged: Sequence[str] = (),
+    ) -> None:
+        """Raises UsageError, SpecErrors."""
+        self._machine: Machine = machine_of(spec, parameters or {}, tuple(flaws))
+        self._rules = self._machine.rules.actions
+        self.name, self.names = spec.__name__, tuple(self._rules)
+        for name in set(unlogged) - set(self.names):
+            raise UsageError(f"{self.name} has no action {name} (allowed: {', '.join(self.names)})")
+        self.unlogged = tuple(unlogged)
+        self._keyed = any("key" in one.parameters for one in self._rules.values())
+        self._silent = {name for name, one in self._rules.items() if only_asserts(one.function)}
+        self._budget = Budget()
+        self._nodes: dict[Node, Any] = {}
+        self._calls: dict[Hashable, tuple[Rule, Any]] = {}
+        self._closures: dict[Any, list[Snapshot]] = {}
+        self._known: dict[Hashable, list[Outcome]] = {}
+        self._returned: Any = None
+        self._telling = {name: self._with_result(one) for name, one in self._rules.items()}
+
+    def _with_result(self, rule: Rule) -> Rule:
+        def function(*arguments: Any) -> None:
+            self._returned = self._machine.objects.view(rule.function(*arguments))
+
+        return dataclasses.replace(rule, function=function)
+
+    def running(self, budget: Budget) -> AbstractContextManager[object]:
+        """Forget the last history. Within the context, the spec prints nothing."""
+        self._budget, self.failure = budget, ""
+        self._nodes, self._calls, self._closures, self._known = {}, {}, {}, {}
+        return self._machine.entered()
+
+    def _action(self, one: Operation) -> str:
+        return one.f if one.f in self._rules else one.f.replace("-", "_")
+
+    def admit(self, one: Operation) -> None:
+        """Also convert the arguments."""
+        name = self._action(one)
+        if name not in self._rules:
+            super().admit(one)
+        if name in self._silent and one.result not in (*_DONE, one.value):
+            problem = f"the answer is {shown(one.result)}, but {self.name}.{name} returns nothing"
+            raise WrongOperation(f"{problem}: let it return what clients see", answer=True)
+        if self.identity(one) not in self._calls:
+            rule, given = self._rules[name], self._arguments(self._rules[name], one)
+            values = []
+            for parameter, kind in rule.parameters.items():
+                values.append(self._converted(given[parameter], kind))
+                if values[-1] is NOTHING:
+                    problem = (
+                        f"{parameter} of {self.name}.{name} cannot be {shown(given[parameter])}"
+                    )
+                    raise WrongOperation(problem + _allowed(kind))
+            (binding,) = self._machine.arguments(rule).binding_of(values)
+            self._calls[self.identity(one)] = self._telling[name], binding
+
+    def _caller(self, one: Operation) -> str | None:
+        """The parameter that takes the process: `process`, or a first node that the value lacks."""
+        parameters = self._rules[self._action(one)].parameters
+        names = [name for name in parameters if name != "key"]
+        if "process" in names or not names:
+            return "process" if names else None
+        if isinstance(one.value, Table) and names[0] in dict(one.value.pairs):
+            return None
+        many = isinstance(one.value, tuple) and len(one.value) >= len(names)
+        lacks = one.value is None if len(names) == 1 else not many
+        kind = parameters[names[0]]
+        nodes = isinstance(kind, Listed) and all(isinstance(x, Node) for x in kind.members)
+        return names[0] if lacks and nodes else None
+
+    def _arguments(self, rule: Rule, one: Operation) -> dict[str, Any]:
+        found = {self._caller(one) or "": one.process}
+        if one.key is not None and self._keyed:
+            found["key"] = one.key
+        names, value = [name for name in rule.parameters if name not in found], one.value
+        written = inspect.signature(rule.function).parameters
+        if isinstance(value, Table) and {name for name, _ in value.pairs} == {*names}:
+            return found | dict(value.pairs)
+        if len(names) == 1:
+            lacks = value is None and written[names[0]].default is not inspect.Parameter.empty
+            return found | {names[0]: frozen(written[names[0]].default) if lacks else value}
+        if isinstance(value, tuple) and len(value) == len(names):
+            return found | dict(zip(names, value, strict=True))
+        if not names and (value is None or rule.name not in self._silent):
+            return found  # Jepsen's reads may be called with any value.
+        wanted = f"[{', '.join(names)}]" if names else "null"
+        raise WrongOperation(f"the value of {named(one.f)} is {wanted}, not {shown(value)}")
+
+    def _converted(self, value: Any, kind: Declared) -> Any:
+        """The spec's value for one of the history; NOTHING if the type has none."""
+        found = _python(value)
+        if isinstance(kind, OneOf):
+            variants = sorted(kind.variants, key=lambda one: not one.has(found))
+            tried = (self._converted(value, one) for one in variants)
+            return next((one for one in tried if one is not NOTHING), NOTHING)
+        if isinstance(kind, Listed) and not kind.has(found):
+            return self._member(value, kind.members)
+        if isinstance(kind, Record) and isinstance(value, tuple | Table):
+            given = dict(value.pairs) if isinstance(value, Table) else None
+            items = [given.get(name) for name in kind.fields] if given is not None else value
+            assert not isinstance(items, Table)
+            if len(items) != len(kind.fields):
+                return NOTHING
+            parts = tuple(map(self._converted, items, kind.fields.values()))
+            found = NOTHING if any(one is NOTHING for one in parts) else kind.made(parts)
+        elif isinstance(kind, Many) and isinstance(value, tuple | frozenset):
+            parts = tuple(self._converted(one, kind.element) for one in value)
+            found = NOTHING if any(one is NOTHING for one in parts) else kind.cls(parts)
+        elif isinstance(kind, Keyed) and isinstance(value, Table):
+            pairs = sorted(value.pairs, key=shown)
+            found = {self._converted(k, kind.key): self._converted(v, kind.value) for k, v in pairs}
+            found = NOTHING if NOTHING in (*found, *found.values()) else found
+        return found if found is not NOTHING and kind.has(found) else NOTHING
+
+    def _member(self, value: Any, members: Sequence[Any]) -> Any:
+        """A member by its name or value. A node stands for its name, or for any one value."""
+        for one in members:
+            if isinstance(one, Enum) and self._same(one, value):
+                return one
+        nodes = [one for one in members if isinstance(one, Node)] if value is not None else []
+        own = [one for one in nodes if self._nodes.get(one, one.name) == value]
+        for one in own or [one for one in nodes if one not in self._nodes]:
+            self._nodes[one] = value
+            return one
+        return NOTHING
+
+    def identity(self, one: Operation) -> Hashable:
+        """The process counts only for an action that takes it."""
+        return one.f, one.key if self._keyed else None, one.value, self._caller(one) and one.process
+
+    def parts(self, operations: Sequence[Operation]) -> Mapping[Any, Sequence[Operation]] | None:
+        """By key, unless an action takes the key."""
+        return None if self._keyed else super().parts(operations)
+
+    def whole(self) -> Model:
+        """The spec itself, if it knows of keys."""
+        return self if self._keyed else super().whole()
+
+    def outcomes(self, state: Any, one: Operation) -> list[Outcome]:
+        """The steps of the action, after any unlogged ones."""
+        call = self.identity(one)
+        if (state, call) not in self._known:
+            rule, binding = self._calls[call]
+            found = [
+                outcome
+                for source in self._closure(state)
+                for outcome in self._taken(rule, source, binding)
+            ]
+            self._known[state, call] = found
+        return self._known[state, call]
+
+    def _taken(self, rule: Rule, state: Snapshot, binding: Any) -> list[Outcome]:
+        self._budget.spend(_COST)
+        machine, ends = self._machine, list[tuple[Any, Step]]()
+        machine.on_end = lambda step: ends.append((self._returned, step))
+        try:
+            with machine.unbounded():
+                fine = [self._is_state(step.target) for step in machine.taken(rule, state, binding)]
+        finally:
+            machine.on_end = None
+        silent = rule.name in self._silent
+        return [
+            (NOTHING if silent else result, step.target)
+            for result, step in ends
+            if fine and self._is_state(step.target)
+        ]
+
+    def _is_state(self, target: Snapshot | Trap) -> bool:
+        if isinstance(target, Trap):
+            self.failure = self.failure or f"{self.name} fails in some order: {target.message}"
+        return not isinstance(target, Trap)
+
+    def _closure(self, state: Any) -> list[Snapshot]:
+        """A state, and all that unlogged steps lead to."""
+        if state not in self._closures:
+            machine, rules = self._machine, [self._rules[name] for name in self.unlogged]
+            first = machine.initial_states() if state == _START else [state]
+            found: list[Any] = list(filter(self._is_state, first))
+            seen = set(found)
+            for one in found if rules else ():
+                self._budget.spend(_COST)
+                for step in machine.steps(one, rules, lifted=self.unlogged):
+                    if self._is_state(step.target) and step.target not in seen:
+                        seen.add(step.target)
+                        found.append(step.target)
+            self._closures[state] = found
+        return self._closures[state]
+
+    def fits(self, one: Operation, result: Any) -> bool:
+        """Jepsen repeats the value of a call that has succeeded: that stands for True."""
+        if result is NOTHING:
+            return True
+        echo = one.result == one.value and one.value not in (None, TRUE, FALSE)
+        return (echo and result is True) or self._same(result, one.result)
+
+    def _same(self, ours: Any, theirs: Any) -> bool:
+        """True if a value of the spec is one of the history, which may lack sets and enums."""
+        if isinstance(ours, Enum):
+            return str(theirs).lower() == ours.name.lower() or self._same(ours.value, theirs)
+        items = _fields(ours)
+        if items is not None and isinstance(theirs, Table):
+            given = {named(key): one for key, one in theirs.pairs}
+            mine = {named(self.answer(key)): one for key, one in items.items()}
+            return mine.keys() == given.keys() and all(self._same(mine[k], given[k]) for k in mine)
+        if isinstance(ours, frozenset) and isinstance(theirs, tuple | frozenset):
+            return self.answer(ours) == frozenset(theirs) or (
+                len(ours) == len(theirs)
+                and all(any(self._same(a, b) for b in theirs) for a in ours)
+            )
+        if isinstance(ours, tuple) and isinstance(theirs, tuple):
+            return len(ours) == len(theirs) and all(map(self._same, ours, theirs))
+        return bool(self.answer(ours) == theirs)
+
+    def answer(self, ours: Any) -> Any:
+        """A result as a value of the history."""
+        if ours is NOTHING:
+            return ours
+        if isinstance(ours, Node):
+            return self._nodes.get(ours, ours.name)
+        if (items := _fields(ours)) is not None:
+            pairs = (tuple(self.answer(x) for x in pair) for pair in items.items())
+            return Table(frozenset(pairs))
+        if isinstance(ours, tuple | frozenset):
+            parts = (self.answer(one) for one in ours)
+            return tuple(parts) if isinstance(ours, tuple) else frozenset(parts)
+        return frozen(ours) if isinstance(ours, int | float | str | Enum | None) else str(ours)
+
+    def reads(self, one: Operation) -> bool:
+        """Not known of an action."""
+        return False
+
+    def describe(self, state: Any) -> str:
+        """The variables."""
+        if state == _START:
+            return "the initial one"
+        values = zip(self._machine.program.names, self._machine.objects.state(state), strict=True)
+        return f"({', '.join(f'{n}={shown(self.answer(one))}' for n, one in values)})"
+
+    def remarks(self, operations: Sequence[Operation]) -> Iterator[str]:
+        """The actions that were taken not to happen."""
+        called = {self._action(one) for one in operations}
+        if never := [name for name in self.names if name not in (*called, *self.unlogged)]:
+            yield f"never taken: {', '.join(never)}; --unlogged ACTION lets one happen unseen"
+
+
+def _python(value: Any) -> Any:
+    """A value of the history as a spec takes it, if no type says more."""
+    if isinstance(value, Table):
+        return {_python(key): _python(one) for key, one in sorted(value.pairs, key=shown)}
+    if isinstance(value, tuple | frozenset):
+        return type(value)(map(_python, value))
+    return thawed(value)
+
+
+def _fields(value: Any) -> Mapping[Any, Any] | None:
+    if isinstance(value, Mapping):
+        return value
+    if dataclasses.is_dataclass(value) and not isinstance(value, tuple):
+        return {one.name: getattr(value, one.name) for one in dataclasses.fields(value)}
+    return None
+
+
+def _allowed(kind: Declared) -> str:
+    if isinstance(kind, Ints) and kind.count < NEVER:
+        return f" (allowed: {kind.low} to {kind.high}; --set changes the spec's parameters)"
+    if kind.count <= 100:
+        names = ", ".join(getattr(one, "name", None) or repr(one) for one in kind.values())
+        return f" (allowed: {names}; --set changes the spec's parameters)"
+    return ": its type is another"

@@ -1,0 +1,94 @@
+"""The values in a history: those of JSON and EDN, in a form that can be hashed and compared."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+from collections.abc import Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from enum import Enum
+from typing import Any
+
+SCALARS = frozenset({int, str, type(None)})
+
+
+class Atom(Enum):
+    """Values that Python compares wrongly for our purpose: `True == 1`, and `nan != nan`."""
+
+    TRUE = "true"
+    FALSE = "false"
+    NAN = "NaN"
+
+
+TRUE, FALSE = Atom.TRUE, Atom.FALSE
+
+
+@dataclasses.dataclass(frozen=True)
+class Table:
+    """A map, as a set of pairs."""
+
+    pairs: frozenset[tuple[Any, Any]]
+
+
+def truth(holds: bool) -> Atom:
+    """A bool as a value."""
+    return TRUE if holds else FALSE
+
+
+def frozen(value: Any) -> Any:
+    """The value for a Python object. Raises TypeError for one that is no data."""
+    if type(value) in SCALARS or isinstance(value, Atom | Table):
+        return value
+    if isinstance(value, list | tuple):
+        return tuple([one if type(one) in SCALARS else frozen(one) for one in value])
+    if isinstance(value, bool):
+        return truth(value)
+    if isinstance(value, Enum):
+        return value.name
+    if isinstance(value, int | float | str):
+        return value if value == value else Atom.NAN
+    if isinstance(value, bytes | bytearray):
+        return value.decode(errors="surrogateescape")
+    if isinstance(value, Mapping):
+        return Table(frozenset((frozen(key), frozen(one)) for key, one in value.items()))
+    if isinstance(value, AbstractSet | Sequence):
+        return (frozenset if isinstance(value, AbstractSet) else tuple)(map(frozen, value))
+    if dataclasses.is_dataclass(value):
+        return frozen({one.name: getattr(value, one.name) for one in dataclasses.fields(value)})
+    raise TypeError(f"a {type(value).__name__} is no number, text, list, set or map")
+
+
+def thawed(value: Any) -> Any:
+    """A value as JSON data. A set becomes a sorted list, and the keys of a map become text."""
+    if isinstance(value, Atom):
+        return json.loads(value.value)
+    if isinstance(value, tuple):
+        return [thawed(one) for one in value]
+    if isinstance(value, frozenset):
+        return [thawed(one) for one in sorted(value, key=_rank)]
+    if isinstance(value, Table):
+        pairs = sorted(value.pairs, key=lambda pair: _rank(pair[0]))
+        return {key if isinstance(key, str) else _text(key): thawed(one) for key, one in pairs}
+    return value
+
+
+def _rank(value: Any) -> tuple[bool, Any]:
+    return (False, value) if isinstance(value, int | float) else (True, _text(value))
+
+
+def _text(value: Any) -> str:
+    if type(value) is int:
+        return str(value)
+    return json.dumps(thawed(value), ensure_ascii=False, default=str)
+
+
+def shown(value: Any, most: int = 60) -> str:
+    """A value as one short line."""
+    text = _text(value)
+    return text if len(text) <= most else f"{text[: most // 2]}…{text[1 - most // 2 :]}"
+
+
+def named(value: Any) -> str:
+    """The name of a process or an operation: without quotes, if it is a plain word."""
+    plain = isinstance(value, str) and value.isprintable() and 0 < len(value) <= 60
+    return value if plain else shown(value)

@@ -1,0 +1,35 @@
+"""Finds the spec that `--model` names as the model of a history."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ...checkers.histories.models import MODELS
+from ...checkers.histories.specs import SpecModel
+from ...language.base.failures import UsageError
+from ..terminal.suggest import unknown
+from .layers import select
+from .registry import find
+from .settings import values
+
+
+def spec_model(
+    name: str,
+    instance: str | None,
+    set_: Sequence[str] | None,
+    flaws: Sequence[str] | None,
+    unlogged: Sequence[str],
+) -> SpecModel:
+    """The spec with its options. Raises UsageError, SpecErrors."""
+    try:
+        named = find(name)
+    except UsageError:
+        if any(sign in name for sign in ".:/"):
+            raise
+        raise unknown("model", name, MODELS, "or a spec: path/to/file.py:Class") from None
+    model, settings = select(named, instance, set_, flaws)
+    given = values(model, settings.parameters)
+    if missing := [n for n, p in model.parameters.items() if p.default is None and n not in given]:
+        options = " ".join(f"--set {one}=..." for one in missing)
+        raise UsageError(f"{model.spec.__name__} needs values for its parameters: {options}")
+    return SpecModel(model.spec, given, settings.flaws, unlogged)

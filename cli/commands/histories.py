@@ -1,0 +1,177 @@
+"""`quorate histories`: checks that what clients saw is linearizable."""
+
+from __future__ import annotations
+
+import json as json_text
+import shutil
+from collections import Counter
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from ...checkers.histories import Judgement
+from ...checkers.histories.check import judge_history, model_of
+from ...checkers.histories.history import ORDERS
+from ...checkers.histories.limits import Budget
+from ...checkers.histories.models import MODELS, Model
+from ...checkers.result import Verdict
+from ...language.base.failures import UsageError
+from ..terminal.options import (
+    FlawOption,
+    InstanceOption,
+    JsonOption,
+    MaxMemoryOption,
+    SetOption,
+    TimeLimitOption,
+    output_option,
+    text_option,
+)
+from ..terminal.outputs import JsonOutput, Output, stdout_is_ours
+from ..terminal.status import Status, gravest, guarded, say, tell, unread
+from ..terminal.suggest import unknown
+
+EPILOG = (
+    "Exit status: 0 linearizable, 1 not, 2 wrong input, 3 not decided. "
+    "The limits hold for each file. The memory limit is at most 4G unless you give one."
+)
+
+_FILES = "JSON lines, EDN or Jepsen's log; - for stdin."
+_MODEL = f"{', '.join(MODELS)}; or a spec, as path/to/file.py[:Class]."
+_ORDER = "lines or time. Default: time, if every event has one and the lines are not in that order."
+_STATUS = {
+    Verdict.HOLDS: (Status.HOLDS, "green"),
+    Verdict.VIOLATED: (Status.VIOLATED, "red"),
+    Verdict.INCONCLUSIVE: (Status.INCONCLUSIVE, "yellow"),
+}
+
+
+def _flag(name: str, text: str) -> Any:
+    return typer.Option(name, help=text)
+
+
+def _on_interrupt(json: str | None = None, **_: Any) -> None:
+    JsonOutput(json).write({"verdict": "not decided", "limit": "interrupted", "histories": []})
+
+
+@guarded(interrupted=_on_interrupt, doing="checking the histories")
+def command(
+    files: Annotated[list[str], typer.Argument(metavar="FILE...", help=_FILES)],
+    model: Annotated[str, text_option("MODEL", _MODEL, "--model")],
+    sequential: Annotated[bool, _flag("--sequential", "Check sequential consistency.")] = False,
+    initial: Annotated[
+        str | None, text_option("JSON", "First value of a register, key or counter.")
+    ] = None,
+    independent: Annotated[
+        bool, _flag("--independent", "Each value is [key, value], as in Jepsen.")
+    ] = False,
+    order: Annotated[str | None, text_option("ORDER", _ORDER, "--order")] = None,
+    drop_cut_line: Annotated[
+        bool, _flag("--drop-cut-line", "Leave out a last line that is cut off.")
+    ] = False,
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    unlogged: Annotated[
+        list[str] | None, text_option("ACTION", "Action of the spec that may happen unseen.")
+    ] = None,
+    time_limit: TimeLimitOption = None,
+    max_memory: MaxMemoryOption = None,
+    html: Annotated[
+        str | None, output_option("Write a page with a bar for each operation.")
+    ] = None,
+    json: JsonOption = None,
+) -> Status:
+    """Check that the histories of a system's clients are linearizable."""
+    data, page = JsonOutput(json), Output(html, "--html")
+    _require_options(files, order, html, json)
+    with stdout_is_ours():
+        chosen = _model(model, _initial(initial), instance, set_, flaw, unlogged)
+    quiet, statuses = data.on_stdout or page.on_stdout, list[Status]()
+    documents, drawn = list[dict[str, Any]](), list[Any]()
+    for file in files:
+        try:
+            found = judge_history(
+                file,
+                chosen,
+                Budget(time_limit, max_memory, in_all=True),
+                sequential=sequential,
+                independent=independent,
+                order=order,
+                drop_cut_line=drop_cut_line,
+            )
+        except UsageError as error:
+            say(f"error: {error}")
+            statuses.append(Status.USAGE)
+            documents.append({"file": file, "verdict": "error", "error": str(error)})
+            continue
+        statuses.append(_STATUS[found.verdict][0])
+        documents.append(found.document())
+        if page.wanted:
+            from ...reports.histories import drawing
+
+            drawn.append(drawing(found))
+        if not quiet:
+            _print(found)
+        del found  # before the next file is read
+    _finish(documents, drawn, page, quiet=quiet)
+    worst = statuses.index(gravest(statuses))
+    data.write({"verdict": documents[worst]["verdict"], "histories": documents})
+    return statuses[worst]
+
+
+def _require_options(
+    files: Sequence[str], order: str | None, html: str | None, json: str | None
+) -> None:
+    if order not in (None, *ORDERS):
+        raise unknown("order", str(order), ORDERS)
+    if html is not None and html == json:
+        raise UsageError("--html and --json need different targets")
+    for target in {html, json} - {None, "-"}:
+        if Path(str(target)).resolve() in (Path(file).resolve() for file in files):
+            raise UsageError(f"{target} is one of the histories, and would be overwritten")
+
+
+def _initial(text: str | None) -> Any:
+    try:
+        return None if text in (None, "nil") else json_text.loads(str(text))
+    except (ValueError, RecursionError):
+        return text
+
+
+def _model(
+    name: str,
+    initial: Any,
+    instance: str | None,
+    set_: list[str] | None,
+    flaws: list[str] | None,
+    unlogged: list[str] | None,
+) -> Model:
+    if name in MODELS:
+        if instance or set_ or flaws or unlogged:
+            raise UsageError(f"--instance, --set, --flaw and --unlogged are for specs, not {name}")
+        return model_of(name, initial)
+    from ..catalog.history_models import spec_model  # the language takes long to load
+
+    return model_of(spec_model(name, instance, set_, flaws, unlogged or ()), initial)
+
+
+def _print(found: Judgement) -> None:
+    with unread():
+        tell(found.headline, fg=_STATUS[found.verdict][1], bold=True)
+        for line in found.lines(shutil.get_terminal_size((100, 24)).columns):
+            tell(line)
+
+
+def _finish(
+    documents: Sequence[dict[str, Any]], drawn: Sequence[Any], page: Output, *, quiet: bool
+) -> None:
+    if len(documents) > 1 and not quiet:
+        counts = Counter(one["verdict"].replace("error", "not read") for one in documents)
+        with unread():
+            tell(f"\n{', '.join(f'{count:,} {word}' for word, count in sorted(counts.items()))}")
+    if drawn:
+        from ...reports.histories import render
+
+        page.write_text(render(drawn))

@@ -1,0 +1,71 @@
+"""Histories as one HTML page. It draws only what is in view, so its size is no burden."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from heapq import heappop, heappush
+from pathlib import Path
+from typing import Any
+
+from ..checkers.histories import Judgement
+from ..checkers.histories.history import NEVER, Operation
+from ..checkers.histories.values import named
+from ..language.base.escaping import plain
+
+MOST_OPERATIONS = 200_000
+"""Operations on a page. Of a longer history, those around the end of its right prefix are drawn."""
+
+_PAGE = Path(__file__).parent / "page"
+_OUTCOMES = ("ok", "fail", "info", "open")
+
+
+def drawing(found: Judgement) -> dict[str, Any]:
+    """The data of one history for `render`."""
+    history, conflict = found.history, set(found.conflict)
+    every, notes = history.operations, list(found.summary())
+    if len(every) > MOST_OPERATIONS:
+        reached = sum(one.call <= (found.wrong or found.right or 0) for one in every)
+        start = max(0, min(reached + 1000, len(every)) - MOST_OPERATIONS)
+        near = {*every[start : start + MOST_OPERATIONS], *conflict}
+        every = [one for one in every if one in near]
+        notes.append(f"{len(every):,} of the operations are drawn")
+    lanes, lines = _lanes(every), history.lines
+    return {
+        "headline": plain(found.headline),
+        "verdict": found.verdict.value,
+        "notes": [plain(one) for one in (*notes, *found.why)],
+        "events": len(lines),
+        "right": None if found else found.right,
+        "faults": [[at, plain(text), lines[at]] for at, text in history.faults],
+        "operations": [
+            [
+                *(one.call, -1 if one.end == NEVER else one.end, lanes[one.process]),
+                *(_OUTCOMES.index(one.outcome), int(one in conflict), lines[one.call]),
+                *(plain(named(one.process)), plain(str(one))),
+            ]
+            for one in every
+        ],
+    }
+
+
+def _lanes(operations: Sequence[Operation]) -> dict[Any, int]:
+    """A lane for each process. One that has ended gives its lane to a later one."""
+    ends = {one.process: one.end for one in operations}
+    lanes: dict[Any, int] = {}
+    taken: list[tuple[int, int]] = []
+    for one in operations:
+        if one.process not in lanes:
+            free = len(ends) > 12 and taken and taken[0][0] < one.call
+            lanes[one.process] = heappop(taken)[1] if free else len(taken)
+            heappush(taken, (ends[one.process], lanes[one.process]))
+    return lanes
+
+
+def render(drawings: Sequence[dict[str, Any]]) -> str:
+    """The whole page. Users' text is only ever data of its script."""
+    data = json.dumps(drawings, separators=(",", ":")).replace("<", "\\u003c")
+    page, script = (
+        (_PAGE / f"histories.{kind}").read_text(encoding="utf-8") for kind in ("html", "js")
+    )
+    return page.replace("/* script */", script).replace("/* data */", data)

@@ -1,0 +1,167 @@
+// Draws the part of a history that is in view. Users' text goes to textContent and fillText only.
+"use strict";
+const $ = (id) => document.getElementById(id);
+const histories = JSON.parse($("data").textContent);
+const [CALL, END, LANE, OUTCOME, CONFLICT, LINE, PROCESS, TEXT] = [0, 1, 2, 3, 4, 5, 6, 7];
+const WORDS = ["answered", "failed", "timed out", "never returned"];
+const COLOURS = ["#b6d7ff", "#e1e4e8", "#ffe08a", "#ffe08a"];
+const canvas = $("bars");
+let shown, lanes, conflict, left, span, row, picked, dragged;
+
+const endOf = (one) => (one[END] < 0 ? shown.events : one[END]);
+const told = (one) =>
+  `line ${one[LINE]}, process ${one[PROCESS]}: ${one[TEXT]}, ${WORDS[one[OUTCOME]]}`;
+
+function element(tag, text) {
+  const made = document.createElement(tag);
+  made.textContent = text;
+  return made;
+}
+
+function show(number) {
+  shown = histories[number];
+  conflict = shown.operations.filter((one) => one[CONFLICT]);
+  lanes = shown.operations.reduce((most, one) => Math.max(most, one[LANE] + 1), 1);
+  row = Math.min(24, 8000 / (lanes + 1)); // browsers limit the height of a canvas
+  picked = null;
+  document.title = $("headline").textContent = shown.headline;
+  $("headline").className = shown.verdict;
+  $("notes").replaceChildren(...shown.notes.map((text) => element("li", text)));
+  $("conflict").replaceChildren(
+    ...conflict.slice(-200).map((one) => {
+      const item = element("li", "");
+      item.appendChild(element("button", told(one))).onclick = () => pick(one);
+      return item;
+    }),
+  );
+  $("focus").disabled = $("only").disabled = !conflict.length;
+  $("only").checked = false;
+  $("place").max = shown.events;
+  toConflict();
+}
+
+function toConflict() {
+  if (!conflict.length) return view((shown.right ?? 0) - 30, 60);
+  const last = conflict.reduce((most, one) => Math.max(most, one[END], one[CALL]), 0);
+  const size = Math.min(last - conflict[0][CALL], 2000);
+  view(last - size * 1.1 - 2, size * 1.2 + 4);
+}
+
+function pick(one) {
+  picked = one;
+  $("detail").textContent = told(one);
+  $("frame").scrollTop = one[LANE] * row - 100;
+  const size = Math.max(20, Math.min(3 * (endOf(one) - one[CALL]), 300));
+  view(one[CALL] - size / 3, size);
+}
+
+function view(from, size) {
+  span = Math.max(4, Math.min(size, shown.events + 2));
+  left = Math.max(-1, Math.min(from, shown.events + 1 - span));
+  $("place").value = left + span / 2;
+  draw();
+}
+
+function zoom(factor, share = 0.5) {
+  view(left + span * share * (1 - factor), span * factor);
+}
+
+function draw() {
+  const height = (lanes + 1) * row + 2;
+  canvas.style.height = `${height}px`;
+  const width = canvas.clientWidth;
+  const ratio = Math.min(window.devicePixelRatio || 1, 2);
+  [canvas.width, canvas.height] = [width * ratio, height * ratio];
+  const pen = canvas.getContext("2d");
+  const x = (at) => Math.max(-5, Math.min(((at - left) / span) * width, width + 5));
+  pen.scale(ratio, ratio);
+  pen.font = "12px system-ui, sans-serif";
+  pen.textBaseline = "middle";
+  const label = (text, from, size, top, colour) => {
+    if (size < 24 || row < 14) return;
+    const most = Math.floor(size / 6.5);
+    pen.fillStyle = colour;
+    const short = text.length > most ? `${text.slice(0, most - 1)}…` : text;
+    pen.fillText(short, from + 3, top + row / 2, size - 5);
+  };
+  const bar = (one) => {
+    const [from, top] = [Math.max(0, x(one[CALL])), (one[LANE] + 1) * row];
+    const size = Math.max(x(endOf(one)) - from, one[CONFLICT] ? 3 : 1);
+    pen.fillStyle = one[CONFLICT] ? "#b3261e" : COLOURS[one[OUTCOME]];
+    if (one[OUTCOME] > 1) pen.fillRect(from, top + row - 3, width - from, 1);
+    pen.fillRect(from, top + 2, size, Math.max(1, row - 6));
+    if (one === picked) pen.strokeRect(from, top + 2, size, row - 6);
+    label(`${one[PROCESS]}: ${one[TEXT]}`, from, size, top - 1, one[CONFLICT] ? "#fff" : "#1c2128");
+    return from + size;
+  };
+  const inView = (one) => one[CALL] <= left + span && (one[OUTCOME] > 1 || endOf(one) >= left);
+  const painted = new Float64Array(lanes).fill(-1); // no pixel of a lane is painted twice
+  for (const one of $("only").checked ? [] : shown.operations) {
+    if (!inView(one) || (x(endOf(one)) < painted[one[LANE]] && one[OUTCOME] < 2)) continue;
+    painted[one[LANE]] = bar(one);
+  }
+  shown.faults.forEach(([at, text], number) => {
+    if (at < left || at > left + span) return;
+    pen.fillStyle = "#8250df";
+    pen.fillRect(x(at), 0, 1, height);
+    label(text, x(at), x(shown.faults[number + 1]?.[0] ?? Infinity) - x(at), 0, "#8250df");
+  });
+  [...conflict, ...(picked ? [picked] : [])].filter(inView).forEach(bar);
+  if (shown.right !== null) {
+    pen.setLineDash([5, 4]);
+    pen.strokeRect(x(shown.right), -2, 0.1, height + 4);
+  }
+}
+
+function under(event) {
+  const at = left + (event.offsetX / canvas.clientWidth) * span;
+  const [lane, slack] = [Math.floor(event.offsetY / row) - 1, (3 * span) / canvas.clientWidth];
+  if (lane < 0) {
+    const fault = shown.faults.findLast((one) => one[0] <= at + slack);
+    return fault ? `line ${fault[2]}, nemesis: ${fault[1]}` : "";
+  }
+  const hit = (one) => one[LANE] === lane && one[CALL] <= at + slack && endOf(one) >= at - slack;
+  const one = conflict.find(hit) ?? shown.operations.find(hit);
+  return one ? told(one) : "";
+}
+
+canvas.onpointerdown = (event) => {
+  dragged = [event.clientX, left];
+  canvas.setPointerCapture(event.pointerId);
+  $("detail").textContent = under(event);
+};
+canvas.onpointerup = canvas.onpointercancel = () => (dragged = null);
+canvas.onpointermove = (event) => {
+  if (dragged) view(dragged[1] - ((event.clientX - dragged[0]) / canvas.clientWidth) * span, span);
+  else $("detail").textContent = under(event);
+};
+canvas.onwheel = (event) => {
+  if (event.ctrlKey) zoom(event.deltaY > 0 ? 1.3 : 1 / 1.3, event.offsetX / canvas.clientWidth);
+  else if (event.deltaX) view(left + (event.deltaX / canvas.clientWidth) * span, span);
+  else return;
+  event.preventDefault();
+};
+canvas.onkeydown = (event) => {
+  const step = { ArrowLeft: -0.2, ArrowRight: 0.2 }[event.key];
+  if (step) view(left + step * span, span);
+  else zoom({ "+": 0.5, "-": 2 }[event.key] ?? 1);
+};
+$("find").onkeydown = (event) => {
+  if (event.key !== "Enter") return;
+  const [text, every] = [$("find").value.trim(), shown.operations];
+  const fits = (one) => String(one[LINE]) === text || one[TEXT].includes(text);
+  const one = every.find((x) => x[CALL] > (picked?.[CALL] ?? -1) && fits(x)) ?? every.find(fits);
+  if (one) pick(one);
+  else $("detail").textContent = "nothing found";
+};
+$("closer").onclick = () => zoom(0.5);
+$("wider").onclick = () => zoom(2);
+$("all").onclick = () => view(-1, Infinity);
+$("focus").onclick = toConflict;
+$("only").onchange = window.onresize = draw;
+$("place").oninput = () => view($("place").value - span / 2, span);
+$("choice").onchange = () => show($("choice").selectedIndex);
+$("choice").replaceChildren(...histories.map((one) => element("option", one.headline)));
+$("choice").hidden = histories.length < 2;
+$("choice").selectedIndex = Math.max(0, histories.findIndex((one) => one.verdict === "violated"));
+show($("choice").selectedIndex);

@@ -1,0 +1,73 @@
+"""`quorate histories`: statuses, options and outputs. Its page in the manual is run elsewhere."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.histories.models import MODELS
+from quorate.cli.commands import histories
+from quorate.tests.checkers.histories.test_limits import HARD
+from quorate.tests.cli.conftest import Quorate
+
+NASTY = "</script><img src=x onerror=alert(1)>\x1b[2J\n::error::/* script */"
+
+
+def save(name: str, written: object, read: object, process: object = 1) -> str:
+    calls = [(0, "invoke", "write", written), (0, "ok", "write", written)]
+    calls += [("nemesis", "info", "cut", written)]
+    calls += [(process, "invoke", "read", None), (process, "ok", "read", read)]
+    rows = (dict(zip(("process", "type", "f", "value"), one, strict=True)) for one in calls)
+    Path(name).write_text("".join(json.dumps(one) + "\n" for one in rows), encoding="utf-8")
+    return name
+
+
+def test_the_gravest_status_counts_and_every_file_is_judged(quorate: Quorate) -> None:
+    good, bad = save("good", 1, 1), save("bad", 1, None)
+    assert quorate("histories", good, "--model", "register").status == 0
+    assert quorate("histories", bad, "--model", "register", "--sequential").status == 0
+    ran = quorate("histories", good, bad, "--model", "register")
+    assert (ran.status, ran.out.splitlines()[-1]) == (1, "1 linearizable, 1 not linearizable")
+    ran = quorate("histories", "missing", bad, "--model", "register", "--json", "-")
+    assert (ran.status, ran.err) == (2, "error: missing: No such file or directory\n")
+    told = ran.json["histories"][1]
+    assert (told["verdict"], told["wrong_with_line"]) == ("not linearizable", 5)
+    assert [one["call_line"] for one in told["conflict"]] == [1, 4]
+
+
+def test_the_help_names_the_models_and_statuses(quorate: Quorate) -> None:
+    words = quorate("histories", "--help").out.replace("-\n", "-").split()
+    assert all(name in "".join(words) for name in MODELS)
+    assert "".join(histories.EPILOG.split()) in "".join(words)
+
+
+def test_not_decided(quorate: Quorate) -> None:
+    Path("hard").write_text("".join(json.dumps(one) + "\n" for one in HARD), encoding="utf-8")
+    ran = quorate("histories", "hard", "--model", "counter", "--max-memory", "1M")
+    assert ran.status == 3
+    assert "the memory limit of 1 MiB was reached" in ran.out
+
+
+def test_text_stays_text(quorate: Quorate) -> None:
+    ran = quorate("histories", save("h", NASTY, None, NASTY), "--model", "register", "--html", "p")
+    assert ran.status == 1
+    assert "\x1b" not in ran.out
+    assert "\n::" not in ran.out
+    page = Path("p").read_text(encoding="utf-8")
+    assert (page.count("</script>"), page.count("<img"), page.count("use strict")) == (2, 0, 1)
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        ("--model registr", "did you mean 'register'"),
+        ("--model queue --initial 3", "queue takes no initial value"),
+        ("--model queue --set a=1", "are for specs"),
+        ("--model register --max-memory 5", "not a size such as"),
+        ("--model register --html h", "would be overwritten"),
+    ],
+)
+def test_wrong_options(quorate: Quorate, words: str, message: str) -> None:
+    ran = quorate("histories", save("h", 1, 1), *words.split())
+    assert (ran.status, ran.out) == (2, "")
+    assert message in ran.err
