@@ -8,9 +8,11 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from ...checkers.histories import Judgement, check_history
 from ...checkers.processes import Pool, ProcessDied
+from ...checkers.result import Verdict
 from ...checkers.simulation import Judge
-from ...implementations.simulation import Run, simulate
+from ...implementations.simulation import LINEARIZABLE, Run, simulate
 from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...traces.adapter import Adapter
@@ -40,17 +42,21 @@ class Cluster:
     judge: Judge
     settle: bool = False
     """End each run with a fault-free period. Off if a flaw or property was named."""
+    histories: bool = False
+    """Judge what clients have seen. Off if a run is to find certain properties violated."""
 
     @classmethod
     def of(cls, model: Model, settings: Settings, instance: Instance, against: str) -> Cluster:
         """Raises UsageError where there is no such implementation."""
         judge = Judge(instance.ir, instance.universe, judged(settings, instance))
         settle = not (settings.flaws or settings.given.properties)
-        return cls(instance, model.adapter(against), judge, settle)
+        return cls(
+            instance, model.adapter(against), judge, settle, settle or settings.properties is None
+        )
 
     def run(self, seed: int, events: int, time_limit: float | None = None) -> Run:
         """Simulate one seed. Deterministic, except that the time limit may end it early."""
-        return simulate(
+        run = simulate(
             self.instance,
             self.adapter,
             seed=seed,
@@ -59,6 +65,13 @@ class Cluster:
             time_limit=time_limit,
             settle=self.settle,
         )
+        if self.histories and run.violated is None and (seen := clients_saw(run)) is not None:
+            run.happened["client operations judged"] += len(seen.history.operations)
+            if seen.verdict is Verdict.VIOLATED:
+                run.violated = LINEARIZABLE
+            elif not seen:
+                self.judge.not_judged[LINEARIZABLE] = seen.reason
+        return run
 
     def tried(self, seed: int, events: int, time_limit: float | None) -> Tried:
         """Simulate one seed and summarise the run."""
@@ -67,6 +80,13 @@ class Cluster:
         asked_for = len(run.steps) if run.calm is None else run.calm
         happened = run.happened + Counter({"events after faults": len(run.steps) - asked_for})
         return Tried(seed, asked_for, run.violated, happened, known, frozenset(run.never))
+
+
+def clients_saw(run: Run) -> Judgement | None:
+    """The verdict about the history of a run's clients; None if there is none."""
+    if run.clients is None or not run.clients.events:
+        return None
+    return check_history(run.clients.events, run.clients.model, max_memory=256 << 20)
 
 
 def judged(settings: Settings, instance: Instance) -> list[str]:

@@ -23,6 +23,7 @@ from ...checkers.result import (
 )
 from ...checkers.simulation import Followed, Judge, follow, tightened
 from ...implementations.simulation import (
+    LINEARIZABLE,
     RAISES,
     SETTLES,
     Failure,
@@ -39,7 +40,7 @@ from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
 from ..catalog.settings import Settings, numbers
 from .instances import build
-from .seeds import Cluster, Tried, in_processes, judged
+from .seeds import Cluster, Tried, clients_saw, in_processes, judged
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterator
@@ -165,6 +166,8 @@ class Simulating:
     def _violation(self, run: Run, adapter: Adapter) -> Violation:
         """Shrink a failing run; report it unshrunk after an interrupt."""
         assert run.violated is not None
+        if run.violated == LINEARIZABLE:
+            return Violation(LINEARIZABLE, "history", None, f"seed {run.seed}: {clients_saw(run)}")
         try:
             return self._shrunk(run, adapter)
         except KeyboardInterrupt:

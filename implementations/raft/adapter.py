@@ -12,6 +12,7 @@ from ...traces.trace import Setting
 from .. import raft as core
 from .. import sessions
 from ..storage import Log
+from .adapters.clients import RaftClients
 
 
 class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
@@ -20,6 +21,7 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     members: tuple[str, ...] = ()
     """The initial configuration; empty means all servers."""
 
+    clients_seen = RaftClients
     vocabulary = sessions.Vocabulary(
         spec=spec.Raft,
         sites=("servers",),

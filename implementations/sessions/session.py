@@ -19,6 +19,7 @@ from ...traces.adapter import Control, Named, Running, StepRefused, Tear
 from ...traces.trace import Setting
 from ..contract import Persist
 from ..storage import Log, MemoryLog
+from .clients import Clients
 from .clocks import Clocks
 from .meanings import Meanings
 from .networks import GONE, Envelope, Given, Network, PutsBack, UnorderedNetwork
@@ -44,6 +45,8 @@ class CoreSession(Generic[N]):
     """
 
     vocabulary: ClassVar[Vocabulary]
+    clients_seen: ClassVar[type[Clients] | None] = None
+    """Records what clients see in a simulation, which then checks that it is linearizable."""
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
         """A site for each node, under its name, and for each of the others; all are up."""

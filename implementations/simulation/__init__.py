@@ -6,7 +6,7 @@ translated to the spec's terms by `observe`.
 """
 
 from .faults import NO_FAULTS, Faults
-from .hosted import RAISES, SETTLES, session_of, settles
+from .hosted import LINEARIZABLE, RAISES, SETTLES, session_of, settles
 from .observing import observe
 from .projection import Watch
 from .replaying import Failure, Shrinking
@@ -14,6 +14,7 @@ from .steps import Step
 from .world import Run, simulate
 
 __all__ = [
+    "LINEARIZABLE",
     "NO_FAULTS",
     "RAISES",
     "SETTLES",

@@ -33,6 +33,8 @@ RAISES = "no-exception"
 """The pseudo-property violated when a core raises an unexpected exception."""
 SETTLES = "settles-after-faults"
 """In place of a property: work stays open though faults have stopped."""
+LINEARIZABLE = "clients-see-linearizable"
+"""In place of a property: the history of the clients is not linearizable."""
 
 
 class Crashed(Exception):
@@ -74,6 +76,8 @@ class Hosted(CoreSession[Any]):
         by_itself = next(one for one in adapted if "carry_out_one" in vars(one))
         self._is_plain = self.by_shares and by_itself is CoreSession
         """True if sends can bypass the adapter's hooks and the outbox."""
+        self.client_history = self.clients_seen() if self.clients_seen else None
+        self._event: Any = None
         self._writing = False
         """True while effects are carried out: an exception there is no refusal of a core."""
         super().__init__(parameters, flaws)
@@ -81,7 +85,7 @@ class Hosted(CoreSession[Any]):
 
     def take(self, step: Step, answers: Iterable[Label] = ()) -> None:
         """Take a step. Raises StepRefused, or the core's error, if it is impossible."""
-        self.crashed = self.answered = self.cut = None
+        self.crashed = self.answered = self.cut = self._event = None
         self._writing = False
         if isinstance(step, Crash):
             self.fail(step.site, step.kept)
@@ -147,7 +151,7 @@ class Hosted(CoreSession[Any]):
 
     def feed(self, name: str, event: Any) -> None:
         """Pass an event to a core; keep no history if the adapter uses `share`."""
-        site, self.fed = self.sites[name], name
+        site, self.fed, self._event = self.sites[name], name, event
         if not (self.by_shares and site.up):
             super().feed(name, event)
             return
@@ -161,6 +165,9 @@ class Hosted(CoreSession[Any]):
         cut, no_records = self._cut_among(site.name, effects), self._no_records
         if cut is not None:
             effects = effects[: cut.effects]
+        if self.client_history is not None:
+            self.client_history.see(site, self._event, effects)
+            self._event = None
         if not self.by_shares:
             site.history.extend(effects)
             self.chronicle.extend((site.name, effect) for effect in effects)

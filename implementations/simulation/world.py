@@ -18,6 +18,7 @@ from ...language.instance import Instance
 from ...language.ir.nodes import Kind
 from ...traces.adapter import Adapter
 from ...traces.exceptions import told
+from ..sessions.clients import Clients
 from ..sessions.results import require_run
 from .faults import ALL_FAULTS, NO_FAULTS, Faults
 from .hosted import RAISES, SETTLES, Letter, host, settles
@@ -70,6 +71,8 @@ class Run:
     """The number of steps before faults stopped; None if they did not."""
     unsettled: str = ""
     """The work that stayed open after that, with `SETTLES`."""
+    clients: Clients | None = None
+    """The history of the clients, if the session records one."""
 
     def log(self) -> str:
         """One line for each event. The same seed gives the same bytes."""
@@ -86,6 +89,7 @@ class World:
         self.run = Run(seed)
         self._random = Random(seed)
         self._session = host(adapter, instance)
+        self.run.clients = self._session.client_history
         faults = faults.keeping(self._session.vocabulary.needs)
         self._links = Links(self._session, faults, self._random, self._plan_at, self._count)
         universe = self._session.translation.shape.universe

@@ -14,14 +14,36 @@ from ....models.paxos import multi as spec
 from ....traces.trace import Setting
 from ... import multi_paxos as core
 from ... import sessions
+from ...sessions.clients import CountingClients
 from ...storage import Log
 
 CHECKPOINT_EVERY = 8
 
 
+class PaxosClients(CountingClients):
+    """A command increments a counter. The first member that executes it answers the client."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._calls: dict[core.Command, int] = {}
+
+    def see(self, site: sessions.Site, event: Any, effects: tuple[Any, ...]) -> None:
+        """Note submitted and executed commands."""
+        if type(event) is core.Submit:
+            self._calls[event.command] = self.call("add-and-get", 1)
+        for effect in effects:
+            if type(effect) is core.Execute:
+                count = self.execute(site, effect.slot)
+                if effect.command in self._calls:
+                    self.answer(self._calls.pop(effect.command), count)
+            elif type(effect) is core.Restore:
+                self.restore(site, effect.slot)
+
+
 class Cluster(sessions.CoreSession[sessions.GrowingNetwork]):
     """Members, and the history that properties read: all votes, and all that was executed."""
 
+    clients_seen = PaxosClients
     vocabulary = sessions.Vocabulary.of(
         core,
         spec=spec.MultiPaxos,

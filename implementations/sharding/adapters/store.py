@@ -14,6 +14,7 @@ from ....traces.adapter import StepRefused
 from ....traces.trace import Setting
 from ... import sessions
 from ...contract import Received, Start
+from ...sessions.clients import Clients
 from ...storage import Log
 from ..directory import Directory
 from ..ring import CIRCLE, Ring
@@ -33,9 +34,28 @@ def _number(data: Any) -> int:
     return sum(map(int, dict(data).values()))
 
 
+class StoreClients(Clients):
+    """Reads and writes of keys. A request that is not done stays open."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._calls: dict[str, int] = {}
+
+    def see(self, site: sessions.Site, event: Any, effects: tuple[Any, ...]) -> None:
+        """Note requests and their answers."""
+        if isinstance(event, Write):
+            self._calls[event.request] = self.call("put", event.value, event.key)
+        elif isinstance(event, Read):
+            self._calls[event.request] = self.call("get", None, event.key)
+        for effect in effects:
+            if isinstance(effect, Done) and effect.request in self._calls:
+                self.answer(self._calls.pop(effect.request), effect.value)
+
+
 class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     """The session plays the administrator and the clients, and keeps the clients' history."""
 
+    clients_seen = StoreClients
     vocabulary = sessions.Vocabulary(
         spec=ShardedStore,
         others=(_DIRECTORY,),

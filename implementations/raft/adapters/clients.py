@@ -1,0 +1,41 @@
+"""The clients of a simulated Raft cluster: a command increments a counter, and a read reads it."""
+
+from __future__ import annotations
+
+from collections import defaultdict, deque
+from typing import Any
+
+from ... import raft as core
+from ...sessions import Site
+from ...sessions.clients import CountingClients
+
+
+class RaftClients(CountingClients):
+    """A client is answered by the server that it has asked, unless that crashes."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._commands: dict[tuple[str, int, int], tuple[int, int]] = {}
+        self._reads: defaultdict[tuple[str, int, int], deque[int]] = defaultdict(deque)
+
+    def see(self, site: Site, event: Any, effects: tuple[Any, ...]) -> None:
+        """Note requests, and the effects that answer them."""
+        life, call = (site.name, site.crashes), -1
+        if type(event) is core.ClientRequest:
+            call = self.call("add-and-get", 1)
+        elif type(event) is core.ReadRequest:
+            self._reads[*life, event.number].append(self.call("read"))
+        for effect in effects:
+            kind = type(effect)
+            if kind is core.Apply:
+                count = self.execute(site, effect.index)
+                asked = self._commands.pop((*life, effect.index), None)
+                if asked and asked[1] == site.core.history.term_at(effect.index):
+                    self.answer(asked[0], count)
+            elif kind is core.Accepted and call >= 0:
+                self._commands[*life, effect.index] = call, effect.term
+            elif kind is core.Restore:
+                self.restore(site, effect.snapshot.last_index)
+            elif kind in (core.ReadReady, core.ReadFailed) and self._reads[*life, effect.number]:
+                read = self._reads[*life, effect.number].popleft()
+                self.answer(read, self.count(site), "ok" if kind is core.ReadReady else "fail")
