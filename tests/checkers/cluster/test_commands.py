@@ -104,24 +104,19 @@ def test_stateful_searches_the_same_with_each_seed(words, status):
     assert len(traces) == 1 if status == 1 else document["reach"]["runs"] == 40
 
 
-OWN = """
-from quorate.implementations.raft.adapter import adapter
-"""
-
-
 @pytest.mark.parametrize(
-    ("words", "status"),
+    ("code", "words", "status"),
     [
-        (("--seeds", 12, "--max-depth", 20), 3),
-        *when_deep((("--instance", "crash", "--flaw", "no_uptodate_check"), 1)),
+        ("counters.adapters.gossip", "gossip-counter --seeds 12 --max-depth 20", 3),
+        *when_deep(("raft.adapter", "raft --instance crash --flaw no_uptodate_check", 1)),
     ],
 )
 @on_two_nodes
-def test_simulations_are_the_same_for_the_same_seeds(words, status):
+def test_simulations_are_the_same_for_the_same_seeds(code, words, status):
     with project() as folder:
-        against = f"{write(folder, 'own.py', OWN)}:adapter"
-        found = same_on_the_cluster(
-            "check", "raft", "--engine", "simulate", "--against", against, *words
+        own = write(folder, "own.py", f"from quorate.implementations.{code} import adapter")
+        found, document, traces = same_on_the_cluster(
+            "check", *words.split(), "--engine", "simulate", "--against", f"{own}:adapter"
         )
-    assert found[0] == status
-    assert len(found[2]) == 1 if status == 1 else found[1]["events"] == 240
+    assert found == status
+    assert len(traces) == 1 if status == 1 else "up to seed 11" in document["reason"]

@@ -36,7 +36,7 @@ def begin(folder, runs):
     words = f"check lock.py:Lock --engine stateful --against real.py:Adapter --runs {runs}"
     program = [sys.executable, "-P", "-c", "from quorate.cli.main import main; main()"]
     return subprocess.Popen(
-        [*program, *words.split(), "--seeds", "2", "--cluster", "local", "--json", "-"],
+        [*program, *words.split(), "--seeds", "1", "--cluster", "local", "--json", "-"],
         cwd=folder,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,

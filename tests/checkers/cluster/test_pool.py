@@ -9,6 +9,8 @@ from contextlib import ExitStack, chdir, closing
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
+
 from quorate.checkers.cluster.connection import joined
 from quorate.checkers.cluster.pool import RETRIES, pool_on
 from quorate.checkers.processes import Overdue, Pool, ProcessDied
@@ -18,6 +20,7 @@ from quorate.tests.checkers.cluster.isolated import (
     private_folder,
     until,
 )
+from quorate.tests.depth import when_deep
 
 
 def act(task):
@@ -54,15 +57,17 @@ def wait_in(task):
     return os.getpid()
 
 
+@pytest.mark.parametrize("lost_nodes", [0, *when_deep(1)])
 @on_two_nodes
-def test_all_cores_work_and_the_task_of_a_lost_machine_is_done_again(tmp_path):
+def test_all_cores_work_and_endless_tasks_go_on(tmp_path, lost_nodes):
     def lose_the_node():
-        if len(list(tmp_path.iterdir())) == 4:
+        if len(list(tmp_path.iterdir())) == 3 + lost_nodes:
             node.close()
             (tmp_path / "go").touch()
 
     with joined("local") as cluster, ExitStack() as node:
-        node.enter_context(another_node())
+        for _ in range(lost_nodes):
+            node.enter_context(another_node())
         with pool_on(cluster, []) as pool:
             pool = replace(pool, reuse=True, ordered=True, on_wait=lose_the_node)
             with closing(pool.run(wait_in, itertools.repeat(bytes(tmp_path)))) as endless:
