@@ -19,13 +19,16 @@ from typing import Any
 #   module:Spec < other.module       claims about this spec that were its methods are there
 TABLE = """
 checkers.conformance.* = checkers.conformance.* crew=workers ground=graph watching=timeouts
-checkers.explorer.* = checkers.explorer.bfs.* expansion memory paths search workers
+checkers.explorer.* = checkers.explorer.bfs.* expansion paths search
+checkers.explorer.* = checkers.explorer.crew.* memory workers
 checkers.explorer.* = checkers.explorer.jit.* apart=background cache carried=bitcode codegen fingerprint functions machine=kernel_code native
 checkers.explorer.* = checkers.explorer.queries.* graph labelled meaning=structure reached rivals=variants visited
 checkers.explorer.* = checkers.explorer.states.* codec layout
+checkers.explorer.bfs.* = checkers.explorer.crew.* memory workers
 checkers.explorer.bfs.search:Finding = checkers.explorer.bfs.search:SearchHit
 checkers.explorer.jit.bitcode > checkers.explorer.control
 checkers.explorer.jit.codegen:Code = checkers.explorer.jit.codegen:LinkedCode
+checkers.explorer.kernels.* = checkers.explorer.kernels.* growth=visited passes=level
 checkers.explorer.lowering.access:Place = checkers.explorer.lowering.access:Location
 checkers.explorer.lowering.functions:chooses = language.ir.walk:has_choice
 checkers.explorer.lowering.rewriting > language.ir.walk
@@ -150,8 +153,8 @@ implementations.two_phase_commit.errors = implementations.contract.errors
 implementations.two_phase_commit.persistence > implementations.contract:RecordLog implementations.two_phase_commit.records:load,persist
 language.* = language.* growing=retries survey=string_survey
 language.* = language.base.* counting=plurals diagnostics failures files kinds loggers plain=escaping stack toml
-language.* = language.declare.* assumptions binding claims computed declarations flaws members part_bounds parts plain_classes records
-language.* = language.declare.* stand_ins=parameter_arithmetic temporal vocabulary=strings
+language.* = language.declare.* assumptions binding claims computed declarations flaws members part_bounds parts patches=plain_classes plain_classes
+language.* = language.declare.* records stand_ins=parameter_arithmetic temporal vocabulary=strings
 language.* = language.runtime.* author_types collections frozen methods
 language.* = language.schema.* adopt=checking annotations chains=recursive_records dict_annotations hashing=hashability payloads placeholders
 language.* = language.schema.* proposals=bound_proposals shape union_annotations
@@ -160,7 +163,6 @@ language.adapters > language.syntax.forms
 language.cpython.machine > language.cpython.runner
 language.cpython.snapshots > language.cpython.anatomy
 language.evaluation.evaluator > language.ir.analysis.guarded_parameters
-language.patches = language.declare.plain_classes
 language.frontend.addresses > language.compiler.extensions.addresses.encoding
 language.frontend.aliases > language.compiler.analysis.aliases
 language.frontend.arithmetic > language.compiler.values.arithmetic

@@ -76,7 +76,7 @@ def main() -> None:
     """Print a line for each of the two."""
     for spec in (Bank, BoundedBank):
         begun = time.perf_counter()
-        result = explore(instantiate(spec, {"nodes": 3}))
+        result = explore(instantiate(spec, {"nodes": 3}), workers=1)
         sys.stdout.write(
             f"{spec.__name__}: {result.verdict.value}, {result.distinct_states:,} states, "
             f"search {result.seconds:.2f} s, in all {time.perf_counter() - begun:.2f} s, "

@@ -23,7 +23,7 @@ def main() -> None:
     large = build(model, {"rms": 8}, ())
     for name, properties in (("one invariant", ["AC1"]), ("all 13 properties", None)):
         prepare(large, properties)
-        native = _rate([explore(large, properties=properties) for _ in range(ROUNDS)])
+        native = _rate([explore(large, properties=properties, workers=1) for _ in range(ROUNDS)])
         small = (under_python(model, {"rms": 5}, ()) for _ in range(ROUNDS))
         plain = _rate([verdict.under_python(one, properties=properties) for one in small])
         print(f"{name}: {plain:,.0f} states/s, 1/{native / plain:,.0f} of {native:,.0f}")

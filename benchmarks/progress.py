@@ -132,7 +132,7 @@ def measured(compiled: Compiled) -> tuple[float, float, int, int]:
     """The seconds of the search and of the analysis, the peak in bytes, and the states."""
     search = Search(compiled.functions(), Goals())
     witness = Witness(compiled, "explore")
-    with closing(search.crew):
+    with closing(search):
         begun = time.process_time()
         assert search.run() is Reason.COMPLETE
         searched = time.process_time()

@@ -1,4 +1,4 @@
-"""Memory of the machine, and of this process with its limits: control groups and `ulimit`."""
+"""Memory and cores of this process, within the limits of control groups and `ulimit`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import gc
 import os
 import resource
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -24,14 +24,33 @@ _NO_MEMORY = ("out of memory", "failed to map segment", "cannot allocate memory"
 def machine_memory() -> int:
     """Bytes of memory of this machine, or of this process's control groups where that is less."""
     physical = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-    texts = (_read(file).strip() for file in _group_limits())
+    files = _group_limits({"": "memory.max", "memory": "memory.limit_in_bytes"})
+    texts = (_read(file).strip() for file in files)
     return min([physical, *(int(text) for text in texts if text.isdigit())])
 
 
-def _group_limits() -> Iterator[Path]:
-    """The files that may limit this process: those of its groups, and of all groups above them."""
+def usable_cores() -> int:
+    """The cores that this process may use, within the quota of its control groups; at most 64."""
+    affinity = getattr(os, "sched_getaffinity", None)
+    cores = [64, len(affinity(0)) if affinity else os.cpu_count() or 1]
+    for file in _group_limits({"": "cpu.max", "cpu": "cpu.cfs_quota_us"}):
+        quota, period, *_ = (
+            *(_read(file) + _read(file.with_name("cpu.cfs_period_us"))).split(),
+            "",
+            "",
+        )
+        if quota.isdigit() and period.isdigit():
+            cores.append(max(1, int(quota) // int(period)))
+    return min(cores)
+
+
+def _group_limits(names: Mapping[str, str]) -> Iterator[Path]:
+    """The files that may limit this process: those of its groups, and of all groups above them.
+
+    `names` are by controller; that of version 2 has no name.
+    """
     groups = [line.split(":", 2) for line in _read(_PROC / "cgroup").splitlines()]
-    for controller, name in (("", "memory.max"), ("memory", "memory.limit_in_bytes")):
+    for controller, name in names.items():
         own = (path for _, controllers, path in groups if controller in controllers.split(","))
         group = Path(next(own, "").lstrip("/"))
         yield from (_GROUPS / controller / one / name for one in (group, *group.parents))
@@ -79,6 +98,16 @@ def peak_memory() -> int:
 def resident_memory() -> int:
     """The bytes that this process has resident; the peak, where the system does not tell."""
     return _status("VmRSS") or peak_memory()
+
+
+def size(count: int) -> str:
+    """Format a byte count."""
+    amount = float(count)
+    for unit in ("bytes", "KiB", "MiB"):
+        if amount < 1024:
+            return f"{amount:.0f} {unit}"
+        amount /= 1024
+    return f"{amount:.1f} GiB"
 
 
 def _status(figure: str) -> int:

@@ -208,6 +208,9 @@ class CheckResult:
         CPython on a compiled spec; commands add it. `at_capacity`: a limit of compiled code, such
         as the length of a list, has ended the search.
     15. `cut_short`: a limit or an interrupt has ended a search of all states before its end.
+        `resumable` is the folder of a checkpoint from which it can go on.
+    16. `workers` is how many threads the explorer took. `disk_bytes` of its states went to disk,
+        and `exchanged_bytes` from one actor of a cluster to another.
     """
 
     engine: str
@@ -248,6 +251,10 @@ class CheckResult:
     not_compiled: str = ""
     second_opinion: SecondOpinion | None = None
     cut_short: bool = False
+    resumable: str = ""
+    workers: int = field(default=1, compare=False)
+    disk_bytes: int = field(default=0, compare=False)
+    exchanged_bytes: int = field(default=0, compare=False)
 
     def never_taken(self) -> list[str]:
         """The actions without a step; none where the search had no time to reach them."""

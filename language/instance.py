@@ -19,6 +19,7 @@ from .evaluation.evaluator import Evaluator
 from .ir.capacity import (
     MOST_CELLS,
     MOST_STRINGS,
+    Key,
     OutOfRoom,
     RoomLimitError,
     Rooms,
@@ -157,6 +158,16 @@ class Instance:
         """Take the provisional room of another instance of the spec, to work on its states."""
         if self._origin and other._origin and other._origin.shape.resolver.rooms.sizes:
             vars(self).update(vars(self._origin.again(other._origin.shape.resolver.rooms)))
+
+    @property
+    def rooms(self) -> Mapping[Key, int]:
+        """The provisional room that it has been given beyond the first."""
+        return self._origin.shape.resolver.rooms.sizes if self._origin else {}
+
+    def take_rooms(self, sizes: Mapping[Key, int]) -> None:
+        """Translate again with the `rooms` that an instance of the spec had before."""
+        if self._origin is not None and sizes != self.rooms:
+            vars(self).update(vars(self._origin.again(Rooms(sizes))))
 
     def edited(self, edit: Callable[[SpecIR], SpecIR]) -> Instance:
         """An instance with a changed IR, which keeps the change when it grows."""

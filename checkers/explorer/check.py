@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import logging
 import math
 import sys
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
 
 from ...language.base.diagnostics import Code, Diagnostic, SpecErrors
 from ...language.base.plurals import counted
@@ -22,8 +24,9 @@ from ...language.ir.nodes import Fairness, For, Property, PropertyKind
 from ...language.ir.walk import parts_of
 from ...traces.trace import Trace
 from .. import assertions
+from ..capacity import roomy
 from ..errors import InternalDisagreement, UsageError
-from ..memory import free_memory, peak_memory
+from ..memory import free_memory, peak_memory, size
 from ..result import (
     BEYOND_CONSTRAINT,
     EVERY_STATE,
@@ -39,14 +42,20 @@ from ..result import (
 from ..strings import untried_strings
 from .bfs.paths import path_to
 from .bfs.search import TRAPS, Found, Goals, Limits, Progress, Reason, Search, SearchHit
-from .bfs.workers import Words
 from .compiled import Compiled, chosen, names_of
+from .crew.workers import Words
 from .evidence import Witness
+from .jit.functions import Functions
 from .jit.native import compile_quickly
 from .lowering.context import NO_ROOM
 from .reduction import Doubt
 from .symmetry import require_held, require_symmetry
 from .tiers import Upgrade
+
+if TYPE_CHECKING:
+    from .distributed.team import Team
+    from .store.checkpoint import Checkpoint
+    from .store.space import Space
 
 ENGINE = "explore"
 
@@ -59,6 +68,12 @@ LOOK_AFTER = 3.0
 _LONG_RUN = 16
 """Levels of a search that runs out of capacity, from which on it looks for growth."""
 
+_ENDLESS = 1 << 24
+"""States before which a search never ends for variables that keep growing."""
+
+_GRAPH = 16
+"""Bytes that the graph for claims of progress takes for each state beside its words, at least."""
+
 _NUMPY = 112 << 20
 """Bytes that the import of NumPy maps, with one thread."""
 
@@ -66,7 +81,9 @@ _REASONS = {
     Reason.MAX_STATES: "the limit of {states} was reached",
     Reason.MAX_DEPTH: "the limit of depth {max_depth} was reached",
     Reason.TIME_LIMIT: "the limit of {seconds} was reached",
-    Reason.MEMORY: "the memory limit was reached",
+    Reason.MEMORY: "the memory limit was reached at {memory}",
+    Reason.STORE: "{failure}",
+    Reason.ENDLESS: "the search does not seem to end; --max-states lets it go on",
     Reason.INTERRUPTED: INTERRUPTED,
 }
 
@@ -75,18 +92,20 @@ _REASONS = {
 class Options:
     """The options of a check, as `explore` takes them."""
 
-    workers: int = 1
+    workers: int | None = 1
     limits: Limits = field(default_factory=Limits)
     deadlock: bool = False
     witness_traces: bool = False
     once: bool = False
     progress: Callable[[Progress], None] | None = None
     partial_order: bool = False
+    checkpoint: Checkpoint | None = None
+    team: Team | None = None
 
     def validate(self) -> None:
         """Raise UsageError for numbers that make no sense."""
         limits = self.limits
-        if self.workers < 1 or self.workers > 64:
+        if self.workers is not None and not 1 <= self.workers <= 64:
             raise UsageError(f"workers is {self.workers}; allowed: 1 to 64")
         for name, value in (
             ("max_states", limits.max_states),
@@ -123,17 +142,27 @@ class Check:
             search, self.unskipped = searcher(compiled, options.deadlock, deadline)
             spent = time.perf_counter() - started
         functions = compiled.functions()
+        self._code = [compiled.native, *compiled.abstract]
         if options.deadlock and compiled.native.bounds:
-            self._unbounded = compile_quickly(lifted(compiled.native.spec), once=options.once)
-            functions = replace(functions, unbounded=self._unbounded.addresses["expand"])
+            self._code.append(compile_quickly(lifted(compiled.native.spec), once=options.once))
+            functions = replace(functions, unbounded=self._code[-1].addresses["expand"])
+        unbounded = functions.unbounded
+
+        def faster() -> Functions | None:
+            found = None if options.once else self.upgrade()
+            return found and replace(found, unbounded=unbounded)
+
         self.search = search(
             functions,
             goals,
             options.limits,
             workers=options.workers,
             progress=self._progress if options.progress else None,
-            faster=(lambda: None) if options.once else self.upgrade,
+            faster=faster,
             spent=spent,
+            space=self._on_cluster(functions),
+            checkpoint=options.checkpoint,
+            hopeless=self._hopeless,
         )
         self.witness = Witness(compiled, ENGINE)
         self.violations: list[Violation] = []
@@ -146,6 +175,45 @@ class Check:
         self.proposed: dict[str, str] = {}
         self.growing: dict[str, str] = {}
         self._next_look = LOOK_AFTER
+        each, budget = 8 * functions.words, self.search.budget
+        self._endless_from = max(_ENDLESS, budget // (each + 16))
+        self._graph_up_to = budget // (each + _GRAPH) if functions.conditions else math.inf
+
+    def _on_cluster(self, functions: Functions) -> Space | None:
+        options = self.options
+        if options.team is None:
+            return None
+        from .distributed.part import Program
+        from .distributed.space import ClusterSpace
+
+        program, folder = (
+            Program.of(functions, self._code),
+            options.checkpoint.folder if options.checkpoint else None,
+        )
+        return ClusterSpace(
+            options.team, program, options.workers, options.limits.memory_bytes, folder
+        )
+
+    def _hopeless(self, states: int) -> Reason | None:
+        """A reason not to go on with more states than memory would hold uncompressed."""
+        options = self.options
+        if states > self._graph_up_to:
+            self._graph_up_to = math.inf
+            kinds = [(one.name, one.kind) for one in self.compiled.properties]
+            lost = [n for n, kind in kinds if kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE]
+            if len(lost) == len(kinds) and not self.compiled.refinements and not options.deadlock:
+                return Reason.MEMORY
+            logging.getLogger("quorate").warning(
+                "warning: %s will stay undecided: that needs all states in the memory of one "
+                "machine. Check a smaller instance for it; this search goes on for the others",
+                ", ".join(lost),
+            )
+        is_meant = options.checkpoint or options.team or options.limits.max_states
+        if states > self._endless_from and not is_meant:
+            self._endless_from *= 2
+            self._measure(complete=False)
+            return Reason.ENDLESS if self.growing else None
+        return None
 
     def run(self) -> CheckResult:
         """Search, evaluate, report."""
@@ -154,7 +222,7 @@ class Check:
             self._require_room()
             require_held(self.compiled, self.search)
             if reason is not Reason.INTERRUPTED and not self.search.findings:
-                require_symmetry(self.compiled, self.search.crew)
+                require_symmetry(self.compiled, self.search.space)
             for finding in self.search.findings:
                 self._report(finding)
             self._decide(reason)
@@ -172,7 +240,7 @@ class Check:
             raise
         finally:
             self.upgrade.close()
-            self.search.crew.close()
+            self.search.close()
         return self._result(reason)
 
     def _require_room(self) -> None:
@@ -227,7 +295,7 @@ class Check:
 
     def _path(self, state: Words, level: int) -> list[Words]:
         """A shortest run of representatives to a state."""
-        return path_to(self.search.crew, state, level)
+        return path_to(self.search.space, state, level)
 
     def _report(self, finding: SearchHit) -> None:
         """Turn a finding into a violation with its trace.
@@ -442,8 +510,17 @@ class Check:
             proposed_bounds=self.proposed,
             growing=tuple(sorted(growing)),
             growth_limits=growing,
+            workers=self.search.space.workers(),
+            disk_bytes=self.search.space.on_disk(),
+            exchanged_bytes=self.search.space.exchanged(),
+            resumable=self._resumable(verdict),
             cut_short=reason not in (Reason.COMPLETE, Reason.FOUND),
         )
+
+    def _resumable(self, verdict: Verdict) -> str:
+        checkpoint = self.options.checkpoint
+        is_open = verdict is Verdict.INCONCLUSIVE and checkpoint and checkpoint.levels
+        return str(checkpoint.folder) if checkpoint and is_open else ""
 
     def _verdict(self, reason: Reason) -> tuple[Verdict, str]:
         bounds = [v.message for v in self.violations if v.kind == "bounds"]
@@ -457,6 +534,8 @@ class Check:
                 states=counted(limits.max_states or 0, "state"),
                 max_depth=limits.max_depth,
                 seconds=counted(limits.seconds or 0, "second"),
+                memory=size(self.search.budget),
+                failure=self.search.failure,
             )
         if not self.search.figures.generated:
             return Verdict.INCONCLUSIVE, NO_START
@@ -524,11 +603,17 @@ class Check:
         return tuple(notes)
 
 
+@roomy(ENGINE)
 def check(
-    instance: Instance, properties: Sequence[str] | None, symmetry: bool, options: Options
+    instance: Instance,
+    *,
+    properties: Sequence[str] | None,
+    symmetry: bool,
+    options: Options,
+    time_limit: float | None,
 ) -> CheckResult:
-    """Compile and run a check. See `explore`."""
-    options.validate()
+    """Compile and run a check, in what is left of the time limit. See `explore`."""
+    options = replace(options, limits=replace(options.limits, seconds=time_limit))
     if options.limits.max_depth is None and any(is_open(v.type) for v in instance.ir.variables):
         options = replace(options, limits=replace(options.limits, max_depth=DEEPEST))
     doubted: list[For | Fairness] = []
@@ -542,7 +627,15 @@ def check(
         compiled = Compiled.of(
             instance, properties, symmetry, once=options.once, marked=marked, doubted=doubted
         )
-        under_way = Check(compiled, options, spent)
+        attempt = options
+        if options.checkpoint is not None:
+            from .identity import fits
+
+            chosen_by = {"symmetry": symmetry, "deadlock": options.deadlock}
+            chosen_by["partial order reduction"] = options.partial_order
+            if not fits(options.checkpoint, compiled, chosen_by, len(doubted)):
+                attempt = replace(options, checkpoint=None)
+        under_way = Check(compiled, attempt, spent)
         try:
             return under_way.run()
         except Doubt as doubt:

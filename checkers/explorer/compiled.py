@@ -9,9 +9,10 @@ from dataclasses import dataclass, replace
 from ...language.base.diagnostics import Code, Diagnostic, SpecErrors
 from ...language.instance import Instance
 from ...language.ir.nodes import Fairness, For, Property, PropertyKind, Refinement, SpecIR
+from ...language.ir.walk import state_read
 from ...language.values.core import State
 from ..errors import UsageError
-from .bfs.workers import Words
+from .crew.workers import Words
 from .jit.functions import AbstractFunctions, Functions
 from .jit.native import NativeSpec, compile_quickly
 from .reduction import Reduction
@@ -82,10 +83,11 @@ class Compiled:
             counters=native.counters,
             expand=addresses["expand"],
             initial=addresses["initial"],
-            predicates=addresses["predicates"] if native.predicate_names else 0,
+            predicates=addresses["some_predicates"] if native.predicate_names else 0,
             predicate_count=len(native.predicate_names),
-            steps=addresses["steps"] if native.step_names else 0,
+            steps=addresses["some_steps"] if native.step_names else 0,
             step_count=len(native.step_names),
+            step_reads=self._step_reads(),
             constraint=addresses.get("constraint", 0),
             canonical=addresses["canonical"] if self.symmetric else 0,
             expand_only=native.numbered("expand_only"),
@@ -101,6 +103,15 @@ class Compiled:
                 for refinement, spec in zip(self.refinements, self.abstract, strict=True)
             ),
         )
+
+    def _step_reads(self) -> tuple[int, int]:
+        spec, parts = self.native.spec, self.native.codec.layout.parts
+        checks = [item.predicate for item in spec.properties if item.kind.of_steps]
+        checks += [expr for item in spec.refinements for expr in item.mapping]
+        read = [parts[name] for name in state_read(tuple(checks))]
+        if len({part.word for part in read}) != 1 or not all(part.layout.small for part in read):
+            return 0, 0
+        return read[0].word, sum(part.bits for part in read)
 
     def predicate(self, number: int) -> Property:
         """The property of a predicate's number."""

@@ -1,7 +1,8 @@
-"""The block of words through which Python and the kernels talk: one a worker.
+"""The blocks of words through which Python and the kernels talk: one a worker.
 
 A field is an index of an int64. Addresses are as the C functions of the native ABI take them.
-Kernels read settings, and write counters back, here; nothing is passed any other way.
+The search stores a *key* of one word for each state: the packed state itself, or the root of its
+tree if it has several words (`kernels/tree.py`).
 """
 
 from __future__ import annotations
@@ -10,36 +11,35 @@ from __future__ import annotations
 WORKER = 0
 WORKERS = 1
 WORDS = 2
+TREE = 3  # address of this worker's block for the tree of wide states
 
-# The arena: the states this worker found, in order. Positions count states.
+# The arena: the keys that this worker has added to the table, in order.
 ARENA = 8
 COUNT = 9
-LIMIT = 10  # no more states than this
+LIMIT = 10  # no more keys than this
 LEFT = 11  # states that it may still expand in this call
-CURRENT = 12  # address of the state with too many successors
 
-# The chunk of states in hand: addresses.
+# The chunk of keys in hand: addresses.
 CURSOR = 13  # the next
 LAST = 14  # behind the last
 
-# The visited set: each worker owns a table, an open-addressing one of words; all add to all.
+# The table of keys, to which all workers add.
 TABLE = 16
-BUCKETS = 17  # buckets that a hash can point to
-GROW_AT = 18  # the count of entries at which the table grows
-SIDE = 19  # room for the entries that growing sets aside
-BYTES_LIMIT = 20  # what table and arena together may take
-RESERVED_BUCKETS = 21  # buckets of the reservation
-COUNTS = 22  # how full each of COUNTED buckets is, while growing
+BUCKETS = 17
 
-# Batches: successors that wait for their slot to arrive from memory.
-RAW = 24  # successors of one state
-RAW_LIMIT = 25
-HASHES = 26
-STATES = 27  # wide states of the batch
-SCRATCH = 28  # a few states' worth of words
-TRAP = 29  # the trap site of the last call
-FILTER = 30  # recent successors, each at the place its hash gives
-FILTER_BITS = 31
+# Successors on their way to the table.
+RAW = 20  # those of one state
+RAW_LIMIT = 21
+HELD_LIST = 19  # the addresses of those that the filter has not seen
+HELD_FROM = 22  # those of the list from here up to HELD are not in the batch yet
+HELD = 23
+HASHES = 24  # the batch: keys that wait for their bucket to arrive from memory
+PENDING = 25  # those from here up to FILL are not added yet
+FILL = 26
+FILTER = 27  # recent successors, each at the place its hash gives
+FILTER_BITS = 28
+SCRATCH = 29  # a few states' worth of words
+TRAP = 30  # the trap site of the last call
 
 # The spec's functions; 0 where there is none.
 EXPAND = 32
@@ -47,6 +47,7 @@ CONSTRAINT = 33
 CANONICAL = 34
 STEPS = 35
 PREDICATES = 36
+UNBOUNDED = 37  # the `expand` of the spec without its `within`s: its steps are no deadlock
 
 # What is looked for, as masks over predicates and step properties.
 ALWAYS_MASK = 40
@@ -55,51 +56,46 @@ STEP_MASK = 42
 DEADLOCK = 43  # 1: a state without an enabled transition is a finding
 REFINEMENTS = 44  # how many
 REFINEMENT_TABLE = 45  # REFINEMENT_FIELDS words each
-UNBOUNDED = 46  # the `expand` of the spec without its `within`s, or 0: its steps are no deadlock
-UNBOUNDED_COVERAGE = 47  # scratch space for that
+PREDICATE_COUNT = 46
+STEP_COUNT = 47
 
-# What was found: candidates of FINDING_WORDS(words) words each.
+# What need not be evaluated again.
+STEPS_WANTED = 80  # STEP_MASK without the witnesses that are found
+LAST_STATE = 81  # address of the state in which the predicates were evaluated last
+LAST_HELD = 82  # their bits there
+LAST_STALE = 83  # not zero if there are none
+READ_WORD = 84  # the word and the bits that decide whether a step is right; see `Functions`
+READ_MASK = 85
+RIGHT_STEPS = 86  # 2**RIGHT_BITS cache lines; see `kernels/steps.py`
+CHANGES = 87  # 2**CHANGE_BITS pairs of words
+CHANGE_COUNT = 88
+
+# What was found: candidates of `finding_words(words)` words each.
 FOUND_PREDICATES = 48  # one a predicate
 FOUND_STEPS = 49  # one a step property
 FOUND_REFINEMENTS = 50  # one a refinement
 FOUND_OTHER = 51  # FOUND_DEADLOCK, FOUND_TRAP, ...
+FOUND_BEFORE = 52  # one: the least predecessor of TARGET
+TARGET = 53  # address of a state
 
 # Counters.
-CUT = 57  # successors outside the constraint
+CUT = 56  # successors outside the constraint
+COUNTERS = 57  # how many words `expand` counts in
 COVERAGE = 58
-
-# The batch that is being added: entries of HASHES (and STATES) from PENDING up to FILL.
-PENDING = 59
-FILL = 60
-
-# How many properties there are, to see whether something was found.
-PREDICATE_COUNT = 61
-STEP_COUNT = 62
-
-# Entries of a wide table.
-INDEX_BITS = 63  # the lower bits, an index; those above are a tag
-INDEX_SHIFT = 64  # of an index: the lower bits, which say in whose arena the state is
+CLOSED_COVERAGE = 59  # COVERAGE as it was when the last level was closed
+SPARE_COVERAGE = 60  # for steps that do not count
 
 # Several workers.
-SHARED = 65  # address of the lines that all share
-YIELD = 66  # address of sched_yield
-ROUND = 67  # how often the workers have met
-ADDED = 68  # for each table, the entries that this worker has added to it
-ALLOWED = 69  # for each table, the count in ADDED at which the workers have to look at it
+SHARED = 64  # address of the lines that all share
+YIELD = 65  # address of sched_yield
+ROUND = 66  # how often the workers have met
 
-# Levels.
-OPEN = 70  # whether a level is being expanded; else the states after LEVEL_END are to be looked at
+# Levels that stay in the arenas.
+OPEN = 70  # whether a level is being expanded; else the keys after LEVEL_END are to be looked at
 LEVEL_END = 71  # the position in the arena at which the last level ends
 LEVEL_ENDS = 72  # the positions of those that ended in this call
 LEVEL_COUNT = 73  # how many they are
-LEVEL_LIMIT = 74  # and how many they may be
-
-PEERS = 77  # address of a table of all workers' control blocks
-
-# Going back along a trace.
-TARGET = 78  # address of the state whose predecessor is looked for
-
-MOVED = 80  # eight words: the bucket being moved
+LEVEL_LIMIT = 74  # and how many they may be; 0: only expand the keys that are on offer
 
 FIELDS = 128
 
@@ -107,12 +103,10 @@ FIELDS = 128
 DONE = 0  # all states are expanded
 MORE = 1  # not yet; call again
 NEED_ROOM = 2  # a state has more successors than RAW holds
-GROW = 3  # a table is full; between workers only
-LEVEL = 4  # a level ended on which something was found, or LEVEL_LIMIT is reached; call again
-OUT_OF_STATES = 5
-OUT_OF_MEMORY = 6
-STOPPED = 7  # another worker stopped, or Python said so
-CROWDED = 8  # the hash does not spread these states: our bug
+TREE_FULL = 3
+TABLE_FULL = 4  # a worker has reached its LIMIT
+LEVEL = 5  # a level ended on which something was found, or LEVEL_LIMIT is reached; call again
+STOPPED = 6  # another worker stopped, or Python said so
 
 # What passes return in place of a count or a position.
 NONE = -1
@@ -125,13 +119,9 @@ FOUND_STATE_TRAP = 2  # while evaluating a predicate or the constraint: the stat
 FOUND_STEP_TRAP = 3  # while evaluating a step property or a refinement: both states
 OTHERS = 4
 
-# Constants of the visited set.
-PAD = 1024  # buckets after the last that a hash points to: runs of full buckets end there
-FAR = 512  # an entry this many buckets from its place makes the table grow
-COUNTED = 4 * FAR  # entries of neighbouring buckets go to fewer buckets than this
-SIDE_BUCKETS = 4 * FAR  # entries nearer to the start than this may have to be set aside in growing
-FULL = 92  # sixteenths of an entry a bucket (of 8 * 16) at which the table grows
-FIRST_BUCKETS = 1 << 11
+RIGHT_BITS = 13
+CHANGE_BITS = 10
+FEW_WORDS = 4  # that are compared one by one
 CHUNK = 128  # states that a worker takes at once
 BATCH = 1024  # successors of a batch before they are looked up
 AHEAD = 24  # how many entries before its turn a bucket is asked for
@@ -147,31 +137,57 @@ REFINEMENT_RAW_LIMIT = 6
 REFINEMENT_COVERAGE = 7  # scratch space for the abstract spec's coverage
 REFINEMENT_FULL = 8  # set where the abstract state had more successors than that
 
-# Shared lines, of LINE words each: LINES for each worker, then one for all.
+# A worker's block for a tree. Leaves are numbered first, then inner nodes, children before parents.
+TREE_LEAVES = 0  # the halves of a state's words
+TREE_SHAPE = 1  # SHAPE_FIELDS halves for each leaf and node
+TREE_PAIRS = 2  # the values of the two children, by the number of a node's value
+TREE_NODES = 3  # address of the count of those
+TREE_LIMIT = 4  # no batch is encoded once the count is above this
+TREE_INDEX = 5  # halves that lead from a pair to its number
+TREE_SLOTS = 6
+TREE_TAGS = 7  # the bits of a slot that its number does not need
+TREE_VALUES = 8  # a half for each leaf and node of the current state; the leaves are that state
+TREE_OPENED = 9  # for each node, the value that its children belong to
+TREE_STAGED = 10  # the values of the states that wait to be encoded, like TREE_VALUES
+TREE_FILL = 11  # how many they are
+TREE_BATCH = 12  # and may be
+TREE_STALE = 13  # for each node, halves: how many of them need a new value there, and which
+TREE_WORK = 14  # two words for each of them
+TREE_FIELDS = 16
+
+SHAPE_PARENT = 0
+SHAPE_HIGH = 1
+SHAPE_LOW = 2
+SHAPE_SKIP = 3  # the nodes of its subtree, if it pays to test whether that is unchanged; else 0
+SHAPE_FIELDS = 4
+
+# Sorted keys.
+BLOCK = 64  # keys that are unpacked at once
+DIGIT = 11  # bits that one pass of a sort looks at
+PADDING = 2 * BLOCK  # words behind an array of keys that kernels may use
+
+# Shared lines, of LINE words each: one for all, then LINES for each worker.
 LINE = 16
-LINES = 3
+LINES = 2
 MEETING = 0  # where the worker is
-CLAIMS = 1  # which states of its arena are still to be expanded
-TABLES = 2  # its table and its arena, for all to read
+CLAIMS = 1  # which of its keys are still to be expanded
 
 MEETING_ARRIVED = 0  # the number of the last meeting that it has come to
 MEETING_STATUS = 1  # two words: what it said in the last meetings
 
 CLAIMS_CHUNKS = 0  # the chunks left: the number of the first, and of the one behind the last
-CLAIMS_FIRST = 1  # address of the first state of chunk 0
-CLAIMS_END = 2  # address behind the last state
+CLAIMS_FIRST = 1  # address of the first key of chunk 0
+CLAIMS_END = 2  # address behind the last key
 CLAIMS_SIZE = 3  # bytes of a chunk
 CHUNK_BITS = 32  # of a number in CLAIMS_CHUNKS
 
-TABLES_TABLE = 0
-TABLES_BUCKETS = 1
-TABLES_GROW_AT = 2
-TABLES_TOTAL = 3  # entries, when the workers last looked
-TABLES_CROWDED = 4  # an entry lies far from its place: the table has to grow
-TABLES_ARENA = 5
-
 SHARED_STOP = 0  # of the line for all: non-zero stops all
 SHARED_PAUSE = 1  # the number of the meeting in which a worker is waiting
+
+
+def filter_words(words: int) -> int:
+    """Words of an entry of a filter: whole cache lines, unless a state is much smaller."""
+    return words if words <= FEW_WORDS else words + -words % 8
 
 
 def finding_words(words: int) -> int:

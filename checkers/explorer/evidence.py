@@ -17,8 +17,8 @@ from ...language.values.labels import Trap
 from ...traces.trace import Trace
 from ..confirmation import Confirmation, Matches, Run
 from ..result import MAY_LIE_BEYOND, Violation
-from .bfs.workers import Words
 from .compiled import Compiled
+from .crew.workers import Words
 
 _REACH = 2000  # states that the reference looks at to confirm that something is out of reach
 

@@ -5,7 +5,7 @@ All states are scanned in their packed form; only these few are unpacked.
 
 from __future__ import annotations
 
-import ctypes
+from itertools import accumulate
 
 import numpy as np
 from numpy.typing import NDArray
@@ -15,14 +15,14 @@ from ...language.ir.types import RecordType, SetType, UnionType
 from ...language.schema.bound_proposals import Seen
 from ...language.values.core import State
 from ..growth import growing, is_far
-from . import control as c
-from .bfs.expansion import Expansion, Rows
+from .bfs.expansion import Expansion, Rows, rows_of
 from .bfs.search import Search
-from .bfs.workers import Words, Worker
 from .compiled import Compiled
+from .crew.workers import Words
 from .states.layout import TAG, Array, Bits, Nullable, Part, Scalar, Struct
 
-_PART = 1 << 13  # states that are scanned at once
+_PART = 1 << 13  # states of a sample
+_LATEST = 16  # states of a level that are unpacked
 
 Places = NDArray[np.intp]
 
@@ -30,12 +30,10 @@ Places = NDArray[np.intp]
 def proposed(compiled: Compiled, search: Search) -> dict[str, str]:
     """Annotations with the bounds of all stored states, by variable or `Record.field`."""
     scan, expand = _Scan(compiled), Expansion(compiled.native)
-    for worker in search.crew.workers:
-        rows = _stored(compiled, worker)
-        for first in range(0, len(rows), _PART):
-            scan.add(part := rows[first : first + _PART])
-            if search.figures.cut:  # states outside the constraint are not stored, but must fit
-                scan.add(expand(part)[0])
+    for states in search.space.every_state():
+        scan.add(part := rows_of(states, compiled.native.words))
+        if search.figures.cut:  # states outside the constraint are not stored, but must fit
+            scan.add(expand(part)[0])
     return scan.seen().annotations()
 
 
@@ -45,7 +43,8 @@ def still_growing(compiled: Compiled, search: Search) -> dict[str, str]:
     It looks at a sample of the states, so that it can be asked during a search.
     """
     scan, thirds = _Scan(compiled), []
-    depth = len(search.crew.workers[0].levels) - 1
+    space, words = search.space, compiled.native.words
+    depth, starts = len(space.levels), list(accumulate(space.levels, initial=0))
     if not is_far(depth, search.figures.distinct):
         return {}
     free = {
@@ -54,22 +53,18 @@ def still_growing(compiled: Compiled, search: Search) -> dict[str, str]:
         if is_open(one.type) or has_built_strings(one.type)
     }
     for third in (1, 2, 3):
-        latest = []  # the scan does not know the length of a string
-        for worker in search.crew.workers:
-            first, last = worker.range(depth * third // 3)
-            latest += [compiled.unpack(worker.state(last - 1))] if last > first else []
-            for start in (0, first):
-                scan.add(_stored(compiled, worker)[start : last : 1 + (last - start) // _PART])
+        first, last = starts[depth * third // 3 - 1 :][:2]
+        for start in (0, first):
+            scan.add(
+                rows := rows_of(
+                    space.states(range(start, last, 1 + (last - start) // _PART)), words
+                )
+            )
+        # The scan does not know the length of a string.
+        latest = [compiled.unpack(row) for row in rows[:: 1 + len(rows) // _LATEST].tolist()]
         states = (*scan.states(), *latest)
         thirds.append([{name: state[at] for name, at in free.items()} for state in states])
     return growing(thirds)
-
-
-def _stored(compiled: Compiled, worker: Worker) -> Rows:
-    """A view of a worker's states."""
-    words, count = compiled.native.words, worker[c.COUNT]
-    held = (ctypes.c_uint8 * (8 * words * count)).from_address(worker[c.ARENA])
-    return np.frombuffer(memoryview(held), np.uint64).reshape(count, words)
 
 
 class _Scan:

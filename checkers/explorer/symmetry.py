@@ -11,17 +11,20 @@ from __future__ import annotations
 
 import ctypes
 import random
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import accumulate
 
 from ...language.values.labels import Trap
 from ..errors import InternalDisagreement
 from .bfs.search import TRAPS, Search
-from .bfs.workers import EXPAND, Crew, Words, Worker
 from .compiled import Compiled
+from .crew.workers import EXPAND, Words, unpacked
 from .jit.native import NativeSpec
+from .store.space import Space
 
 _STATES = 256  # looked at in any search, or all that there are
 _ONE_OF = 1 << 13  # states of a long search
+_MOST = 1 << 16
 _STEPS = 16  # steps out of a state whose properties are compared
 _ROOM = 1024
 _OF_THREE = ctypes.CFUNCTYPE(ctypes.c_uint64, *[ctypes.c_int64] * 3)
@@ -36,41 +39,27 @@ def require_held(compiled: Compiled, search: Search) -> None:
                 compiled.reduction.require_held(compiled.native.traps[finding.number - 1])
 
 
-def require_symmetry(compiled: Compiled, crew: Crew) -> None:
+def require_symmetry(compiled: Compiled, space: Space) -> None:
     """Raise InternalDisagreement where two states that count as one are not alike."""
     if not compiled.symmetric:
         return
     chance = random.Random(2)
     mirror = _Mirror(compiled, chance)
-    for state in _sample(crew, chance):
+    for state in unpacked(space.states(_sample(space.levels, chance)), compiled.native.words):
         mirror.compare(state)
 
 
-def _sample(crew: Crew, chance: random.Random) -> Iterator[Words]:
-    """States of a search, as many of each level as of any other, while it has some."""
-    levels = [
-        [(worker, *worker.range(level + 1)) for worker in crew.workers]
-        for level in range(len(crew.workers[0].levels))
-    ]
-    sizes = [sum(end - start for _, start, end in level) for level in levels]
-    left = _STATES + sum(sizes) // _ONE_OF
+def _sample(sizes: Sequence[int], chance: random.Random) -> list[int]:
+    """Numbers of states, as many of each level as of any other, while it has some."""
+    starts, numbers = list(accumulate(sizes, initial=0)), []
+    left = _STATES + min(starts[-1] // _ONE_OF, _MOST)
     # The small levels first: what they cannot give is left to the others.
-    order = sorted(range(len(levels)), key=lambda level: (sizes[level], chance.random()))
+    order = sorted(range(len(sizes)), key=lambda level: (sizes[level], chance.random()))
     for rank, level in enumerate(order):
-        part = -(-left // (len(order) - rank))
-        chosen = chance.sample(range(sizes[level]), min(part, sizes[level]))
-        left -= len(chosen)
-        for number in chosen:
-            yield _numbered(levels[level], number)
-
-
-def _numbered(level: list[tuple[Worker, int, int]], number: int) -> Words:
-    """A state of a level, which several workers hold."""
-    for worker, start, end in level:
-        if number < end - start:
-            return worker.state(start + number)
-        number -= end - start
-    raise IndexError(number)
+        part = min(-(-left // (len(order) - rank)), sizes[level])
+        numbers += chance.sample(range(starts[level], starts[level + 1]), part)
+        left -= part
+    return sorted(numbers)
 
 
 class _Mirror:

@@ -130,6 +130,7 @@ def _noticed(expected: Expected, mistake: Mistake) -> tuple[tuple[str, ...], str
     try:
         seen = explore(
             expected.instance.edited(lambda ir: mistake.made_in(ir) or ir),
+            workers=1,
             properties=(*expected.properties, *expected.witnesses),
             symmetry=expected.symmetry,
             deadlock=expected.deadlock,

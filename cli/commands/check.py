@@ -31,8 +31,10 @@ from ..terminal.options import (
     SetOption,
     TimeLimitOption,
     TraceDirOption,
-    WorkersOption,
     int_option,
+    path_option,
+    seconds_option,
+    size_option,
     text_option,
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir
@@ -52,10 +54,26 @@ SeedsOption = Annotated[
 AgainstOption = Annotated[
     str | None, text_option("NAME", "Implementation to run (stateful, simulate).")
 ]
+WorkersOption = Annotated[
+    int | None,
+    int_option("Number of parallel workers. Default for a large search: all cores.", most=64),
+]
+MaxMemoryOption = Annotated[
+    int | None, size_option("Memory for states, such as 8G; older ones go to disk. Default: most.")
+]
+CheckpointOption = Annotated[Path | None, path_option("DIR", "Save the search to this folder.")]
+EveryOption = Annotated[float | None, seconds_option("Time between checkpoints. Default: 60.")]
+ResumeOption = Annotated[
+    Path | None, path_option("DIR", "Go on from a checkpoint, and save to it.")
+]
+ActorsOption = Annotated[
+    int | None,
+    int_option("Parts of a search on a cluster. Default: one for each machine.", most=1024),
+]
 
 
 def _on_interrupt(model: str, instance: str | None, flaw: list[str] | None, **given: Any) -> None:
-    interrupted(model, instance, flaw or (), given["workers"], given["json"], given["engine"])
+    interrupted(model, instance, flaw or (), given["workers"] or 1, given["json"], given["engine"])
 
 
 @guarded(interrupted=_on_interrupt, doing="checking the model")
@@ -66,8 +84,13 @@ def command(
     flaw: FlawOption = None,
     property_: PropertyOption = None,
     engine: Annotated[str, text_option("ENGINE", _ENGINE_HELP, "--engine")] = "explore",
-    workers: WorkersOption = 1,
+    workers: WorkersOption = None,
     cluster: ClusterOption = None,
+    actors: ActorsOption = None,
+    max_memory: MaxMemoryOption = None,
+    checkpoint: CheckpointOption = None,
+    checkpoint_every: EveryOption = None,
+    resume: ResumeOption = None,
     symmetry: Annotated[
         bool | None,
         typer.Option("--symmetry/--no-symmetry", help="Count states up to renaming of nodes."),
@@ -98,8 +121,12 @@ def command(
     found, settings = select(named, instance, set_, flaw, property_, symmetry=symmetry, shown=True)
     settings = settings.with_partial_order(partial_order)
     against = against and counterpart(against, named, found)
-    limits = Limits(workers, max_states, max_depth, time_limit, k, runs, seed, against)
-    limits = replace(limits, confirm=confirm, cluster=cluster, seeds=seeds)
+    limits = Limits(workers or 1, max_states, max_depth, time_limit, k, runs, seed, against)
+    limits = replace(limits, confirm=confirm, cluster=cluster, seeds=seeds, actors=actors)
+    limits = replace(limits, memory_bytes=max_memory, all_cores=workers is None)
+    limits = replace(
+        limits, checkpoint=checkpoint, checkpoint_every=checkpoint_every, resume=resume
+    )
     return check(found, settings, engine=engine, limits=limits, trace_dir=trace_dir, json=json)
 
 

@@ -102,7 +102,8 @@ def trial(question: bytes) -> bytes:
     name, parameters, flaws, options = json.loads(question)
     with contextlib.redirect_stdout(sys.stderr):  # a spec's module may print
         instance = build(find(name), parameters, tuple(flaws))
-        result = explore(instance, time_limit=_SEARCH, max_memory=_MEMORY, once=True, **options)
+        options |= {"time_limit": _SEARCH, "max_memory": _MEMORY, "workers": 1}
+        result = explore(instance, once=True, **options)
     whole = not result.cut_short and all(one.kind == "sometimes" for one in result.violations)
     return json.dumps([result.levels if whole else result.levels[:-1], whole]).encode()
 

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
+from pathlib import Path
 from typing import NamedTuple
 
 from ...checkers.result import PYTHON, CheckResult
@@ -34,7 +35,8 @@ class Limits:
     implementation) are for random runs.
     `memory_bytes` limits the explorer's data and defaults to a share of the machine's memory.
     `confirm` has the seconds of the second opinion; see `opinions.budget`.
-    `cluster` is the address of a Ray cluster; see `connection.joined`.
+    `cluster` is the address of a Ray cluster; see `connection.joined`. With `all_cores` the
+    explorer chooses its workers. The other fields are parameters of `explore`.
     """
 
     workers: int = 1
@@ -49,6 +51,16 @@ class Limits:
     confirm: float | None = None
     cluster: str | None = None
     seeds: int | None = None
+    all_cores: bool = False
+    actors: int | None = None
+    checkpoint: Path | None = None
+    checkpoint_every: float | None = None
+    resume: Path | None = None
+
+    def of_stores(self) -> dict[str, bool]:
+        """The options that only the native explorer's stores can follow, and which are given."""
+        names = ("actors", "checkpoint", "checkpoint_every", "resume")
+        return {f"--{name.replace('_', '-')}": getattr(self, name) is not None for name in names}
 
 
 def require_options(engine: str, settings: Settings, limits: Limits) -> None:
@@ -72,6 +84,8 @@ def require_options(engine: str, settings: Settings, limits: Limits) -> None:
         "--seeds": limits.seeds is not None,
         "--against": limits.against is not None,
         "--cluster": limits.cluster is not None,
+        "--max-memory": limits.memory_bytes is not None,
+        **limits.of_stores(),
     }
     for option, is_given in given.items():
         if is_given and option not in accepted:
@@ -122,12 +136,17 @@ def _explore(job: _Job) -> CheckResult:
             properties=job.settings.properties,
             symmetry=job.settings.symmetry,
             partial_order=job.settings.partial_order,
-            workers=job.limits.workers,
+            workers=None if job.limits.all_cores else job.limits.workers,
             max_states=job.limits.max_states,
             max_depth=job.limits.max_depth,
             time_limit=job.limits.time_limit,
             max_memory=job.limits.memory_bytes,
             deadlock=job.settings.deadlock,
+            checkpoint=job.limits.checkpoint,
+            checkpoint_every=job.limits.checkpoint_every,
+            resume=job.limits.resume,
+            cluster=job.limits.cluster,
+            actors=job.limits.actors,
             progress=lambda figures: job.progress.show(figures, advice),
         )
 
@@ -306,11 +325,11 @@ class _Engine(NamedTuple):
 
 
 _SEEDS = "--seed --seeds --workers --cluster"
+_SEARCH = "--max-states --max-depth --time-limit --max-memory"
+_STORES = "--checkpoint --checkpoint-every --resume --cluster --actors"
 _ENGINES = {
-    EXPLORE: _Engine(
-        _explore, "--workers --symmetry --partial-order --max-states --max-depth --time-limit"
-    ),
-    PYTHON: _Engine(_python, "--max-states --max-depth --time-limit"),
+    EXPLORE: _Engine(_explore, f"--workers --symmetry --partial-order {_SEARCH} {_STORES}"),
+    PYTHON: _Engine(_python, _SEARCH),
     "simulate": _Engine(_simulate, f"--against {_SEEDS} --max-depth --time-limit"),
     "stateful": _Engine(_stateful, f"--runs --max-depth --time-limit {_SEEDS} --against"),
     "bmc": _Engine(_bmc, "--max-depth --time-limit"),

@@ -65,6 +65,12 @@ def decided(
     """
     python = partial(under_python, model, settings.parameters, settings.flaws)
     if not instance.compiled:
+        stores = {"--cluster": limits.cluster is not None, **limits.of_stores()}
+        if engine == EXPLORE and (given := [name for name in stores if stores[name]]):
+            raise UsageError(
+                f"{given[0]} needs a compiled spec. Leave it out, or change what is "
+                f"{instance.not_compiled}"
+            )
         return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
     if limits.against is not None:  # The verdict is about code.
         return instance, answer(engine, model, instance, settings, limits, quiet=quiet)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import IO
@@ -10,6 +11,7 @@ from rich.console import Console
 from rich.text import Text
 
 from ...checkers.growth import keeps_growing
+from ...checkers.memory import size
 from ...checkers.result import CheckResult, Reach, Verdict, Violation, premises
 from ...language.base.escaping import plain
 from ...language.base.plurals import counted
@@ -20,7 +22,7 @@ from ..catalog.expectations import surprises
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model
 from ..catalog.settings import Settings, chosen
-from ..terminal.progress import not_reduced, size
+from ..terminal.progress import not_reduced
 from .results import CheckReport, left_out_by_refinements, standing
 
 _STYLE = {
@@ -44,6 +46,8 @@ def present(report: CheckReport, file: IO[str]) -> None:
     for note in left_out_by_refinements(report.model, result):
         console.print(Text(note, style="yellow"))
     console.print(Text(figures(result)))
+    for note in _stores(result):
+        console.print(Text(note))
     for note in result.unreduced:
         console.print(Text(not_reduced(note), style="yellow"))
     if result.unskipped:
@@ -69,6 +73,15 @@ def present(report: CheckReport, file: IO[str]) -> None:
         console.print(Text("\nnot checked", style="bold"))
         for note in report.not_checked:
             console.print(Text(f"  {note}"))
+
+
+def _stores(result: CheckResult) -> Iterator[str]:
+    if result.disk_bytes:
+        yield f"{size(result.disk_bytes)} of states went to disk"
+    if result.exchanged_bytes:
+        yield f"{size(result.exchanged_bytes)} of states went from one actor to another"
+    if result.resumable:
+        yield f"to go on, give --resume {shlex.quote(result.resumable)} in place of --checkpoint"
 
 
 def title(model: Model, settings: Settings, parameters: Mapping[str, Setting]) -> Text:

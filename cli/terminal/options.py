@@ -66,6 +66,16 @@ def _whole(least: int, most: int | None = None) -> Callable[[str | int], int]:
     return parse
 
 
+def seconds_option(text: str) -> Any:
+    """Declare an option that takes a number of seconds above 0."""
+    return typer.Option(metavar="SECONDS", parser=_seconds, help=text)
+
+
+def size_option(text: str) -> Any:
+    """Declare an option that takes a number of bytes, such as 500M."""
+    return typer.Option(metavar="SIZE", parser=_bytes, help=text)
+
+
 def _seconds(text: str) -> float:
     try:
         number = float(text)

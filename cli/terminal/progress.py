@@ -12,7 +12,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
 from ...checkers.growth import keeps_growing
-from ...checkers.memory import machine_memory
+from ...checkers.memory import machine_memory, size
 from ...language.base.escaping import plain
 from ...language.base.files import from_here
 from .stages import shown, speaks
@@ -167,13 +167,3 @@ def not_reduced(note: str) -> str:
     """Format a note (`file:line: reason`) on why symmetry reduction is off."""
     place, colon, why = note.partition(": ")
     return f"symmetry not used: {from_here(place)}{colon}{why}"
-
-
-def size(count: int) -> str:
-    """Format a byte count."""
-    amount = float(count)
-    for unit in ("bytes", "KiB", "MiB"):
-        if amount < 1024:
-            return f"{amount:.0f} {unit}"
-        amount /= 1024
-    return f"{amount:.1f} GiB"

@@ -1,1 +1,1 @@
-"""The breadth-first search: its levels, workers and memory, and paths to the states it finds."""
+"""The breadth-first search: its levels and limits, and paths to the states it finds."""

@@ -8,22 +8,29 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
-from .. import control as c
+from ..crew.workers import EXPAND, RAW_LIMIT
 from ..jit.native import NativeSpec
 from .search import Search
-from .workers import EXPAND, RAW_LIMIT
 
 Numbers = NDArray[np.int64]
 Rows = NDArray[np.uint64]
 """Packed states, a row each."""
 
 
+def rows_of(states: bytes, words: int) -> Rows:
+    """A view of packed states."""
+    return np.frombuffer(states, np.uint64).reshape(-1, words)
+
+
 def found_by(search: Search) -> Rows:
-    """The states that the only worker of a search has found, in order."""
-    (worker,) = search.crew.workers
-    words, count = search.functions.words, worker[c.COUNT]
-    held = (ctypes.c_uint64 * (words * count)).from_address(worker[c.ARENA])
-    return np.frombuffer(memoryview(held).cast("B"), np.uint64).reshape(count, words).copy()
+    """The states that a search has found, level by level."""
+    words, start = search.functions.words, 0
+    rows = np.empty((sum(search.space.levels), words), np.uint64)
+    for states in search.space.every_state():
+        part = rows_of(states, words)
+        rows[start : start + len(part)] = part
+        start += len(part)
+    return rows
 
 
 class Expansion:

@@ -5,21 +5,30 @@ from __future__ import annotations
 import ctypes
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from enum import Enum
-from itertools import pairwise
+from pathlib import Path
+from typing import TYPE_CHECKING
 
+from ...errors import UsageError
 from ...memory import peak_memory
 from .. import control as c
+from ..crew.memory import address_of, budget
+from ..crew.workers import MOST_LEVELS, Candidate, Words
 from ..jit.functions import Functions
-from .memory import budget
-from .workers import MOST_LEVELS, Crew, Words
+from ..store.local import LocalSpace
+from ..store.space import Outcome, Space, StoreError
+
+if TYPE_CHECKING:
+    from ..store.checkpoint import Checkpoint
 
 _SLICE = 0.05  # seconds that kernels run before Python looks around
 _QUANTUM = 1 << 14  # states that a worker expands in the first call of the kernels
-_FEW = 64  # states left to the limit that one worker alone may add
+_LONGEST = 1 << 20  # and in any call
 _EVERY = 0.2  # seconds between reports of progress
 _DEEP = 10_000  # levels from which on their sizes take too long to list in every report
+_PROBED = 256  # restored states whose canonical form is looked at
 
 
 class Reason(Enum):
@@ -32,6 +41,8 @@ class Reason(Enum):
     TIME_LIMIT = "time_limit"
     MEMORY = "memory"
     INTERRUPTED = "interrupted"
+    STORE = "store"  # see `Search.failure`
+    ENDLESS = "endless"
 
 
 @dataclass(frozen=True)
@@ -130,7 +141,7 @@ class Figures:
 
 
 class Search:
-    """One search. `run` it once; the crew then holds the stored states, level by level."""
+    """One search. `run` it once; its `space` then holds the stored states, level by level."""
 
     def __init__(
         self,
@@ -138,57 +149,66 @@ class Search:
         goals: Goals,
         limits: Limits | None = None,
         *,
-        workers: int = 1,
+        workers: int | None = 1,
         progress: Callable[[Progress], None] | None = None,
         faster: Callable[[], Functions | None] = lambda: None,
         spent: float = 0.0,
+        space: Space | None = None,
+        checkpoint: Checkpoint | None = None,
+        hopeless: Callable[[int], Reason | None] = lambda _: None,
     ) -> None:
-        """`faster` is asked now and then for faster functions that do the same. `spent` are the
-        seconds of a search that this one begins anew.
+        """`faster` is asked now and then for faster functions that do the same, and `hopeless`
+        for a reason to end with so many states. `spent` are the seconds of a search that this one
+        begins anew. With `workers` None, a large search takes all cores.
         """
         self.functions = functions
         self.goals = goals
         self.limits = limits or Limits()
-        self._budget = budget(workers, self.limits.memory_bytes)
-        self.crew = Crew(functions, workers, self._budget)
+        self.budget = budget(workers or 1, self.limits.memory_bytes)
+        folder = checkpoint.folder if checkpoint else None
+        self.space: Space = space or LocalSpace(functions, workers, self.budget, folder)
         self.figures = Figures()
-        self._allowed = 0  # states that the limit left to the latest call of the kernels
+        self.failure = ""
         self.findings: list[SearchHit] = []
         self.witnesses: dict[int, SearchHit] = {}
         self.step_witnesses: dict[int, SearchHit] = {}
-        self._sometimes = goals.sometimes
         self._progress = progress
         self._faster = faster
+        self._checkpoint = checkpoint
+        self._hopeless = hopeless
         self._reported = 0.0
         self._started = 0.0
         self._spent = spent
+        self._earlier = 0.0  # seconds before the checkpoint that this search resumes
         self._initial = 0
         self._quantum = _QUANTUM
-        self._turn = 0  # whose turn it is to add the last states before the limit
 
     def run(self) -> Reason:
-        """Search, and say why it ended."""
+        """Search, and say why it ended. Raises UsageError for a checkpoint that does not fit."""
         self._reported = time.perf_counter()
         self._started = self._reported - self._spent
-        for worker in self.crew.workers:
-            worker[c.ALWAYS_MASK] = _signed(self.goals.always)
-            worker[c.SOMETIMES_MASK] = _signed(self.goals.sometimes)
-            worker[c.STEP_MASK] = _signed(self.goals.steps)
-            worker[c.REFINEMENTS] = len(self.functions.refinements)
-            worker[c.DEADLOCK] = int(self.goals.deadlock)
-        self.crew.run_alike("begin")
+        goals = self.goals
+        masks = {c.ALWAYS_MASK: goals.always, c.STEP_MASK: goals.steps, c.DEADLOCK: goals.deadlock}
+        self.space.look_for(masks)
+        self._look_for_witnesses()
         try:
             reason = self._search()
         except KeyboardInterrupt:
             reason = Reason.INTERRUPTED
         self._count()
-        self.figures.levels = self._levels()
+        closed = self.space.levels
+        rest = self.figures.distinct - sum(closed)
+        self.figures.levels = [*closed, rest] if rest else list(closed)
         return reason
+
+    def close(self) -> None:
+        """End the workers."""
+        self.space.close()
 
     def charge(self, memory_bytes: int) -> None:
         """Note memory taken after the search. Raises MemoryError past the limit."""
-        total = sum(worker.bytes() for worker in self.crew.workers) + memory_bytes
-        if total > self._budget:
+        total = self.space.memory() + memory_bytes
+        if total > self.budget:
             raise MemoryError
         self.figures.engine_bytes = max(self.figures.engine_bytes, total)
 
@@ -204,61 +224,54 @@ class Search:
 
     def renew(self) -> None:
         """Take over faster functions, if there are any by now. No kernel runs meanwhile."""
-        functions = self._faster()
-        self.crew.renew()
-        if functions is None:
-            return
-        self.functions = self.crew.functions = functions
-        for worker in self.crew.workers:
-            worker[c.EXPAND] = functions.expand
-            worker[c.CONSTRAINT] = functions.constraint
-            worker[c.CANONICAL] = functions.canonical
-            worker[c.STEPS] = functions.steps
-            worker[c.PREDICATES] = functions.predicates
-            words = c.REFINEMENT_FIELDS * len(functions.refinements)
-            table = (ctypes.c_int64 * words).from_address(worker[c.REFINEMENT_TABLE])
-            for number, item in enumerate(functions.refinements):
-                base = number * c.REFINEMENT_FIELDS
-                table[base + c.REFINEMENT_ABSTRACT] = item.abstract
-                table[base + c.REFINEMENT_EXPAND] = item.expand
+        self.functions = self._faster() or self.functions
+        self.space.use(self.functions)
 
     def _search(self) -> Reason:
-        reason = self._start()
-        while reason is None:
-            reason = self._look_around() or self._advance()
-        if reason in (Reason.MAX_STATES, Reason.MEMORY, Reason.TIME_LIMIT):
-            reason = self._look_back(reason)
-        return reason
+        checkpoint = self._checkpoint
+        with checkpoint.deferring_interrupts() if checkpoint else nullcontext():
+            try:
+                reason = self._resume() if checkpoint and checkpoint.levels else self._start()
+                while reason is None:
+                    reason = self._look_around() or self._advance()
+            except MemoryError:
+                reason = Reason.MEMORY
+            except StoreError as error:
+                reason, self.failure = Reason.STORE, str(error)
+            if reason is not Reason.FOUND:
+                self._save()
+        if reason in (Reason.COMPLETE, Reason.FOUND, Reason.MAX_DEPTH, Reason.INTERRUPTED):
+            return reason
+        return self._look_back(reason)
 
     def _advance(self) -> Reason | None:
         """Let the kernels work for a moment. Why the search is at its end, if it is."""
-        self._allow()
         begun = time.perf_counter()
-        status = self.crew.advance(self._quantum, self._levels_left())
-        self.figures.depth = len(self.crew.workers[0].levels) - 1
-        if status in (c.DONE, c.LEVEL):
+        try:
+            outcome = self.space.advance(self._quantum, self._levels_left(), self.limits.max_states)
+        finally:
+            self.figures.depth = len(self.space.levels)
+        if outcome in (Outcome.DONE, Outcome.LEVEL):
             # Where no state was found, no level has begun: steps lead to states that were known.
-            self._gather_findings(self.figures.depth + int(status == c.DONE))
+            self._gather_findings(self.figures.depth + int(outcome is Outcome.DONE))
             if self.findings:
                 return Reason.FOUND
-        elif status == c.NEED_ROOM:
-            self.crew.make_room()
-        if status == c.DONE:
+        if outcome is Outcome.DONE:
             return Reason.COMPLETE
-        if status == c.LEVEL and self.figures.depth == self.limits.max_depth:
+        if outcome is Outcome.LEVEL and self.figures.depth == self.limits.max_depth:
             return Reason.MAX_DEPTH
-        if time.perf_counter() - begun < _SLICE:
-            self._quantum *= 2 if status == c.MORE else 1
-        else:
+        if time.perf_counter() - begun >= _SLICE:
             self._quantum = max(1, self._quantum // 2)
-        return self._stopped(status)
+        elif outcome is Outcome.MORE:
+            self._quantum = min(2 * self._quantum, _LONGEST)
+        return Reason.MAX_STATES if outcome is Outcome.OUT_OF_STATES else None
 
     def _look_back(self, reason: Reason) -> Reason:
         """Collect the findings of a level that a limit cut short."""
-        self.crew.run_alike("check")
-        self._gather_findings(self.figures.depth + 1)
-        if any(worker[c.COUNT] > worker[c.LEVEL_END] for worker in self.crew.workers):
-            self.figures.depth += 1
+        level = len(self.space.levels) + 1
+        self.space.cut_short(self.limits.max_states)
+        self._gather_findings(level)
+        self.figures.depth = len(self.space.levels)
         return Reason.FOUND if self.findings else reason
 
     def _levels_left(self) -> int:
@@ -272,23 +285,56 @@ class Search:
         """Put in the initial states."""
         states, trap = initial_states(self.functions.initial, self.functions.words)
         self._initial = len(states)
+        self._save()
         if trap:
             zero = (0,) * self.functions.words
             self.findings.append(SearchHit(Found.INITIAL_TRAP, trap, 1, zero, zero))
-        for start in range(0, len(states), self.crew.workers[0][c.RAW_LIMIT]):
-            part = states[start : start + self.crew.workers[0][c.RAW_LIMIT]]
-            for worker in self.crew.workers:
-                for number, state in enumerate(part):
-                    worker.put(worker[c.RAW] + 8 * self.functions.words * number, state)
-            status = c.OUT_OF_STATES
-            while status == c.OUT_OF_STATES:
-                self._allow()
-                status = max(self.crew.run_alike("offer", len(part)))
-                reason = self._stopped(status)
-                if reason is not None:
-                    return reason
+        if self.space.start(states, self.limits.max_states) is Outcome.OUT_OF_STATES:
+            return Reason.MAX_STATES
         self._initial_refinements(states)
         return None
+
+    def _save(self) -> None:
+        """Bring the checkpoint up to the last closed level."""
+        if self._checkpoint is None or self.findings:
+            return
+        found = {Found.PREDICATE: self.witnesses, Found.STEP: self.step_witnesses}
+        hits = [hit for witnesses in found.values() for hit in witnesses.values()]
+        notes = {
+            "initial": self._initial,
+            "seconds": self._earlier + self.elapsed(),
+            "witnesses": [(h.kind.value, h.number, h.level, h.before, h.after) for h in hits],
+        }
+        self._checkpoint.save(self.space, notes)
+
+    def _resume(self) -> Reason | None:
+        """Put in the levels of the checkpoint."""
+        assert self._checkpoint is not None
+        notes = self._checkpoint.restore(self.space)
+        self._initial, self._earlier = notes["initial"], notes["seconds"]
+        for kind, number, level, before, after in notes["witnesses"]:
+            hit = SearchHit(Found(kind), number, level, tuple(before), tuple(after))
+            (self.step_witnesses if hit.kind is Found.STEP else self.witnesses)[number] = hit
+        self._look_for_witnesses()
+        self._require_canonical(self._checkpoint.folder)
+        self.figures.depth = len(self.space.levels)
+        if self._levels_left() <= 0:
+            return Reason.MAX_DEPTH
+        most = self.limits.max_states
+        return Reason.MAX_STATES if most is not None and self.space.distinct() > most else None
+
+    def _require_canonical(self, folder: Path) -> None:
+        """Raise UsageError if restored states are not the representatives that this code picks."""
+        if not self.functions.canonical:
+            return
+        total, size = self.space.distinct(), 8 * self.functions.words
+        stored = self.space.states(range(0, total, 1 + total // _PROBED))
+        forms = ctypes.create_string_buffer(len(stored))
+        call = ctypes.CFUNCTYPE(None, ctypes.c_int64, ctypes.c_int64)(self.functions.canonical)
+        for at in range(0, len(stored), size):
+            call(address_of(stored) + at, ctypes.addressof(forms) + at)
+        if forms.raw != stored:
+            raise UsageError(f"{folder} holds a checkpoint with other representatives of states")
 
     def _initial_refinements(self, states: Sequence[Words]) -> None:
         trap = ctypes.c_int64(0)
@@ -308,44 +354,22 @@ class Search:
                     self.findings.append(SearchHit(kind, number, 1, state, state))
                     break
 
-    def _allow(self) -> None:
-        """Let workers add no more states than the limit leaves.
-
-        Each may add its part; a few are left to one worker after the other.
-        """
-        if self.limits.max_states is None:
-            return
-        workers = self.crew.workers
-        left = self._allowed = max(self.limits.max_states - self._distinct(), 0)
-        self._turn = (self._turn + 1) % len(workers)
-        for number, worker in enumerate(workers):
-            part = max(left // len(workers), 1)
-            if left < _FEW:
-                part = left if number == self._turn else 0
-            worker[c.LIMIT] = min(worker.arena_states, worker[c.COUNT] + part)
-
-    def _stopped(self, status: int) -> Reason | None:
-        """The limit that a status is about; None where it is none, or another worker has room."""
-        if status == c.CROWDED:
-            raise RuntimeError("the hash of the visited set does not spread these states")
-        if status == c.OUT_OF_MEMORY:
-            return Reason.MEMORY
-        if status == c.OUT_OF_STATES:
-            if any(w[c.COUNT] >= w.arena_states for w in self.crew.workers):
-                return Reason.MEMORY
-            # Otherwise another worker may have added the very state that this one had no room for.
-            if not self._allowed:
-                return Reason.MAX_STATES
-        return None
-
     def _look_around(self) -> Reason | None:
-        """Between two calls of the kernels: faster code, the clock, and progress."""
+        """Between two calls of the kernels: faster code, progress, the checkpoint and limits."""
         self.renew()
-        self.report()
+        try:
+            self.report()
+        except KeyboardInterrupt:
+            return Reason.INTERRUPTED
+        if self._checkpoint is not None:
+            if self._checkpoint.interrupted:
+                return Reason.INTERRUPTED
+            if self._checkpoint.is_due(len(self.space.levels)):
+                self._save()
         limit = self.limits.seconds
         if limit is not None and self.elapsed() > limit:
             return Reason.TIME_LIMIT
-        return None
+        return self._hopeless(self.space.distinct())
 
     def report(self, stage: str = "") -> None:
         """Report progress or the current phase, at a limited rate."""
@@ -361,12 +385,12 @@ class Search:
                 figures.distinct,
                 figures.generated,
                 figures.depth,
-                frontier=sum(worker.left() for worker in self.crew.workers),
+                frontier=self.space.frontier(),
                 rate=figures.distinct / max(figures.seconds, 1e-9),
                 memory_bytes=peak_memory(),
-                seconds=now - self._started,
+                seconds=self._earlier + now - self._started,
                 stage=stage,
-                levels=tuple(self._levels()[: figures.depth]) if figures.depth < _DEEP else (),
+                levels=tuple(self.space.levels) if figures.depth < _DEEP else (),
                 engine_bytes=figures.engine_bytes,
             )
         )
@@ -377,77 +401,54 @@ class Search:
         Also where all witnesses are found, or a predicate only has to stay in reach: one that has
         no value in some state is a fault of the spec, whatever it is for.
         """
-        workers = self.crew.workers
-        self._gather_predicates(level)
-        self._gather_steps(level)
-        for number in self.goals.refinements:
-            self._gather(c.FOUND_REFINEMENTS, number, Found.REFINEMENT, number, level)
-            if any(worker.refinement_overflowed(number) for worker in workers):
-                raise RuntimeError("an abstract state has too many successors to compare with")
-        self._gather(c.FOUND_OTHER, c.FOUND_DEADLOCK, Found.DEADLOCK, 0, level - 1)
-        self._gather(c.FOUND_OTHER, c.FOUND_TRAP, Found.TRAP, None, level - 1)
-        self._gather(c.FOUND_OTHER, c.FOUND_STATE_TRAP, Found.STATE_TRAP, None, level)
-        self._gather(c.FOUND_OTHER, c.FOUND_STEP_TRAP, Found.STEP_TRAP, None, level)
-        for worker in workers:
-            worker.forget_findings()
+        found = self.space.findings()
+        known = len(self.witnesses) + len(self.step_witnesses)
+        for (table, number), candidate in sorted(found.items()):
+            hit = _hit(table, number, candidate, level)
+            if hit.kind is Found.PREDICATE and self.goals.sometimes >> number & 1:
+                self.witnesses.setdefault(number, hit)
+            elif hit.kind is Found.STEP and self.goals.step_witnesses >> number & 1:
+                self.step_witnesses.setdefault(number, hit)
+            elif hit.kind is not Found.REFINEMENT or number in self.goals.refinements:
+                self.findings.append(hit)
+        if len(self.witnesses) + len(self.step_witnesses) > known:
+            self._look_for_witnesses()
 
-    def _gather_predicates(self, level: int) -> None:
-        for number in range(self.functions.predicate_count):
-            found = self._least(c.FOUND_PREDICATES, number)
-            if found is None:
-                continue
-            finding = SearchHit(Found.PREDICATE, number, level, found[1], found[2])
-            if self._sometimes >> number & 1:
-                self.witnesses[number] = finding
-                self._sometimes &= ~(1 << number)
-                for worker in self.crew.workers:
-                    worker[c.SOMETIMES_MASK] = _signed(self._sometimes)
-            elif self.goals.always >> number & 1:
-                self.findings.append(finding)
-
-    def _gather_steps(self, level: int) -> None:
-        for number in range(self.functions.step_count):
-            if not self.goals.step_witnesses >> number & 1:
-                self._gather(c.FOUND_STEPS, number, Found.STEP, number, level)
-                continue
-            found = self._least(c.FOUND_STEPS, number)
-            if found is not None and number not in self.step_witnesses:
-                finding = SearchHit(Found.STEP, number, level, found[1], found[2])
-                self.step_witnesses[number] = finding
-
-    def _gather(self, table: int, index: int, kind: Found, number: int | None, level: int) -> None:
-        found = self._least(table, index)
-        if found is not None:
-            site = found[0] if number is None else number
-            self.findings.append(SearchHit(kind, site, level, found[1], found[2]))
-
-    def _least(self, table: int, number: int) -> tuple[int, Words, Words] | None:
-        found = [worker.finding(table, number) for worker in self.crew.workers]
-        return min((f for f in found if f is not None), key=lambda f: f[1:], default=None)
-
-    def _levels(self) -> list[int]:
-        """The number of states on each level, without an empty last level."""
-        starts = map(sum, zip(*(worker.levels for worker in self.crew.workers), strict=True))
-        counts = [end - start for start, end in pairwise([*starts, self._distinct()])]
-        return counts if counts[-1] else counts[:-1]
-
-    def _distinct(self) -> int:
-        return sum(worker[c.COUNT] for worker in self.crew.workers)
+    def _look_for_witnesses(self) -> None:
+        """Look for the witnesses that are not found yet."""
+        states, steps = (sum(1 << n for n in one) for one in (self.witnesses, self.step_witnesses))
+        masks = {c.SOMETIMES_MASK: self.goals.sometimes & ~states}
+        self.space.look_for(masks | {c.STEPS_WANTED: self.goals.steps & ~steps})
 
     def _count(self) -> None:
-        workers = self.crew.workers
-        figures = self.figures
-        figures.distinct = self._distinct()
-        figures.cut = sum(worker[c.CUT] for worker in workers)
-        figures.coverage = [
-            sum(taken) for taken in zip(*(w.coverage() for w in workers), strict=True)
-        ]
-        figures.left_out = [
-            sum(steps) for steps in zip(*(w.left_out() for w in workers), strict=True)
-        ]
+        figures, counters = self.figures, self.space.counters()
+        figures.distinct, figures.cut = self.space.distinct(), counters.cut
+        figures.coverage = list(counters.coverage[: self.functions.actions])
+        figures.left_out = list(counters.coverage[self.functions.actions :])
         figures.generated = self._initial + sum(figures.coverage)
-        figures.engine_bytes = max(figures.engine_bytes, sum(w.bytes() for w in workers))
-        figures.seconds = time.perf_counter() - self._started
+        figures.engine_bytes = max(figures.engine_bytes, self.space.peak())
+        figures.seconds = self._earlier + self.elapsed()
+
+
+_KINDS = {
+    c.FOUND_PREDICATES: Found.PREDICATE,
+    c.FOUND_STEPS: Found.STEP,
+    c.FOUND_REFINEMENTS: Found.REFINEMENT,
+}
+_OTHERS = {
+    c.FOUND_DEADLOCK: (Found.DEADLOCK, -1),
+    c.FOUND_TRAP: (Found.TRAP, -1),
+    c.FOUND_STATE_TRAP: (Found.STATE_TRAP, 0),
+    c.FOUND_STEP_TRAP: (Found.STEP_TRAP, 0),
+}
+"""Their kinds, and their levels relative to the one that was being found."""
+
+
+def _hit(table: int, number: int, found: Candidate, level: int) -> SearchHit:
+    if table in _KINDS:
+        return SearchHit(_KINDS[table], number, level, found.before, found.after)
+    kind, offset = _OTHERS[number]
+    return SearchHit(kind, found.site, level + offset, found.before, found.after)
 
 
 def initial_states(function: int, words: int) -> tuple[list[Words], int]:
@@ -462,7 +463,3 @@ def initial_states(function: int, words: int) -> tuple[list[Words], int]:
             states = [tuple(out[k * words : (k + 1) * words]) for k in range(count)]
             return states, trap.value
         limit *= 4
-
-
-def _signed(mask: int) -> int:
-    return mask - (1 << 64) if mask >> 63 else mask

@@ -13,9 +13,9 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 
 from ...errors import InternalDisagreement
-from ..bfs.workers import Words
 from ..compiled import Compiled
 from ..control import NONE
+from ..crew.workers import Words
 from ..kernels.graph import fields as f
 from .stored import StoredGraph, words_at
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....language.ir.nodes import Property, SpecIR
-from ..bfs.workers import Words
+from ..crew.workers import Words
 from ..kernels.graph import fields as f
 from ..lowering.claims import Batch
 from .stored import StoredGraph

@@ -21,8 +21,8 @@ from ....language.ir.nodes import Property, PropertyKind
 from ....language.progress import assumed, is_budget
 from ....language.symmetry.order_dependence import permuted
 from ..bfs.search import initial_states
-from ..bfs.workers import Words
 from ..compiled import Compiled
+from ..crew.workers import Words
 from ..jit.native import compile_quickly
 from ..kernels.graph import fields as f
 from ..lowering.claims import Batch, Role, roles

@@ -1,6 +1,6 @@
 """The states of a finished search as a graph: its memory, and its kernels within the limits.
 
-No edges are stored. The visited set gives way to a smaller index from states to their numbers.
+No edges are stored. The states are unpacked into one array, with an index to their numbers.
 Kernels run in threads, while the caller's thread watches the limits and takes interrupts.
 """
 
@@ -15,9 +15,9 @@ from itertools import accumulate, pairwise
 from operator import or_
 
 from .. import control as c
-from ..bfs.memory import Region, affordable
 from ..bfs.search import Found, Search, SearchHit
-from ..bfs.workers import Words
+from ..crew.memory import affordable, exactly
+from ..crew.workers import Words
 from ..jit.codegen import FAST, QUICK
 from ..jit.kernel_code import kernels_of
 from ..kernels.graph import fields as f
@@ -64,9 +64,10 @@ class StoredGraph:
     def __init__(self, search: Search, roles: list[Role]) -> None:
         self.search = search
         self.stage = ""
-        self._workers = workers = search.crew.workers
-        self._firsts = [0, *accumulate(worker[c.COUNT] for worker in workers)]
-        self.states = self._firsts[-1]
+        self._starts = list(accumulate(search.space.levels, initial=0))
+        self.states = self._starts[-1]
+        workers = range(search.space.workers())
+        self._firsts = [self.states * number // len(workers) for number in (*workers, len(workers))]
         if self.states > f.MOST_STATES:
             raise MemoryError
         self._kernels = kernels_of("graph", FAST if self.states >= LARGE else QUICK)
@@ -75,14 +76,13 @@ class StoredGraph:
         self._batch = 0
         self._actions: Sequence[int] = ()
         self._pool = ThreadPoolExecutor(len(workers))
+        search.space.rest()
         self._describe()
         self[f.KEY_WORDS] = key_words(roles)
-        for worker in workers:
-            worker.drop_table()
         assumed = len({one.fairness for one in roles})
         each = 8 * (f.ENTRY_KEY + self[f.KEY_WORDS]) * assumed * len(workers)
         self._entries = (self[f.RAW_LIMIT] + affordable(_MOST_CUTS, each)) * assumed
-        for number in range(len(workers)):
+        for number in workers:
             self._equip(number)
         self._reserve(f.MARKS, 8 * self.states, whole=True)
 
@@ -103,31 +103,31 @@ class StoredGraph:
 
     def _describe(self) -> None:
         words = self[f.WORDS] = self.search.functions.words
-        self[f.STATES], self[f.WORKERS] = self.states, len(self._workers)
-        self[f.RAW_LIMIT] = self._workers[0][c.RAW_LIMIT]
-        self.put(f.FIRSTS, self._firsts)
-        starts = zip(self._workers, self._firsts, strict=False)
-        self.put(f.ARENAS, [worker[c.ARENA] - 8 * words * first for worker, first in starts])
+        self[f.STATES], self[f.INITIAL_END] = self.states, self._starts[min(1, self.states)]
+        self[f.RAW_LIMIT] = self.search.space.counters().successors
+        self.search.charge(8 * words * self.states)
+        self._reserve(f.ROWS, 8 * words * self.states, whole=True)
+        at = self[f.ROWS]
+        for states in self.search.space.every_state():
+            ctypes.memmove(at, states, len(states))
+            at += len(states)
         self.put(f.ACTIONS, [0] * (self.search.functions.actions + 1))
         self._reserve(f.TARGETS, 8 * (self[f.RAW_LIMIT] + f.AHEAD))
 
     def _equip(self, number: int) -> None:
-        block, worker = self._blocks[number], self._workers[number]
+        block = self._blocks[number]
         counters = self.search.functions.counters
         log = self._entries * (f.ENTRY_KEY + self[f.KEY_WORDS])
-        block[f.RAW] = worker[c.RAW]
         forms = 8 * self[f.WORDS] * (self[f.RAW_LIMIT] + f.AHEAD)
+        block[f.RAW] = self._region((f.RAW, number), forms)
         block[f.FORMS] = self._region((f.FORMS, number), forms)
         block[f.COVERAGE] = self._region((f.LOG, number), 8 * (counters + f.LOG_ENTRIES + log))
         block[f.LOG] = block[f.COVERAGE] + 8 * counters
         words_at(block[f.LOG], f.LOG_ENTRIES)[f.LOG_LIMIT] = log
-        block[f.INITIAL_END] = self._firsts[number] + worker.range(1)[1]
 
     def _region(self, key: object, size: int, *, whole: bool = False) -> int:
         self._kept.pop(key, None)
-        region = self._kept[key] = Region(size, large_pages=whole)
-        if region.size < size:
-            raise MemoryError
+        region = self._kept[key] = exactly(size, large_pages=whole)
         return region.address
 
     def _reserve(self, field: int, size: int, *, whole: bool = False) -> None:
@@ -168,7 +168,9 @@ class StoredGraph:
             self.run("index", 0, self.states)
 
     def _bytes(self) -> int:
-        tables = (12 if self[f.RANKS] else 8) * self.states + 4 * self[f.SLOTS]
+        tables = (8 * self[f.WORDS] + (12 if self[f.RANKS] else 8)) * self.states + 4 * self[
+            f.SLOTS
+        ]
         stacks = 4 * (self[f.MOST_HEIGHT] + self[f.MOST_ROOTS]) + 8 * self[f.MOST_DEPTH]
         duties = 8 * (f.DUTY_KEY + self[f.KEY_WORDS]) * self[f.DUTY_COUNT]
         return tables + stacks + duties + 10 * self[f.RING_WORDS]
@@ -184,7 +186,7 @@ class StoredGraph:
         return self._run_all(kernel, [(a, b)])[0]
 
     def run_shared(self, kernel: str) -> list[int]:
-        """Run a kernel on every worker, each with the range of its states."""
+        """Run a kernel on every worker, each with a range of states."""
         return self._run_all(kernel, list(pairwise(self._firsts)))
 
     def call(self, kernel: str, a: int, b: int) -> int:
@@ -255,8 +257,8 @@ class StoredGraph:
 
     def state(self, number: int) -> Words:
         """The state of a number."""
-        owner = bisect_right(self._firsts, number) - 1
-        return self._workers[owner].state(number - self._firsts[owner])
+        words = self[f.WORDS]
+        return tuple((ctypes.c_uint64 * words).from_address(self[f.ROWS] + 8 * words * number))
 
     def marks(self, number: int) -> int:
         """The marks of a state."""
@@ -264,11 +266,8 @@ class StoredGraph:
 
     def earliest(self, marks: int) -> tuple[int, Words] | None:
         """The first level that has a state with all these marks, and the least such state."""
-        found = []
-        for worker, (start, end) in zip(self._workers, pairwise(self._firsts), strict=True):
-            first = self.call("first", end << 32 | start, marks)
-            if first != c.NONE:
-                level = bisect_right(worker.levels, first - start)
-                span = start + worker.range(level)[1] << 32 | first
-                found.append((level, self.state(self.call("least", span, marks))))
-        return min(found, default=None)
+        first = self.call("first", self.states << 32, marks)
+        if first == c.NONE:
+            return None
+        level = bisect_right(self._starts, first)
+        return level, self.state(self.call("least", self._starts[level] << 32 | first, marks))

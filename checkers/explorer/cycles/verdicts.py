@@ -78,7 +78,7 @@ def _decided(graph: StoredGraph, compiled: Compiled, witness: Witness) -> Iterat
                     yield Answer(item.name)
                     continue
                 level, state = found
-                trace = witness.out_of_reach(path_to(graph.search.crew, state, level), item)
+                trace = witness.out_of_reach(path_to(graph.search.space, state, level), item)
                 yield Answer(item.name, Violation(item.name, item.kind.value, trace, trace.claim))
 
 

@@ -18,8 +18,8 @@ from llvmlite import binding as llvm
 
 from .background import Errand
 
-FAMILIES = ("narrow", "wide", "graph")
-"""The search for states of one word, that for several words, and the analysis of its graph."""
+FAMILIES = ("narrow", "wide", "runs", "graph")
+"""The search for states of one word, that for several words, sorted runs, and graph analysis."""
 
 _FOLDER = Path(__file__).parents[1] / "kernels"
 _HEAD = b"quorate kernels "

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from typing import TypeVar
+
+T = TypeVar("T", "Functions", "AbstractFunctions")
 
 
 @dataclass(frozen=True)
@@ -24,6 +27,8 @@ class Functions:
     `expand_only` is by the number of an action, `conditions` by that of a batch. `actions`,
     `predicates` and `steps` are counts; `counters` is how many words `expand` counts in.
     It may use `scratch` more words behind those. `unbounded` is `expand` without the `within`s.
+    `step_reads` are a word and a mask with all that step properties and refinements read, if one
+    word has that; otherwise the mask is 0.
     """
 
     words: int
@@ -42,3 +47,15 @@ class Functions:
     refinements: tuple[AbstractFunctions, ...] = ()
     scratch: int = 0
     unbounded: int = 0
+    step_reads: tuple[int, int] = (0, 0)
+
+    def moved(self, addresses: Mapping[int, int]) -> Functions:
+        """The functions that a search calls, at other addresses."""
+
+        def move(item: T, *names: str) -> T:
+            new = {name: addresses.get(getattr(item, name), 0) for name in names}
+            return replace(item, **new)  # type: ignore[arg-type]
+
+        abstract = tuple(move(one, "abstract", "expand", "initial") for one in self.refinements)
+        own = ("expand", "initial", "predicates", "steps", "constraint", "canonical", "unbounded")
+        return replace(move(self, *own), refinements=abstract, expand_only={}, conditions={})

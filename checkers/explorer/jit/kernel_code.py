@@ -22,17 +22,22 @@ from .background import Errand
 from .cache import cache_directory, read, write
 from .codegen import FAST, QUICK, LinkedCode, linked, target_machine
 
-Kernel = Callable[[int, int, int], int]
-"""A kernel: address of a control block, and two numbers. Runs without the interpreter's lock."""
+Kernel = Callable[..., int]
+"""A kernel: it takes addresses and numbers, and runs without the interpreter's lock."""
 
-NAMES = ("begin", "advance", "offer", "check", "predecessor")
-_OF_GRAPH = (
-    *("index", "first", "least", "listed", "survey", "beyond", "climbs"),
-    *("components", "enclose", "way_in", "leg", "reach"),
-)
+NAMES = ("begin", "advance", "check", "predecessor", "offer", "enter_again")
+_NAMES = {
+    "narrow": NAMES,
+    "wide": (*NAMES, "encode_all", "decode_all", "index_pairs"),
+    "runs": ("sort", "spread", "route", "join", "pack", "unpack", "prepare", "mark", "sweep"),
+    "graph": (
+        *("index", "first", "least", "listed", "survey", "beyond", "climbs"),
+        *("components", "enclose", "way_in", "leg", "reach"),
+    ),
+}
 
-_WORD = ctypes.c_int64
-_PROTOTYPE = ctypes.CFUNCTYPE(_WORD, _WORD, _WORD, _WORD)
+_ARGUMENTS = 6  # at most; a C function ignores those that it does not have
+_PROTOTYPE = ctypes.CFUNCTYPE(*[ctypes.c_int64] * (1 + _ARGUMENTS))
 _MAGIC = b"quorate kernels\n"
 
 
@@ -141,14 +146,22 @@ def _new(family: str, level: int, code: bytes) -> _Kernels:
 
 
 def _linked(family: str, level: int, code: bytes) -> _Kernels | None:
-    symbols = {name: PREFIX + name for name in (_OF_GRAPH if family == "graph" else NAMES)}
+    symbols = {name: PREFIX + name for name in _NAMES[family]}
     made = linked(code, tuple(symbols.values()), "kernels")
     if made is None:
         return None
-    functions: dict[str, Kernel] = {
-        name: _PROTOTYPE(made.addresses[symbol]) for name, symbol in symbols.items()
-    }
+    functions = {name: _kernel(made, symbol) for name, symbol in symbols.items()}
     return _Kernels(level, functions, made)
+
+
+def _kernel(code: LinkedCode, symbol: str) -> Kernel:
+    function = _PROTOTYPE(code.addresses[symbol])
+
+    def call(*arguments: int) -> int:
+        return int(function(*arguments, *(0,) * (_ARGUMENTS - len(arguments))))
+
+    call.__dict__["code"] = code  # it stays callable when faster kernels have taken its place
+    return call
 
 
 # The cache

@@ -13,6 +13,11 @@ between calls, so any number of threads may call them at once):
     initial(out*, limit, trap*) -> states written, or -1
     predicates(state*, trap*) -> bit k: state property k holds
     steps(before*, after*, trap*) -> bit k: step property k holds
+    some_predicates(state*, other*, known, stale, wanted, trap*): the same as `predicates`, but a
+        bit is taken from `known`, those of the other state, if the property reads nothing in which
+        the two differ and `stale` is 0. Bits that are not `wanted` may be anything
+    some_steps(before*, after*, known, stale, wanted, trap*): likewise; `known` are the bits of the
+        step from `before` to itself
     constraint(state*, trap*) -> 0 or 1
     abstract_<i>(state*, out*, trap*): the abstract state of refinement i
     permute(state*, permutation*, out*): nodes renamed; the concatenated new indices of each

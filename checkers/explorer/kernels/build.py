@@ -15,7 +15,6 @@ from numba import cfunc, config, types
 
 from ..control import PREFIX
 
-_SIGNATURE = types.int64(types.int64, types.int64, types.int64)
 _TARGET = "x86_64-unknown-linux-gnu"
 _PLAIN = {"NUMBA_OPT": "0", "NUMBA_CPU_NAME": "generic", "NUMBA_CPU_FEATURES": ""}
 """Numba's output is optimised once, as a whole, for a generic processor."""
@@ -46,18 +45,25 @@ def bitcode(family: str) -> bytes:
 
 def _kernels(family: str) -> dict[str, Any]:
     """The kernels of a family by name. Once they are imported, Numba takes no other settings."""
-    from . import level, passes
+    from . import claims, level, tree, visited
     from .graph import components, edges, reach, states, survey, ways
+    from .runs import segments, sorting
 
-    if family != "graph":
-        made = level.make(family == "wide")
-        return {"check": level.check, "predecessor": passes.predecessor, **made}
-    kernels = (
-        *(states.index, states.first, states.least, edges.listed, survey.survey, reach.climbs),
-        *(components.components, components.enclose, ways.way_in, ways.leg, reach.reach),
-        survey.beyond,
-    )
-    return {kernel.__name__: kernel for kernel in kernels}
+    of_search = (claims.offer, visited.enter_again)
+    kernels = {
+        "narrow": (*level.make(False), *of_search),
+        "wide": (*level.make(True), *of_search, tree.encode_all, tree.decode_all, tree.index_pairs),
+        "runs": (
+            *(sorting.sort, sorting.spread, sorting.route, sorting.join),
+            *(segments.pack, segments.unpack, segments.prepare, segments.mark, segments.sweep),
+        ),
+        "graph": (
+            *(states.index, states.first, states.least, edges.listed, survey.survey, survey.beyond),
+            *(reach.climbs, reach.reach, components.components, components.enclose),
+            *(ways.way_in, ways.leg),
+        ),
+    }
+    return {kernel.__name__: kernel for kernel in kernels[family]}
 
 
 def _linked(family: str) -> llvm.ModuleRef:
@@ -66,7 +72,8 @@ def _linked(family: str) -> llvm.ModuleRef:
     config.reload_config()
     whole: llvm.ModuleRef | None = None
     for name, kernel in _kernels(family).items():
-        function = cfunc(_SIGNATURE, error_model="numpy")(kernel.py_func)
+        signature = types.int64(*[types.int64] * kernel.py_func.__code__.co_argcount)
+        function = cfunc(signature, error_model="numpy")(kernel.py_func)
         text = function.inspect_llvm().replace(function.native_name, PREFIX + name)
         module = llvm.parse_assembly(text.replace("define linkonce_odr", "define internal"))
         if whole is None:

@@ -1,6 +1,6 @@
 """Distributes a level's states among workers.
 
-A worker starts a level with the states that it found itself, in discovery order. Neighbouring
+A worker starts with a share of its own, in the order of discovery or of keys. Neighbouring
 states share successors, so its filter catches many duplicates before they are looked up. An idle
 worker steals from the end of the largest remaining share. All workers then finish together, and
 most states are still expanded next to their neighbours.
@@ -11,7 +11,6 @@ from __future__ import annotations
 from numba import njit
 
 from ..control import (
-    ARENA,
     CHUNK,
     CHUNK_BITS,
     CLAIMS,
@@ -19,11 +18,9 @@ from ..control import (
     CLAIMS_END,
     CLAIMS_FIRST,
     CLAIMS_SIZE,
-    COUNT,
     CURSOR,
+    DONE,
     LAST,
-    LEVEL_END,
-    WORDS,
     WORKER,
     WORKERS,
 )
@@ -35,18 +32,17 @@ _MASK = (1 << CHUNK_BITS) - 1
 
 
 @njit
-def offer_level(ctl):  # type: ignore[no-untyped-def]
-    """Put the states that this worker has found since the last level up for expansion."""
-    size = 8 * peek(ctl, WORDS)
-    states = peek(ctl, COUNT) - peek(ctl, LEVEL_END)
+def offer(ctl, keys, count):  # type: ignore[no-untyped-def]
+    """Put keys up for expansion, by this worker first."""
     chunk = CHUNK
     if peek(ctl, WORKERS) > 1:
-        chunk = max(1, min(CHUNK, states // _PARTS))
+        chunk = max(1, min(CHUNK, count // _PARTS))
     mine = line(ctl, peek(ctl, WORKER), CLAIMS)
-    poke(mine, CLAIMS_FIRST, peek(ctl, ARENA) + size * peek(ctl, LEVEL_END))
-    poke(mine, CLAIMS_END, peek(ctl, ARENA) + size * peek(ctl, COUNT))
-    poke(mine, CLAIMS_SIZE, size * chunk)
-    release(mine, CLAIMS_CHUNKS, (states + chunk - 1) // chunk)
+    poke(mine, CLAIMS_FIRST, keys)
+    poke(mine, CLAIMS_END, keys + 8 * count)
+    poke(mine, CLAIMS_SIZE, 8 * chunk)
+    release(mine, CLAIMS_CHUNKS, (count + chunk - 1) // chunk)
+    return DONE
 
 
 @njit

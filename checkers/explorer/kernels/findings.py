@@ -8,35 +8,9 @@ from __future__ import annotations
 
 from numba import njit, uint64
 
-from ..control import (
-    ALWAYS_MASK,
-    FOUND_OTHER,
-    FOUND_PREDICATES,
-    FOUND_REFINEMENTS,
-    FOUND_STATE_TRAP,
-    FOUND_STEP_TRAP,
-    FOUND_STEPS,
-    PREDICATES,
-    RAW,
-    REFINEMENT_ABSTRACT,
-    REFINEMENT_AFTER,
-    REFINEMENT_BEFORE,
-    REFINEMENT_COVERAGE,
-    REFINEMENT_EXPAND,
-    REFINEMENT_FIELDS,
-    REFINEMENT_FULL,
-    REFINEMENT_RAW,
-    REFINEMENT_RAW_LIMIT,
-    REFINEMENT_TABLE,
-    REFINEMENT_WORDS,
-    REFINEMENTS,
-    SOMETIMES_MASK,
-    STEP_MASK,
-    STEPS,
-    TRAP,
-    WORDS,
-)
-from .intrinsics import call2, call3, call5, load, peek, poke, store, unsigned
+from .. import control as c
+from .intrinsics import call2, call6, load, peek, poke, store, unsigned
+from .visited import copy
 
 
 @njit
@@ -79,7 +53,8 @@ def any_found(base, count, words):  # type: ignore[no-untyped-def]
 
 
 @njit
-def _each_bit(base, bits, words, before, after):  # type: ignore[no-untyped-def]
+def record_each(base, bits, words, before, after):  # type: ignore[no-untyped-def]
+    """Note a candidate for the finding of each bit."""
     k = 0
     while bits != uint64(0):
         if bits & uint64(1):
@@ -90,84 +65,36 @@ def _each_bit(base, bits, words, before, after):  # type: ignore[no-untyped-def]
 
 @njit
 def evaluate(ctl, state):  # type: ignore[no-untyped-def]
-    """Evaluate the predicates in a state."""
-    function = peek(ctl, PREDICATES)
+    """Evaluate the predicates in a state: those that read something in which the last differs."""
+    function = peek(ctl, c.PREDICATES)
     if function == 0:
         return
-    words = peek(ctl, WORDS)
-    held = unsigned(call2(function, state, ctl + 8 * TRAP))
-    if peek(ctl, TRAP) != 0:
-        record(peek(ctl, FOUND_OTHER), FOUND_STATE_TRAP, words, peek(ctl, TRAP), state, state)
-        poke(ctl, TRAP, 0)
-        return
-    noted = (~held & load(ctl, ALWAYS_MASK)) | (held & load(ctl, SOMETIMES_MASK))
-    if noted != uint64(0):
-        _each_bit(peek(ctl, FOUND_PREDICATES), noted, words, state, state)
+    words, last = peek(ctl, c.WORDS), peek(ctl, c.LAST_STATE)
+    always, sometimes = peek(ctl, c.ALWAYS_MASK), peek(ctl, c.SOMETIMES_MASK)
+    known, stale = peek(ctl, c.LAST_HELD), peek(ctl, c.LAST_STALE)
+    held = call6(function, state, last, known, stale, always | sometimes, ctl + 8 * c.TRAP)
+    poke(ctl, c.LAST_HELD, held)
+    poke(ctl, c.LAST_STALE, peek(ctl, c.TRAP))
+    store(last, 0, load(state, 0))
+    copy(state + 8, last + 8, words - 1)
+    noted = (~held & always) | (held & sometimes)
+    if peek(ctl, c.TRAP) != 0:
+        record(peek(ctl, c.FOUND_OTHER), c.FOUND_STATE_TRAP, words, peek(ctl, c.TRAP), state, state)
+        poke(ctl, c.TRAP, 0)
+    elif noted != 0:
+        record_each(peek(ctl, c.FOUND_PREDICATES), unsigned(noted), words, state, state)
 
 
 @njit
-def check_steps(ctl, state, count):  # type: ignore[no-untyped-def]
-    """Evaluate step properties and refinements on the `count` transitions in RAW out of a state."""
-    words = peek(ctl, WORDS)
-    raw = peek(ctl, RAW)
-    steps = peek(ctl, STEPS)
-    mask = load(ctl, STEP_MASK)
-    if mask != uint64(0):
-        for k in range(count):
-            after = raw + 8 * words * k
-            held = unsigned(call3(steps, state, after, ctl + 8 * TRAP))
-            if peek(ctl, TRAP) != 0:
-                _step_trap(ctl, state, after)
-            elif ~held & mask != uint64(0):
-                _each_bit(peek(ctl, FOUND_STEPS), ~held & mask, words, state, after)
-    for number in range(peek(ctl, REFINEMENTS)):
-        _refinement(ctl, number, state, count)
-
-
-@njit
-def _step_trap(ctl, before, after):  # type: ignore[no-untyped-def]
-    base = peek(ctl, FOUND_OTHER)
-    record(base, FOUND_STEP_TRAP, peek(ctl, WORDS), peek(ctl, TRAP), before, after)
-    poke(ctl, TRAP, 0)
-
-
-@njit
-def _refinement(ctl, number, state, count):  # type: ignore[no-untyped-def]
-    """Each abstract successor must be the abstract state, or one step of the abstract spec on."""
-    words = peek(ctl, WORDS)
-    entry = peek(ctl, REFINEMENT_TABLE) + 8 * REFINEMENT_FIELDS * number
-    function = peek(entry, REFINEMENT_ABSTRACT)
-    size = peek(entry, REFINEMENT_WORDS)
-    before = peek(entry, REFINEMENT_BEFORE)
-    after = peek(entry, REFINEMENT_AFTER)
-    allowed = peek(entry, REFINEMENT_RAW)
-    trap = ctl + 8 * TRAP
-    call3(function, state, before, trap)
-    if peek(ctl, TRAP) != 0:
-        _step_trap(ctl, state, state)
-        return
-    options = -1
-    for k in range(count):
-        target = peek(ctl, RAW) + 8 * words * k
-        call3(function, target, after, trap)
-        if peek(ctl, TRAP) != 0:
-            _step_trap(ctl, state, target)
-            continue
-        if compare(before, after, size) == 0:
-            continue
-        if options < 0:
-            limit = peek(entry, REFINEMENT_RAW_LIMIT)
-            junk = peek(entry, REFINEMENT_COVERAGE)
-            options = call5(peek(entry, REFINEMENT_EXPAND), before, allowed, limit, junk, trap)
-            # A trap of the abstract spec allows nothing; too many steps for the room is noted.
-            poke(ctl, TRAP, 0)
-            if options < 0:
-                poke(entry, REFINEMENT_FULL, 1)
-                return
-        found = False
-        for i in range(options):
-            if compare(allowed + 8 * size * i, after, size) == 0:
-                found = True
-                break
-        if not found:
-            record(peek(ctl, FOUND_REFINEMENTS), number, words, 0, state, target)
+def admitted(ctl, state):  # type: ignore[no-untyped-def]
+    """Test the constraint. A rejected state is not stored, so its properties are checked here."""
+    inside = call2(peek(ctl, c.CONSTRAINT), state, ctl + 8 * c.TRAP)
+    if peek(ctl, c.TRAP) != 0:
+        words = peek(ctl, c.WORDS)
+        record(peek(ctl, c.FOUND_OTHER), c.FOUND_STATE_TRAP, words, peek(ctl, c.TRAP), state, state)
+        poke(ctl, c.TRAP, 0)
+        return False
+    if inside == 0:
+        poke(ctl, c.CUT, peek(ctl, c.CUT) + 1)
+        evaluate(ctl, state)
+    return inside != 0

@@ -1,8 +1,6 @@
-"""Hashes of packed states.
+"""Hashes of keys and of packed states.
 
-A state of one word is hashed by a bijection of 64-bit words, so its hash stands for it exactly. The
-place in a table is the upper part of the hash: the order of entries is that of their hashes, which
-lets a table grow in place in one sweep.
+A key is hashed by a bijection of 64-bit words, so its hash stands for it exactly.
 """
 
 from __future__ import annotations
@@ -26,13 +24,13 @@ def _scramble(word: int) -> int:
     return word * _B & mask
 
 
-# All ones is no state, so its hash is free: exclusive-or with it makes zero the empty slot.
+# All ones is no key, so its hash is free: exclusive-or with it makes zero the empty slot.
 _EMPTY = _scramble((1 << 64) - 1)
 
 
 @njit
 def mix(word):  # type: ignore[no-untyped-def]
-    """The hash of a state of one word; never zero."""
+    """The hash of a key; never zero."""
     word = word * uint64(_A)
     word = word ^ (word >> uint64(32))
     return (word * uint64(_B)) ^ uint64(_EMPTY)
@@ -40,10 +38,16 @@ def mix(word):  # type: ignore[no-untyped-def]
 
 @njit
 def unmix(hashed):  # type: ignore[no-untyped-def]
-    """The state of a hash."""
+    """The key of a hash."""
     word = (hashed ^ uint64(_EMPTY)) * uint64(_B_INVERSE)
     word = word ^ (word >> uint64(32))
     return word * uint64(_A_INVERSE)
+
+
+@njit
+def hash_pair(pair):  # type: ignore[no-untyped-def]
+    """A hash of a word in one multiplication, whose upper and lower bits are both spread."""
+    return fold(pair ^ uint64(_B), uint64(_A))
 
 
 @njit

@@ -16,10 +16,15 @@ from numba.extending import intrinsic
 I64 = ir.IntType(64)
 _WORD = I64.as_pointer()
 _HALF = ir.IntType(32)
+_HALVES = ir.VectorType(_HALF, 16).as_pointer()
 
 
 def _slot(builder: Any, address: Any, index: Any) -> Any:
     return builder.gep(builder.inttoptr(address, _WORD), [index])
+
+
+def _half(builder: Any, address: Any, index: Any) -> Any:
+    return builder.gep(builder.inttoptr(address, _HALF.as_pointer()), [index])
 
 
 @intrinsic
@@ -69,8 +74,7 @@ def load_half(typing: Any, address: Any, index: Any) -> Any:
     """The uint32 at `index` after `address`, as int64."""
 
     def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
-        pointer = builder.gep(builder.inttoptr(args[0], _HALF.as_pointer()), [args[1]])
-        return builder.zext(builder.load(pointer), I64)
+        return builder.zext(builder.load(_half(builder, *args)), I64)
 
     return types.int64(types.int64, types.int64), emit
 
@@ -80,27 +84,56 @@ def store_half(typing: Any, address: Any, index: Any, value: Any) -> Any:
     """Store the lower half of an int64."""
 
     def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
-        pointer = builder.gep(builder.inttoptr(args[0], _HALF.as_pointer()), [args[1]])
-        builder.store(builder.trunc(args[2], _HALF), pointer)
+        builder.store(builder.trunc(args[2], _HALF), _half(builder, args[0], args[1]))
         return context.get_dummy_value()
 
     return types.void(types.int64, types.int64, types.int64), emit
 
 
 @intrinsic
-def prefetch(typing: Any, address: Any, index: Any) -> Any:
-    """Ask for the cache line of word `index` after `address`, to be read and maybe written."""
+def load_unaligned(typing: Any, address: Any) -> Any:
+    """The uint64 at any address."""
 
+    def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
+        return builder.load(builder.inttoptr(args[0], _WORD), align=1)
+
+    return types.uint64(types.int64), emit
+
+
+@intrinsic
+def store_unaligned(typing: Any, address: Any, value: Any) -> Any:
+    """Store a uint64 at any address."""
+
+    def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
+        builder.store(args[1], builder.inttoptr(args[0], _WORD), align=1)
+        return context.get_dummy_value()
+
+    return types.void(types.int64, types.uint64), emit
+
+
+def _prefetch(writing: int) -> Any:
     def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
         small = ir.IntType(32)
         kind = ir.FunctionType(ir.VoidType(), [cgutils.voidptr_t, small, small, small])
         function = cgutils.get_or_insert_function(builder.module, kind, "llvm.prefetch.p0")
         pointer = builder.bitcast(_slot(builder, *args), cgutils.voidptr_t)
-        # For writing (prefetchw) where the processor has it, kept in all levels of cache, data.
-        builder.call(function, [pointer, small(1), small(3), small(1)])
+        # To be kept in all levels of cache, and data.
+        builder.call(function, [pointer, small(writing), small(3), small(1)])
         return context.get_dummy_value()
 
     return types.void(types.int64, types.int64), emit
+
+
+@intrinsic
+def prefetch(typing: Any, address: Any, index: Any) -> Any:
+    """Ask for the cache line of word `index` after `address`, to be read and maybe written."""
+    return _prefetch(1)
+
+
+@intrinsic
+def prefetch_shared(typing: Any, address: Any, index: Any) -> Any:
+    """`prefetch` for a line that is mostly read, which other cores may keep."""
+    return _prefetch(0)
 
 
 @intrinsic
@@ -184,6 +217,51 @@ def exchange(typing: Any, address: Any, index: Any, expected: Any, value: Any) -
     return types.boolean(word, word, word, word), emit
 
 
+@intrinsic
+def acquire_half(typing: Any, address: Any, index: Any) -> Any:
+    """`acquire` for a uint32."""
+
+    def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
+        return builder.zext(builder.load_atomic(_half(builder, *args), "acquire", 4), I64)
+
+    return types.int64(types.int64, types.int64), emit
+
+
+@intrinsic
+def release_half(typing: Any, address: Any, index: Any, value: Any) -> Any:
+    """`release` for a uint32."""
+
+    def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
+        value = builder.trunc(args[2], _HALF)
+        builder.store_atomic(value, _half(builder, args[0], args[1]), "release", 4)
+        return context.get_dummy_value()
+
+    return types.void(types.int64, types.int64, types.int64), emit
+
+
+@intrinsic
+def exchange_half(typing: Any, address: Any, index: Any, expected: Any, value: Any) -> Any:
+    """`exchange` for a uint32."""
+
+    def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
+        old, new = (builder.trunc(one, _HALF) for one in args[2:])
+        pair = builder.cmpxchg(_half(builder, args[0], args[1]), old, new, "acq_rel", "acquire")
+        return builder.extract_value(pair, 1)
+
+    word = types.int64
+    return types.boolean(word, word, word, word), emit
+
+
+@intrinsic
+def increment(typing: Any, address: Any) -> Any:
+    """Add one to a word, atomically. Returns what it was."""
+
+    def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
+        return builder.atomic_rmw("add", builder.inttoptr(args[0], _WORD), I64(1), "monotonic")
+
+    return types.int64(types.int64), emit
+
+
 def _call(builder: Any, result: Any, address: Any, args: Any) -> Any:
     kind = ir.FunctionType(result, [I64] * len(args))
     return builder.call(builder.inttoptr(address, kind.as_pointer()), args)
@@ -232,6 +310,16 @@ def call5(typing: Any, function: Any, a: Any, b: Any, c: Any, d: Any, e: Any) ->
     return word(word, word, word, word, word, word), emit
 
 
+@intrinsic
+def call6(typing: Any, function: Any, a: Any, b: Any, c: Any, d: Any, e: Any, f: Any) -> Any:
+    """Call a C function of six words; its result is an int64."""
+
+    def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
+        return _call(builder, I64, args[0], list(args[1:]))
+
+    return types.int64(*[types.int64] * 7), emit
+
+
 def _bucket(builder: Any, address: Any, bucket: Any) -> Any:
     line = ir.VectorType(I64, 8)
     pointer = builder.inttoptr(address, line.as_pointer())
@@ -278,16 +366,37 @@ def known_and_free(typing: Any, address: Any, bucket: Any, key: Any) -> Any:
 
 
 @intrinsic
-def matches_above(typing: Any, address: Any, bucket: Any, shift: Any, key: Any) -> Any:
-    """A mask of the words in a bucket that equal a key from bit `shift` up."""
+def differing(typing: Any, a: Any, b: Any) -> Any:
+    """A mask of the sixteen halves after two addresses that differ."""
 
     def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
-        shifts = _splat(builder, args[2])
-        line = builder.lshr(_bucket(builder, args[0], args[1]), shifts)
-        key = builder.lshr(_splat(builder, args[3]), shifts)
-        return _mask(builder, builder.icmp_unsigned("==", line, key))
+        one, other = (builder.load(builder.inttoptr(at, _HALVES), align=4) for at in args)
+        flags = builder.icmp_unsigned("!=", one, other)
+        return builder.zext(builder.bitcast(flags, ir.IntType(16)), I64)
 
-    return types.int64(types.int64, types.int64, types.int64, types.uint64), emit
+    return types.int64(types.int64, types.int64), emit
+
+
+@intrinsic
+def copy_halves(typing: Any, source: Any, target: Any) -> Any:
+    """Copy sixteen halves."""
+
+    def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
+        halves = builder.load(builder.inttoptr(args[0], _HALVES), align=4)
+        builder.store(halves, builder.inttoptr(args[1], _HALVES), align=4)
+        return context.get_dummy_value()
+
+    return types.void(types.int64, types.int64), emit
+
+
+@intrinsic
+def leading_zeros(typing: Any, word: Any) -> Any:
+    """The number of zeros above the highest bit set of a uint64; 64 for zero."""
+
+    def emit(context: Any, builder: Any, signature: Any, args: Any) -> Any:
+        return builder.ctlz(args[0], ir.Constant(ir.IntType(1), 0))
+
+    return types.int64(types.uint64), emit
 
 
 @intrinsic

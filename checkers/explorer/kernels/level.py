@@ -1,9 +1,9 @@
 """Expanding level after level.
 
 Each worker expands the states that it has claimed (`claims.py`), looks successors up in batches,
-and keeps the new ones. Workers meet (`meeting.py`) when a table is full, the level ends, or one of
-them must return. The current chunk and the pending batch stay in the worker's control block, so it
-can resume.
+and keeps the new ones. Workers meet (`meeting.py`) when the level ends, or one of them must return.
+The current chunk and the successors on their way stay in the worker's control block, so it can
+resume.
 """
 
 from __future__ import annotations
@@ -12,322 +12,293 @@ from typing import Any
 
 from numba import njit
 
-from ..control import (
-    ARENA,
-    BATCH,
-    CANONICAL,
-    COUNT,
-    COVERAGE,
-    CURRENT,
-    CURSOR,
-    DEADLOCK,
-    DONE,
-    EXPAND,
-    FILL,
-    FILTER,
-    FILTER_BITS,
-    FOUND_DEADLOCK,
-    FOUND_OTHER,
-    FOUND_PREDICATES,
-    FOUND_REFINEMENTS,
-    FOUND_STEPS,
-    FOUND_TRAP,
-    GROW,
-    HASHES,
-    LAST,
-    LEAVE_OUT,
-    LEFT,
-    LEVEL,
-    LEVEL_COUNT,
-    LEVEL_END,
-    LEVEL_ENDS,
-    LEVEL_LIMIT,
-    MORE,
-    NEED_ROOM,
-    OPEN,
-    OTHERS,
-    PENDING,
-    PREDICATE_COUNT,
-    PREDICATES,
-    RAW,
-    RAW_LIMIT,
-    REFINEMENTS,
-    SCRATCH,
-    STATES,
-    STEP_COUNT,
-    STEP_MASK,
-    STOPPED,
-    TRAP,
-    UNBOUNDED,
-    UNBOUNDED_COVERAGE,
-    WORDS,
-    WORKER,
-    WORKERS,
-)
-from .claims import next_chunk, offer_level
-from .findings import any_found, check_steps, evaluate, record
-from .growth import make as make_growth
-from .hashing import hash_words, mix, unmix
-from .intrinsics import call2, call5, high_product, load, peek, poke, store
+from .. import control as c
+from .claims import next_chunk, offer
+from .findings import admitted, any_found, compare, evaluate, record
+from .hashing import mix
+from .intrinsics import call2, call5, load, peek, poke, store
 from .meeting import gather, meet, pause, paused
 from .sifting import prepare, sift, sift_narrow
-from .visited import copy, insert_narrow, insert_wide
+from .steps import check_steps
+from .tree import announce, decode, encode, has_room, stage
+from .visited import copy, insert
 
 _NEW = 1  # at the end of a level: states were found,
 _FOUND = 2  # and something that Python has to look at
+_SOON = 2  # how many keys before its turn a state's parts are asked for
 
 
 @njit
 def _looked_for(ctl):  # type: ignore[no-untyped-def]
-    """True if there are step properties, which self-loops must satisfy too."""
-    return peek(ctl, STEP_MASK) != 0 or peek(ctl, REFINEMENTS) != 0
+    """True if there are step properties or refinements."""
+    return peek(ctl, c.STEP_MASK) != 0 or peek(ctl, c.REFINEMENTS) != 0
+
+
+@njit
+def _uncounted(ctl, function, state, limit):  # type: ignore[no-untyped-def]
+    """Expand a state without counting its steps. Returns what `expand` does."""
+    spare = peek(ctl, c.SPARE_COVERAGE)
+    return call5(function, state, peek(ctl, c.RAW), limit, spare, ctl + 8 * c.TRAP)
 
 
 @njit
 def _is_stuck(ctl, state):  # type: ignore[no-untyped-def]
     """True if a state without successors would have none, and no trap, without the bounds."""
-    function = peek(ctl, UNBOUNDED)
-    if function == 0:
+    if peek(ctl, c.UNBOUNDED) == 0:
         return True
-    junk = peek(ctl, UNBOUNDED_COVERAGE)
-    count = call5(function, state, peek(ctl, RAW), peek(ctl, RAW_LIMIT), junk, ctl + 8 * TRAP)
-    trap = peek(ctl, TRAP)
-    poke(ctl, TRAP, 0)
+    count = _uncounted(ctl, peek(ctl, c.UNBOUNDED), state, peek(ctl, c.RAW_LIMIT))
+    trap = peek(ctl, c.TRAP)
+    poke(ctl, c.TRAP, 0)
     return count == 0 and trap == 0
+
+
+@njit
+def _take_back(ctl, state, limit):  # type: ignore[no-untyped-def]
+    """Undo the counting of an expansion that found too little room, by repeating it on its own."""
+    coverage, spare = peek(ctl, c.COVERAGE), peek(ctl, c.SPARE_COVERAGE)
+    for k in range(peek(ctl, c.COUNTERS)):
+        poke(spare, k, 0)
+    poke(ctl, c.TRAP, 0)
+    _uncounted(ctl, peek(ctl, c.EXPAND), state, limit)
+    poke(ctl, c.TRAP, 0)
+    for k in range(peek(ctl, c.COUNTERS)):
+        poke(coverage, k, peek(coverage, k) - peek(spare, k))
 
 
 @njit
 def _note(ctl, state, count):  # type: ignore[no-untyped-def]
     """Findings about the steps out of a state: a trap, no step, or a property of steps."""
-    words = peek(ctl, WORDS)
-    other = peek(ctl, FOUND_OTHER)
-    if peek(ctl, TRAP) != 0:
-        record(other, FOUND_TRAP, words, peek(ctl, TRAP), state, state)
-        poke(ctl, TRAP, 0)
-    elif count == 0 and peek(ctl, DEADLOCK) != 0 and _is_stuck(ctl, state):
-        record(other, FOUND_DEADLOCK, words, 0, state, state)
+    words = peek(ctl, c.WORDS)
+    other = peek(ctl, c.FOUND_OTHER)
+    if peek(ctl, c.TRAP) != 0:
+        record(other, c.FOUND_TRAP, words, peek(ctl, c.TRAP), state, state)
+        poke(ctl, c.TRAP, 0)
+    elif count == 0 and peek(ctl, c.DEADLOCK) != 0 and _is_stuck(ctl, state):
+        record(other, c.FOUND_DEADLOCK, words, 0, state, state)
     if _looked_for(ctl):
         check_steps(ctl, state, count)
 
 
 @njit
-def check(ctl, unused, neither):  # type: ignore[no-untyped-def]
-    """Evaluate the predicates in the states found since the last level."""
-    words = peek(ctl, WORDS)
-    if peek(ctl, PREDICATES) != 0:
-        for position in range(peek(ctl, LEVEL_END), peek(ctl, COUNT)):
-            evaluate(ctl, peek(ctl, ARENA) + 8 * words * position)
-    return DONE
+def _has_findings(ctl):  # type: ignore[no-untyped-def]
+    words = peek(ctl, c.WORDS)
+    return (
+        any_found(peek(ctl, c.FOUND_PREDICATES), peek(ctl, c.PREDICATE_COUNT), words)
+        or any_found(peek(ctl, c.FOUND_STEPS), peek(ctl, c.STEP_COUNT), words)
+        or any_found(peek(ctl, c.FOUND_REFINEMENTS), peek(ctl, c.REFINEMENTS), words)
+        or any_found(peek(ctl, c.FOUND_OTHER), c.OTHERS, words)
+    )
 
 
 @njit
-def _end_level(ctl):  # type: ignore[no-untyped-def]
-    """Look at the states found since the last level, and put them up for expansion. Bits."""
-    words = peek(ctl, WORDS)
-    bits = _NEW if peek(ctl, COUNT) > peek(ctl, LEVEL_END) else 0
-    check(ctl, 0, 0)
-    if (
-        any_found(peek(ctl, FOUND_PREDICATES), peek(ctl, PREDICATE_COUNT), words)
-        or any_found(peek(ctl, FOUND_STEPS), peek(ctl, STEP_COUNT), words)
-        or any_found(peek(ctl, FOUND_REFINEMENTS), peek(ctl, REFINEMENTS), words)
-        or any_found(peek(ctl, FOUND_OTHER), OTHERS, words)
-    ):
-        bits |= _FOUND
-    offer_level(ctl)
-    return bits
-
-
-@njit
-def _begin_level(ctl):  # type: ignore[no-untyped-def]
+def _close_level(ctl):  # type: ignore[no-untyped-def]
     """The states found since the last level are one."""
-    poke(peek(ctl, LEVEL_ENDS), peek(ctl, LEVEL_COUNT), peek(ctl, COUNT))
-    poke(ctl, LEVEL_COUNT, peek(ctl, LEVEL_COUNT) + 1)
-    poke(ctl, LEVEL_END, peek(ctl, COUNT))
-    poke(ctl, OPEN, 1)
+    poke(peek(ctl, c.LEVEL_ENDS), peek(ctl, c.LEVEL_COUNT), peek(ctl, c.COUNT))
+    poke(ctl, c.LEVEL_COUNT, peek(ctl, c.LEVEL_COUNT) + 1)
+    poke(ctl, c.LEVEL_END, peek(ctl, c.COUNT))
+    copy(peek(ctl, c.COVERAGE), peek(ctl, c.CLOSED_COVERAGE), peek(ctl, c.COUNTERS))
+    poke(ctl, c.OPEN, 1)
 
 
-def make(wide: bool) -> Any:
-    """The kernels `advance` and `offer`, for states of one word or of several."""
-    insert = insert_wide if wide else insert_narrow
-    make_room = make_growth(wide)
+@njit
+def _form(ctl, state):  # type: ignore[no-untyped-def]
+    """The address of a state in canonical form."""
+    if peek(ctl, c.CANONICAL) == 0:
+        return state
+    call2(peek(ctl, c.CANONICAL), state, peek(ctl, c.SCRATCH))
+    return peek(ctl, c.SCRATCH)
+
+
+def _make_passes(wide: bool) -> Any:
+    """The functions that read the states of an array of keys."""
 
     @njit
-    def canonicalise(ctl, fill):  # type: ignore[no-untyped-def]
-        """Bring the batch's states into canonical form, and their hashes up to date."""
-        words = peek(ctl, WORDS)
-        canonical = peek(ctl, CANONICAL)
-        hashes = peek(ctl, HASHES)
-        scratch = peek(ctl, SCRATCH)
-        form = scratch + 8 * words
-        for k in range(fill):
-            if wide:
-                state = peek(ctl, STATES) + 8 * words * k
-                call2(canonical, state, form)
-                copy(form, state, words)
-                store(hashes, k, hash_words(form, words))
-            else:
-                store(scratch, 0, unmix(load(hashes, k)))
-                call2(canonical, scratch, form)
-                store(hashes, k, mix(load(form, 0)))
+    def state_at(ctl, key, end):  # type: ignore[no-untyped-def]
+        """The address of the state of the key at an address, in an array that ends at `end`."""
+        if not wide:
+            return key
+        later, sooner = min(key + 16 * _SOON, end - 8), min(key + 8 * _SOON, end - 8)
+        announce(peek(ctl, c.TREE), load(later, 0), load(sooner, 0))
+        return decode(peek(ctl, c.TREE), load(key, 0))
+
+    @njit
+    def check(ctl, keys, count):  # type: ignore[no-untyped-def]
+        """Evaluate the predicates in the states of keys."""
+        if peek(ctl, c.PREDICATES) != 0:
+            for k in range(count):
+                evaluate(ctl, state_at(ctl, keys + 8 * k, keys + 8 * count))
+        return c.DONE
+
+    @njit
+    def predecessor(ctl, keys, count):  # type: ignore[no-untyped-def]
+        """Note the least state of keys that has TARGET, another state, among its successors."""
+        words, best = peek(ctl, c.WORDS), peek(ctl, c.FOUND_BEFORE)
+        limit = peek(ctl, c.RAW_LIMIT) + c.LEAVE_OUT
+        for position in range(count):
+            state = state_at(ctl, keys + 8 * position, keys + 8 * count)
+            if peek(best, 0) != 0 and compare(state, best + 16, words) > 0:
+                continue
+            successors = _uncounted(ctl, peek(ctl, c.EXPAND), state, limit)
+            poke(ctl, c.TRAP, 0)
+            if successors < 0:
+                return c.OVERFULL
+            for k in range(successors):
+                target = _form(ctl, peek(ctl, c.RAW) + 8 * words * k)
+                if compare(target, peek(ctl, c.TARGET), words) == 0:
+                    record(best, 0, words, 0, state, state)
+                    break
+        return c.DONE
+
+    return state_at, check, predecessor
+
+
+def _make_expand(wide: bool, state_at: Any) -> Any:
+    """The function `expand`."""
 
     @njit
     def settle(ctl):  # type: ignore[no-untyped-def]
-        """Add what is new in the pending batch. A status."""
+        """Add the keys of the batch, and those of the staged states. A status."""
         status = insert(ctl)
-        if status == DONE:
-            poke(ctl, PENDING, 0)
-            poke(ctl, FILL, 0)
-        return status
+        if not wide or status != c.DONE or peek(peek(ctl, c.TREE), c.TREE_FILL) == 0:
+            return status
+        if not has_room(peek(ctl, c.TREE)):
+            return c.TREE_FULL
+        hashes = peek(ctl, c.HASHES)
+        poke(ctl, c.FILL, encode(peek(ctl, c.TREE), hashes))
+        for k in range(peek(ctl, c.FILL)):
+            store(hashes, k, mix(load(hashes, k)))
+        return insert(ctl)
 
     @njit
-    def hand_in(ctl, fill):  # type: ignore[no-untyped-def]
-        """Make the first entries of HASHES and STATES the pending batch, and add it. A status."""
-        if peek(ctl, CANONICAL) != 0:
-            canonicalise(ctl, fill)
-        poke(ctl, PENDING, 0)
-        poke(ctl, FILL, fill)
-        return settle(ctl)
+    def hand_in(ctl):  # type: ignore[no-untyped-def]
+        """Move the held successors to the batch, which is added whenever it is full. A status."""
+        tree = peek(ctl, c.TREE)
+        for k in range(peek(ctl, c.HELD_FROM), peek(ctl, c.HELD)):
+            state = _form(ctl, peek(peek(ctl, c.HELD_LIST), k))
+            if peek(ctl, c.CONSTRAINT) != 0 and not admitted(ctl, state):
+                continue
+            if wide:
+                stage(tree, state)
+                full = peek(tree, c.TREE_FILL) == peek(tree, c.TREE_BATCH)
+            else:
+                store(peek(ctl, c.HASHES), peek(ctl, c.FILL), mix(load(state, 0)))
+                poke(ctl, c.FILL, peek(ctl, c.FILL) + 1)
+                full = peek(ctl, c.FILL) >= c.BATCH
+            status = settle(ctl) if full else c.DONE
+            if status != c.DONE:
+                poke(ctl, c.HELD_FROM, k + 1)
+                return status
+        poke(ctl, c.HELD_FROM, 0)
+        poke(ctl, c.HELD, 0)
+        return c.DONE
 
     @njit
     def expand_chunks(ctl):  # type: ignore[no-untyped-def]
         """Expand states, as many as are left to this call. A status."""
-        words = peek(ctl, WORDS) if wide else 1
-        raw = peek(ctl, RAW)
-        raw_limit = peek(ctl, RAW_LIMIT)
-        coverage = peek(ctl, COVERAGE)
-        function = peek(ctl, EXPAND)
-        hashes = peek(ctl, HASHES)
-        states = peek(ctl, STATES)
-        filter_ = peek(ctl, FILTER)
-        bits = peek(ctl, FILTER_BITS)
-        steps = _looked_for(ctl)
+        words = peek(ctl, c.WORDS) if wide else 1
+        raw, hashes = peek(ctl, c.RAW), peek(ctl, c.HASHES)
+        function, coverage = peek(ctl, c.EXPAND), peek(ctl, c.COVERAGE)
+        filter_, bits = peek(ctl, c.FILTER), peek(ctl, c.FILTER_BITS)
+        steps, direct = _looked_for(ctl), not wide and _is_direct(ctl)
         # A step back to the same state leads nowhere new; only properties of steps look at it.
-        limit = raw_limit if steps or peek(ctl, DEADLOCK) != 0 else raw_limit + LEAVE_OUT
-        trap = ctl + 8 * TRAP
-        left = peek(ctl, LEFT)
-        cursor = peek(ctl, CURSOR)
-        last = peek(ctl, LAST)
-        fill = 0
-        status = DONE
-        while True:
+        limit = peek(ctl, c.RAW_LIMIT)
+        limit += 0 if peek(ctl, c.STEP_MASK) | peek(ctl, c.DEADLOCK) != 0 else c.LEAVE_OUT
+        left, cursor, last = peek(ctl, c.LEFT), peek(ctl, c.CURSOR), peek(ctl, c.LAST)
+        status = c.DONE
+        while status == c.DONE:
             if left <= 0 or (cursor == last and paused(ctl)):
-                status = MORE
+                status = c.MORE
                 break
             if cursor == last:
                 if not next_chunk(ctl):
                     break
-                cursor = peek(ctl, CURSOR)
-                last = peek(ctl, LAST)
-            count = call5(function, cursor, raw, limit, coverage, trap)
+                cursor, last = peek(ctl, c.CURSOR), peek(ctl, c.LAST)
+            state = state_at(ctl, cursor, last)
+            count = call5(function, state, raw, limit, coverage, ctl + 8 * c.TRAP)
             if count < 0:
-                status = NEED_ROOM
-                poke(ctl, CURRENT, cursor)
-                poke(ctl, TRAP, 0)  # of steps that will be taken again
+                _take_back(ctl, state, limit)
+                status = c.NEED_ROOM
                 break
-            if steps or count == 0 or peek(ctl, TRAP) != 0:
-                _note(ctl, cursor, count)
-            if wide:
-                fill = sift(filter_, bits, raw, count, cursor, hashes, fill, states, words)
-            else:
-                fill = sift_narrow(filter_, bits, raw, count, cursor, hashes, fill)
-            cursor += 8 * words
+            if steps or count == 0 or peek(ctl, c.TRAP) != 0:
+                _note(ctl, state, count)
+            cursor += 8
             left -= 1
-            if fill >= BATCH:
-                status = hand_in(ctl, fill)
-                fill = 0
-                if status != DONE:
-                    break
-        poke(ctl, CURSOR, cursor)
-        poke(ctl, LAST, last)
-        poke(ctl, LEFT, left)
-        if fill > 0:
-            settled = hand_in(ctl, fill)
-            if settled != DONE:
-                status = settled
+            if direct:
+                fill = sift_narrow(filter_, bits, raw, count, state, hashes, peek(ctl, c.FILL))
+                poke(ctl, c.FILL, fill)
+                status = insert(ctl) if fill >= c.BATCH else c.DONE
+            else:
+                held = peek(ctl, c.HELD_LIST)
+                poke(ctl, c.HELD, sift(filter_, bits, raw, count, state, words, held))
+                status = hand_in(ctl)
+        poke(ctl, c.CURSOR, cursor)
+        poke(ctl, c.LAST, last)
+        poke(ctl, c.LEFT, left)
         return status
 
     @njit
     def expand(ctl):  # type: ignore[no-untyped-def]
-        """A worker's part of a level, or of what is left of it. A status."""
+        """A worker's part of the keys on offer, or of what is left of them. A status."""
         status = settle(ctl)
-        if status == DONE and peek(ctl, CURRENT) != 0:
-            status = NEED_ROOM
-        if status == DONE:
+        if status == c.DONE:
+            status = hand_in(ctl)
+        if status == c.DONE:
             status = expand_chunks(ctl)
-        if status != DONE:
+        status = max(status, settle(ctl))
+        if status != c.DONE:
             pause(ctl)
         return status
 
-    @njit
-    def finish_level(ctl):  # type: ignore[no-untyped-def]
-        """Expand the level, with all workers. The worst of their statuses."""
-        status = GROW
-        while status == GROW:
-            status = meet(ctl, expand(ctl))
-            if status == GROW:
-                made = make_room(ctl)
-                if made != DONE:
-                    return made
-        return status
+    return expand
+
+
+@njit
+def _is_direct(ctl):  # type: ignore[no-untyped-def]
+    """True if every successor is stored as it is."""
+    return peek(ctl, c.CANONICAL) == 0 and peek(ctl, c.CONSTRAINT) == 0
+
+
+def make(wide: bool) -> Any:
+    """The kernels for states of one word or of several."""
+    state_at, check, predecessor = _make_passes(wide)
+    expand = _make_expand(wide, state_at)
 
     @njit
-    def advance(ctl, states, unused):  # type: ignore[no-untyped-def]
+    def end_level(ctl):  # type: ignore[no-untyped-def]
+        """Look at the states found since the last level, and offer them for expansion. Bits."""
+        keys = peek(ctl, c.ARENA) + 8 * peek(ctl, c.LEVEL_END)
+        count = peek(ctl, c.COUNT) - peek(ctl, c.LEVEL_END)
+        check(ctl, keys, count)
+        offer(ctl, keys, count)
+        return (_NEW if count > 0 else 0) | (_FOUND if _has_findings(ctl) else 0)
+
+    @njit
+    def advance(ctl, states):  # type: ignore[no-untyped-def]
         """Expand about so many states and their level's end, or go on until something is found.
 
         All workers call this at once, and all return the same status.
         """
-        poke(ctl, LEFT, states)
+        poke(ctl, c.LEFT, states)
         while True:
-            if peek(ctl, OPEN) == 0:
-                bits = gather(ctl, _end_level(ctl))
+            if peek(ctl, c.OPEN) == 0:
+                bits = gather(ctl, end_level(ctl))
                 if bits < 0:
-                    return STOPPED
+                    return c.STOPPED
                 if bits & _NEW == 0:
-                    return DONE
-                _begin_level(ctl)
-                if bits & _FOUND != 0 or peek(ctl, LEVEL_COUNT) >= peek(ctl, LEVEL_LIMIT):
-                    return LEVEL
-            status = finish_level(ctl)
-            if status != DONE:
+                    return c.DONE
+                _close_level(ctl)
+                if bits & _FOUND != 0 or peek(ctl, c.LEVEL_COUNT) >= peek(ctl, c.LEVEL_LIMIT):
+                    return c.LEVEL
+            status = meet(ctl, expand(ctl))
+            if status != c.DONE or peek(ctl, c.LEVEL_LIMIT) == 0:
                 return status
-            poke(ctl, OPEN, 0)
+            poke(ctl, c.OPEN, 0)
 
     @njit
-    def offer(ctl, count, unused):  # type: ignore[no-untyped-def]
-        """Add those of the `count` states in RAW that this worker owns. A status."""
-        words = peek(ctl, WORDS)
-        canonical = peek(ctl, CANONICAL)
-        hashes = peek(ctl, HASHES)
-        states = peek(ctl, STATES)
-        form = peek(ctl, SCRATCH)
-        fill = 0
-        for k in range(count):
-            state = peek(ctl, RAW) + 8 * words * k
-            if canonical != 0:
-                call2(canonical, state, form)
-                state = form
-            hashed = hash_words(state, words) if wide else mix(load(state, 0))
-            if high_product(hashed, peek(ctl, WORKERS)) == peek(ctl, WORKER):
-                store(hashes, fill, hashed)
-                if wide:
-                    copy(state, states + 8 * words * fill, words)
-                fill += 1
-        poke(ctl, PENDING, 0)
-        poke(ctl, FILL, fill)
-        status = GROW
-        while status == GROW:
-            status = meet(ctl, settle(ctl))
-            if status == GROW:
-                made = make_room(ctl)
-                if made != DONE:
-                    return made
-        return status
-
-    @njit
-    def begin(ctl, unused, neither):  # type: ignore[no-untyped-def]
+    def begin(ctl):  # type: ignore[no-untyped-def]
         """Prepare this worker's memory for its first state."""
-        if wide:
-            prepare(peek(ctl, FILTER), peek(ctl, FILTER_BITS), peek(ctl, SCRATCH), peek(ctl, WORDS))
-        return DONE
+        if wide or not _is_direct(ctl):
+            prepare(peek(ctl, c.FILTER))
+        return c.DONE
 
-    return {"begin": begin, "advance": advance, "offer": offer}
+    return begin, advance, check, predecessor

@@ -31,13 +31,13 @@ _SPINS = 2000  # looks at another worker's word before the core is offered to ot
 @njit
 def line(ctl, worker, kind):  # type: ignore[no-untyped-def]
     """Address of a worker's shared line of a kind."""
-    return peek(ctl, SHARED) + 8 * LINE * (LINES * worker + kind)
+    return peek(ctl, SHARED) + 8 * LINE * (1 + LINES * worker + kind)
 
 
 @njit
 def common(ctl):  # type: ignore[no-untyped-def]
     """The address of the cache line that all workers share."""
-    return line(ctl, peek(ctl, WORKERS), 0)
+    return peek(ctl, SHARED)
 
 
 @njit

@@ -3,7 +3,7 @@
 The filter is a direct-mapped cache of recent successors. It only saves work: a miss is looked up in
 the visited set.
 
-A narrow filter holds hashes, of which none is zero, so an empty one has seen nothing. A wide one
+A narrow filter holds hashes, of which none is zero, so an empty one has seen nothing. Any other
 holds states, and zero is a state: `prepare` sees to it that it has not been seen either.
 """
 
@@ -11,26 +11,28 @@ from __future__ import annotations
 
 from numba import int64, njit, uint64
 
-from .hashing import hash_words, mix
-from .intrinsics import load, signed, store
+from ..control import FEW_WORDS
+from .hashing import mix
+from .intrinsics import copy_halves, differing, load, poke, signed, store
+
+_FACTOR = 0x9E3779B97F4A7C15
+_NEXT = 0xD6E8FEB86659FD92  # even, so that all factors are odd
 
 
 @njit
-def prepare(filter_, bits, scratch, words):  # type: ignore[no-untyped-def]
-    """At the place of the state of zeros in an empty wide filter, put one that belongs elsewhere.
+def prepare(filter_):  # type: ignore[no-untyped-def]
+    """At the first place, that of the state of zeros, put one that belongs elsewhere."""
+    store(filter_, 0, uint64(1))
 
-    `scratch` has room for a state.
-    """
+
+@njit
+def _place(state, words, bits):  # type: ignore[no-untyped-def]
+    """The place of a state. Unlike in a good hash, the products do not wait for each other."""
+    total, factor = uint64(0), uint64(_FACTOR)
     for i in range(words):
-        store(scratch, i, uint64(0))
-    line = hash_words(scratch, words) >> uint64(64 - bits)
-    other = line
-    number = uint64(0)
-    while other == line:
-        number += uint64(1)
-        store(scratch, 0, number)
-        other = hash_words(scratch, words) >> uint64(64 - bits)
-    store(filter_, words * signed(line), number)
+        total += load(state, i) * factor
+        factor += uint64(_NEXT)
+    return signed(total >> uint64(64 - bits))
 
 
 @njit
@@ -52,41 +54,56 @@ def sift_narrow(filter_, bits, raw, count, state, hashes, fill):  # type: ignore
 
 
 @njit
-def sift_wide(  # type: ignore[no-untyped-def]
-    filter_, bits, raw, count, state, hashes, fill, states, words
-):
-    """`sift_narrow` for states of several words, which the filter holds in full."""
+def _sift_words(filter_, bits, raw, count, state, words, held):  # type: ignore[no-untyped-def]
+    kept = 0
     for k in range(count):
         target = raw + 8 * words * k
-        hashed = hash_words(target, words)
-        seen = filter_ + 8 * words * signed(hashed >> uint64(64 - bits))
-        entry = states + 8 * words * fill
-        unlike_seen = uint64(0)
-        unlike_state = uint64(0)
+        seen = filter_ + 8 * words * _place(target, words, bits)
+        unlike_seen = unlike_state = uint64(0)
         for i in range(words):
             word = load(target, i)
             unlike_seen |= word ^ load(seen, i)
             unlike_state |= word ^ load(state, i)
             store(seen, i, word)
-            store(entry, i, word)
-        store(hashes, fill, hashed)
-        fill += int64(unlike_seen != uint64(0)) & int64(unlike_state != uint64(0))
-    return fill
+        poke(held, kept, target)
+        kept += int64(unlike_seen != uint64(0)) & int64(unlike_state != uint64(0))
+    return kept
 
 
 @njit
-def sift(  # type: ignore[no-untyped-def]
-    filter_, bits, raw, count, state, hashes, fill, states, words
-):
-    """`sift_wide`, specialised for some state widths so that its loops unroll."""
+def _sift_lines(filter_, bits, raw, count, state, words, held):  # type: ignore[no-untyped-def]
+    size = 8 * (words + -words % 8)
+    kept = 0
+    for k in range(count):
+        target = raw + 8 * words * k
+        seen = filter_ + size * _place(target, words, bits)
+        unlike_seen = unlike_state = 0
+        for at in range(0, size, 64):
+            inside = (1 << min(2 * words - (at >> 2), 16)) - 1
+            unlike_seen |= differing(target + at, seen + at) & inside
+            unlike_state |= differing(target + at, state + at) & inside
+            copy_halves(target + at, seen + at)
+        poke(held, kept, target)
+        kept += int64(unlike_seen != 0) & int64(unlike_state != 0)
+    return kept
+
+
+@njit
+def sift(filter_, bits, raw, count, state, words, held):  # type: ignore[no-untyped-def]
+    """List the successors that a filter of whole states has not seen; returns how many.
+
+    It is specialised for some widths, so that its loops unroll.
+    """
+    if words == 1:
+        return _sift_words(filter_, bits, raw, count, state, 1, held)
     if words == 2:
-        return sift_wide(filter_, bits, raw, count, state, hashes, fill, states, 2)
+        return _sift_words(filter_, bits, raw, count, state, 2, held)
     if words == 3:
-        return sift_wide(filter_, bits, raw, count, state, hashes, fill, states, 3)
-    if words == 4:
-        return sift_wide(filter_, bits, raw, count, state, hashes, fill, states, 4)
+        return _sift_words(filter_, bits, raw, count, state, 3, held)
+    if words == FEW_WORDS:
+        return _sift_words(filter_, bits, raw, count, state, FEW_WORDS, held)
     if words == 5:
-        return sift_wide(filter_, bits, raw, count, state, hashes, fill, states, 5)
+        return _sift_lines(filter_, bits, raw, count, state, 5, held)
     if words == 6:
-        return sift_wide(filter_, bits, raw, count, state, hashes, fill, states, 6)
-    return sift_wide(filter_, bits, raw, count, state, hashes, fill, states, words)
+        return _sift_lines(filter_, bits, raw, count, state, 6, held)
+    return _sift_lines(filter_, bits, raw, count, state, words, held)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
-from functools import partial
+from functools import partial, reduce
 from itertools import takewhile
 from typing import cast
 
@@ -44,7 +44,7 @@ from ....language.ir.types import (
     UnionType,
     cardinality,
 )
-from ....language.ir.walk import has_choice, locals_read, state_written
+from ....language.ir.walk import has_choice, locals_read, state_read, state_written
 from ....language.values.labels import Trap
 from ..kernels.graph.fields import LOGGED
 from ..states.layout import DENSE_LIMIT, Bits, LayoutError, StateLayout, layout_of
@@ -68,7 +68,7 @@ from .restriction import variants
 from .safety import safe
 from .statements import Statements, Working, write_guard
 from .symmetry import SymmetryFunctions
-from .text import Function, Module, Pointer, Word
+from .text import Function, Module, Pointer, Word, signed
 
 STOPPED = -1
 """Returned by an action's function when the buffer is full. Trap `n` returns `-2 - n`."""
@@ -82,6 +82,9 @@ MOST_TRIED = 2**20
 _ACTION = (
     "ptr noalias readonly %state, ptr noalias %out, i64 %limit, ptr noalias %trap, i64 %start, "
     "i64 %keep, ptr noalias %taken"
+)
+_SOME = (
+    "ptr noalias %state, ptr noalias %after, i64 %known, i64 %stale, i64 %wanted, ptr noalias %trap"
 )
 EXPAND_PARAMETERS = (
     "ptr noalias %state, ptr noalias %out, i64 %limit, ptr noalias %coverage, ptr noalias %trap"
@@ -127,9 +130,8 @@ class SpecFunctions:
             self._conditions(f"conditions_{number}", conditions(batch))
         self._initial()
         states = [*state_properties(self.spec), *excuses(self.spec)]
-        self._predicates("predicates", states, "ptr noalias %state")
-        after = "ptr noalias %state, ptr noalias %after"
-        self._predicates("steps", step_properties(self.spec), after)
+        self._predicates("predicates", states, of_steps=False)
+        self._predicates("steps", step_properties(self.spec), of_steps=True)
         if self.spec.constraint is not None:
             self._constraint(self.spec.constraint)
         for number, refinement in enumerate(self.spec.refinements):
@@ -236,19 +238,54 @@ class SpecFunctions:
 
     # Predicates
 
-    def _predicates(self, name: str, properties: Sequence[Property], states: str) -> None:
-        parameters = f"{states}, ptr noalias %trap"
-        fn = self.module.function(name, parameters, "i64", internal=False)
-        arguments = "ptr %state, " + ("ptr %after, " if "%after" in states else "") + "ptr %trap"
-        result: Word = 0
+    def _predicates(self, name: str, properties: Sequence[Property], *, of_steps: bool) -> None:
+        """`some_<name>`, which evaluates only what it has to, and `<name>`, which evaluates all."""
+        states = ["%state", "%after"] if of_steps else ["%state"]
+        parameters = ", ".join(f"ptr noalias {one}" for one in (*states, "%trap"))
+        arguments = ", ".join(f"ptr {one}" for one in (*states, "%trap"))
+        fn = self.module.function(f"some_{name}", _SOME, "i64", internal=False)
+        reads = [state_read(item.predicate) for item in properties]
+        changes = {one: self._change(fn, one) for one in sorted(frozenset().union(*reads))}
+        result = fn.slot()
+        fn.store(result, "%known")
         for number, item in enumerate(properties):
-            inner = f"{name}.{number}"
-            self._predicate(inner, parameters, item.predicate)
-            bit = fn.call(inner, arguments)
-            if item.kind is PropertyKind.SOMETIMES_STEP:
-                bit = fn.sub(1, bit)  # the search notes what is false of a step
-            result = fn.either(result, fn.left(bit, number))
-        fn.give(result)
+            self._predicate(f"{name}.{number}", parameters, item.predicate)
+
+            def evaluate(number: int = number, item: Property = item) -> None:
+                bit = fn.call(f"{name}.{number}", arguments)
+                if item.kind is PropertyKind.SOMETIMES_STEP:
+                    bit = fn.sub(1, bit)  # the search notes what is false of a step
+                others = fn.without(fn.load(result), fn.left(1, number))
+                fn.store(result, fn.either(others, fn.left(bit, number)))
+
+            due = reduce(fn.either, ["%stale", *(changes[one] for one in sorted(reads[number]))])
+            is_due = fn.compare("ne", due, 0)
+            if safe(item.predicate):  # otherwise its lack of a value is a finding
+                is_wanted = fn.compare("ne", fn.masked(fn.right("%wanted", number), 1), 0)
+                is_due = fn.both(is_due, is_wanted)
+            fn.when(is_due, evaluate)
+        fn.give(fn.load(result))
+        fn = self.module.function(name, parameters, "i64", internal=False)
+        every = f"ptr %state, ptr {states[-1]}, i64 0, i64 1, i64 -1, ptr %trap"
+        fn.give(fn.call(f"some_{name}", every))
+
+    def _change(self, fn: Function, variable: str) -> Word:
+        """Not zero if a variable differs between `%state` and `%after`."""
+        part = self.layout.parts[variable]
+
+        def difference(word: Word) -> Word:
+            return fn.op("xor", *(fn.load(fn.offset(one, word)) for one in ("%state", "%after")))
+
+        if part.layout.small:
+            return fn.masked(difference(part.word), signed(part.bits))
+        total = fn.slot()
+        fn.store(total, 0)
+        fn.count(
+            part.word,
+            part.word + part.layout.words,
+            lambda word, _: fn.store(total, fn.either(fn.load(total), difference(word))),
+        )
+        return fn.load(total)
 
     def _conditions(self, name: str, flips: dict[Expr | None, int]) -> None:
         parameters = "ptr noalias %state, ptr noalias %trap"

@@ -58,6 +58,9 @@ again for each way in which earlier rounds may have ended.
 """
 
 
+_COMPARED = 8  # words of wide variables that are worth comparing after each step
+
+
 @dataclass
 class Working:
     """The state as an action changes it: slots for the words and wide variables that it changes."""
@@ -114,10 +117,14 @@ class Working:
 
     def moved(self, fn: Function, state: Pointer) -> Word:
         """1 where the working state differs from `state`, else 0; 1 if that takes long to see."""
-        if self.wide:
+        if sum(words for _, words in self.slots()) > _COMPARED + len(self.words):
             return 1
+        slots = dict(self.words)
+        for name, slot in self.wide.items():
+            part = self.layout.parts[name]
+            slots |= {part.word + at: fn.offset(slot, at) for at in range(part.layout.words)}
         difference: Word = 0
-        for word, slot in self.words.items():
+        for word, slot in slots.items():
             changed = fn.op("xor", fn.load(slot), fn.load(fn.offset(state, word)))
             difference = fn.either(difference, changed)
         return fn.word(fn.compare("ne", difference, 0))

@@ -118,7 +118,7 @@ def graph_of(
         return _expanded(instance, _Expansion(compiled, Labelled.of(instance)), rows, reason)
     finally:
         upgrade.close()
-        search.crew.close()
+        search.close()
 
 
 def _require_room(compiled: Compiled, search: Search) -> None:

@@ -3,20 +3,19 @@
 from __future__ import annotations
 
 import ctypes
+from bisect import bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import accumulate
 
 from ....language.instance import Instance
 from ....language.values.core import State
 from ...confirmation import Confirmation, Run
-from .. import control as c
 from ..bfs.paths import path_to
 from ..bfs.search import Goals, Limits, Reason, Search
-from ..bfs.workers import Words, Worker
 from ..compiled import Compiled
+from ..crew.workers import Words
 from ..tiers import Upgrade
-
-_PART = 1 << 12  # states that are looked through at once
 
 
 @dataclass(frozen=True)
@@ -56,33 +55,23 @@ def reached(
             if level is None:
                 answers.append(Reach(None, complete))
                 continue
-            run = confirmed.run([compiled.unpack(w) for w in path_to(search.crew, words, level)])
+            run = confirmed.run([compiled.unpack(w) for w in path_to(search.space, words, level)])
             answers.append(Reach(run, False))
         return answers
     finally:
         upgrade.close()
-        search.crew.close()
+        search.close()
 
 
 def _level(search: Search, words: Words) -> int | None:
     """The level on which a state was found; None where it was not."""
-    for worker in search.crew.workers:
-        position = _position(worker, words)
-        if position is not None:
-            return 1 + sum(1 for start in worker.levels[1:] if start <= position)
-    return None
-
-
-def _position(worker: Worker, words: Words) -> int | None:
-    """The position of a state in a worker's arena, which is indexed by hash only."""
-    size = 8 * len(words)
+    size, start = 8 * len(words), 0
     wanted = bytes((ctypes.c_uint64 * len(words))(*words))
-    for first in range(0, worker[c.COUNT], _PART):
-        count = min(_PART, worker[c.COUNT] - first)
-        part = ctypes.string_at(worker[c.ARENA] + size * first, size * count)
+    for part in search.space.every_state():
         found = part.find(wanted)
         while found >= 0 and found % size:
             found = part.find(wanted, found + 1)
         if found >= 0:
-            return first + found // size
+            return 1 + bisect_right(list(accumulate(search.space.levels)), start + found // size)
+        start += len(part) // size
     return None

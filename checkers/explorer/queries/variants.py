@@ -50,7 +50,7 @@ class Ground:
         except Doubt:
             return cls.of(instance)
         finally:
-            search.crew.close()
+            search.close()
 
     def alike(self, other: SpecIR) -> bool:
         """True if a spec with the same variables has the same start and the same steps."""

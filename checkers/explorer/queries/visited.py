@@ -6,9 +6,9 @@ from dataclasses import dataclass
 
 from ....language.instance import Instance
 from ....language.values.core import State
-from .. import control as c
 from ..bfs.search import Goals, Limits, Reason, Search
 from ..compiled import Compiled
+from ..crew.workers import unpacked
 
 
 @dataclass(frozen=True)
@@ -41,11 +41,10 @@ def visited(
         reason = search.run()
         if reason is Reason.INTERRUPTED:
             raise KeyboardInterrupt
-        (worker,) = search.crew.workers
-        number = worker[c.COUNT]
+        number = search.figures.distinct
         stride = 1 if most is None else max(1, -(-number // most))
-        words = (worker.state(position) for position in range(0, number, stride))
+        words = unpacked(search.space.states(range(0, number, stride)), compiled.native.words)
         states = tuple(compiled.unpack(one) for one in words)
         return Visited(states, number, reason is Reason.COMPLETE)
     finally:
-        search.crew.close()
+        search.close()

@@ -102,6 +102,11 @@ class Part:
     word: int
     shift: int
 
+    @property
+    def bits(self) -> int:
+        """The mask of a small field in its word."""
+        return (1 << self.layout.width) - 1 << self.shift
+
 
 @dataclass(frozen=True)
 class Struct(Layout):

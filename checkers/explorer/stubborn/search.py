@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -10,7 +11,6 @@ from ....language.ir.nodes import PropertyKind, SpecIR
 from ...memory import without_collector
 from ..bfs.search import Goals, Limits, Reason, Search, initial_states
 from ..compiled import Compiled
-from ..control import EXPAND
 from ..jit.functions import Functions
 from ..jit.native import NativeSpec
 from ..symmetry import orbits
@@ -89,14 +89,13 @@ class ReducedSearch(Search):
     def run(self) -> Reason:
         """Search. Paths are then found with all steps: the sets have changed with the witnesses."""
         reason = super().run()
-        for worker in self.crew.workers:
-            worker[EXPAND] = self._full.expand
+        self.space.use(replace(self.functions, expand=self._full.expand))
         return reason
 
-    def _gather_predicates(self, level: int) -> None:
+    def _look_for_witnesses(self) -> None:
         # The kernels stop between the level that has a witness and its expansion, whatever the
         # number of workers. So no goal is ever true in a state that is expanded.
-        super()._gather_predicates(level)
+        super()._look_for_witnesses()
         for number in self.witnesses:
             self._expansion.tables.drop(self._names[number])
 

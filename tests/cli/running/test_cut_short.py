@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import json
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from quorate.checkers.cpython import search as plain_search
 from quorate.checkers.explorer.bfs import search
-from quorate.cli.commands import check
 from quorate.cli.terminal.progress import Progress
 from quorate.tests.cli.conftest import Quorate, Ran
 
@@ -86,15 +84,10 @@ def test_a_limit(quorate: Quorate, engine: str, option: str, value: float, reaso
 
 @both_engines
 def test_memory(quorate: Quorate, engine: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    run = check.run
-
-    def with_little(*given, limits, **named):
-        return run(*given, limits=replace(limits, memory_bytes=16 << 20), **named)
-
     free = iter(range(1 << 40, 0, -(1 << 20)))
     monkeypatch.setattr(plain_search, "free_memory", lambda: next(free))
-    monkeypatch.setattr(check, "run", with_little)
-    require_named(checked(quorate, engine), "memory limit")
+    little = "16M" if engine == "python" else "200K"  # the explorer goes to disk if it has room
+    require_named(checked(quorate, engine, "--max-memory", little), "memory limit")
 
 
 @both_engines

@@ -244,10 +244,10 @@ def test_a_small_spec_holds_in_a_small_address_space(tmp_path: Path) -> None:
 
 
 @on_linux
-def test_an_infinite_spec_fills_the_address_space_and_names_its_variable(tmp_path: Path) -> None:
+def test_an_infinite_spec_ends_in_a_small_address_space_and_names_its_variable(tmp_path: Path) -> None:
     status, said = check_within(500, tmp_path, COUNTERS, "Endless")
     assert status == 3, said
-    assert "inconclusive: the memory limit was reached" in said
+    assert "inconclusive: the search does not seem to end" in said
     assert "`within(all(x < 3 for x in self.terms))`" in said
 
 

@@ -9,9 +9,7 @@ from __future__ import annotations
 # The states.
 WORDS = 0
 STATES = 1  # how many
-WORKERS = 2
-FIRSTS = 3  # for each worker, the number of its first state
-ARENAS = 4  # for each worker, the address that state 0 would have in its arena
+ROWS = 2  # their address: one after the other, level by level
 INDEX = 5  # a hash table of 32-bit entries: the number of a state plus 1, below a tag
 SLOTS = 6
 TAGS = 7  # the bits of an entry that hold the tag
@@ -43,7 +41,7 @@ FROM_START = 28  # `when` is true in initial states only
 CALM = 29  # a loop has no faults
 BLURRED = 30  # some duties are ignored in loops, since they name nodes that are renamed
 REGION = 31  # the marks that the states of a loop have: SETTLED or FAIR
-INITIAL_END = 32  # the number behind this worker's initial states
+INITIAL_END = 32  # the number behind the initial states
 ROOTED = 33  # only loops are looked for, wherever they are
 
 # The answer: masks of cases. A finding may lie where no run waits.

@@ -31,14 +31,7 @@ def stopped(g):  # type: ignore[no-untyped-def]
 @njit
 def state_of(g, number):  # type: ignore[no-untyped-def]
     """The address of a state."""
-    low = 0
-    high = peek(g, f.WORKERS)
-    while high - low > 1:
-        middle = (low + high) >> 1
-        above = number >= peek(peek(g, f.FIRSTS), middle)
-        low = middle if above else low
-        high = high if above else middle
-    return peek(peek(g, f.ARENAS), low) + 8 * peek(g, f.WORDS) * number
+    return peek(g, f.ROWS) + 8 * peek(g, f.WORDS) * number
 
 
 @njit

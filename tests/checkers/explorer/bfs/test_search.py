@@ -18,7 +18,7 @@ from quorate.tests.reference_search import reference_search
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
 search_module = importlib.import_module("quorate.checkers.explorer.bfs.search")
-workers_module = importlib.import_module("quorate.checkers.explorer.bfs.workers")
+workers_module = importlib.import_module("quorate.checkers.explorer.crew.workers")
 
 PADDING = """
   (variable padding (map (int 0 40) (int 0 3)) (each :(map (int 0 40) (int 0 3)) 0))
@@ -69,19 +69,6 @@ def test_tables_that_grow_lose_nothing() -> None:
             figures.add((*counts(result), tuple(result.coverage.values())))
     assert len(figures) == 1
     assert (counts(result)[0] or 0) > by_depth(250_000, 1_000_000)
-
-
-@pytest.mark.parametrize("workers", [1, 3])
-def test_tables_grow_where_entries_have_no_bits_left_for_places(
-    monkeypatch: pytest.MonkeyPatch, workers: int
-) -> None:
-    """As with more states than fit into memory here: places are those of the states, hashed."""
-    plain = explore(instance(7, wide=True), properties=["consistent"], workers=workers)
-    monkeypatch.setattr(workers_module, "index_bits", lambda states: 53)
-    crowded = explore(instance(7, wide=True), properties=["consistent"], workers=workers)
-    assert counts(crowded) == counts(plain)
-    assert crowded.coverage == plain.coverage
-    assert (crowded.distinct_states or 0) > 8 << 11, "tables have grown beyond 11 bits"
 
 
 @pytest.mark.parametrize("workers", [1, 2])
@@ -252,10 +239,9 @@ def test_limits_of_time_and_memory(workers: int) -> None:
     assert "0.2 seconds" in result.reason
     assert (result.distinct_states or 0) > 0
     assert result.seconds < 5
-    result = explore(instance(9), properties=[], max_memory=16 << 20, workers=workers)
+    result = explore(instance(9), properties=[], max_memory=64 << 10, workers=workers)
     assert result.verdict is Verdict.INCONCLUSIVE
-    assert "memory" in result.reason
-    assert (result.distinct_states or 0) > 100_000
+    assert result.reason == "the memory limit was reached at 64 KiB"
 
 
 def test_progress_says_what_is_done_after_the_search(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -26,7 +26,7 @@ from quorate.language import (
     require,
 )
 
-workers_module = importlib.import_module("quorate.checkers.explorer.bfs.workers")
+workers_module = importlib.import_module("quorate.checkers.explorer.crew.workers")
 
 
 class Lamps(Spec):

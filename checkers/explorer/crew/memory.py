@@ -20,7 +20,7 @@ _BESIDE = 192 << 20
 
 
 def budget(workers: int, asked: int | None) -> int:
-    """Bytes for the data of a search. It reserves them at once, so `ulimit` overrules `asked`."""
+    """Bytes for the data of a search. `ulimit` counts reservations, so it overrules `asked`."""
     if free_memory() < _SHARE * machine_memory():
         gc.collect()  # an earlier search may still hold its reservations
     free, addresses = free_memory(), free_addresses()
@@ -30,10 +30,42 @@ def budget(workers: int, asked: int | None) -> int:
     return most
 
 
+def reservable(size: int) -> int:
+    """The part of a budget that each of a few regions may reserve without using it."""
+    return size if free_addresses() is None else 2 * size // 5
+
+
 def affordable(count: int, size: int) -> int:
     """A generous number of items of a size, lowered where `ulimit` counts untouched pages."""
     addresses = free_addresses()
     return count if addresses is None else min(count, addresses // 8 // max(size, 1))
+
+
+class Buffer:
+    """Zeroed words on cache lines of their own, with a little room behind them.
+
+    Two workers that write to one line, each to its own words, slow each other down. The processor
+    fetches lines in pairs, hence 128 bytes.
+    """
+
+    def __init__(self, words: int) -> None:
+        self._memory = (ctypes.c_int64 * (words + 48))()
+        self.size = ctypes.sizeof(self._memory)
+        self.address = ctypes.addressof(self._memory) + -ctypes.addressof(self._memory) % 128
+        self.words = (ctypes.c_int64 * words).from_address(self.address)
+
+
+def address_of(data: bytes) -> int:
+    """The address of bytes, valid as long as they live."""
+    return ctypes.cast(ctypes.c_char_p(data), ctypes.c_void_p).value or 0
+
+
+def exactly(size: int, *, large_pages: bool = True) -> Region:
+    """A region of at least a size. Raises MemoryError."""
+    region = Region(size, large_pages=large_pages)
+    if region.size < size:
+        raise MemoryError
+    return region
 
 
 class Region:
@@ -58,12 +90,11 @@ class Region:
                 self._map.madvise(mmap.MADV_HUGEPAGE)
         self.address = ctypes.addressof(ctypes.c_char.from_buffer(self._map))
 
-    def trim(self, size: int) -> None:
-        """Return the addresses after the first `size` bytes, where the system can."""
-        size = max(size + -size % mmap.PAGESIZE, _SMALLEST)
-        if self._map is not None and size < self.size and sys.platform == "linux":
-            self._map.resize(size)  # a mapping that shrinks stays in place
-            self.size = size
+    def forget(self, start: int) -> None:
+        """Return the pages from a byte on to the system. They stay usable, with any content."""
+        start += -start % mmap.PAGESIZE
+        if self._map is not None and start < self.size:
+            self._map.madvise(mmap.MADV_DONTNEED, start, self.size - start)
 
     def release(self) -> None:
         """Return the memory to the system. The address is invalid from now on."""

@@ -1,0 +1,1 @@
+"""The threads of a search on one machine, and their memory."""

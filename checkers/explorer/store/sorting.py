@@ -1,0 +1,173 @@
+"""Sorts keys on all workers, and packs them into segments (`kernels/runs/`)."""
+
+from __future__ import annotations
+
+import ctypes
+import functools
+from bisect import bisect_left
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from itertools import accumulate
+
+from .. import control as c
+from ..crew.memory import Buffer, address_of, exactly
+from ..crew.workers import Crew, Worker
+from ..jit.codegen import FAST
+from ..jit.kernel_code import Kernel, kernels_of
+from .disk import Disk
+from .table import Keys
+
+_ALONE = 1 << 13  # keys that are not worth dividing
+_SAMPLED = 256  # keys for each worker from which their ranges are chosen
+
+
+@dataclass(eq=False, slots=True)
+class Segment:
+    """Ascending keys from `first` to `last`: packed `data`, or `size` bytes of their `home`."""
+
+    first: int
+    last: int
+    count: int
+    size: int
+    data: bytes | None
+    home: Disk
+    offset: int = -1
+
+    def read(self) -> bytes:
+        """The packed keys. Raises StoreError."""
+        return self.data or self.home.read(self.offset, self.size)
+
+
+@dataclass
+class Range:
+    """One worker's share of sorted keys. `marks` is the address of room for as many words."""
+
+    keys: int
+    count: int
+    marks: int
+
+    def view(self) -> ctypes.Array[ctypes.c_uint64]:
+        """The keys."""
+        return (ctypes.c_uint64 * self.count).from_address(self.keys)
+
+
+class Sorter:
+    """Makes and reads segments of at most `most` keys."""
+
+    def __init__(self, crew: Crew, most: int) -> None:
+        self.most = most
+        self._crew = crew
+        self._buffers: dict[int, Buffer] = {}
+
+    @functools.cached_property
+    def kernels(self) -> dict[str, Kernel]:
+        """The kernels, which small searches do without."""
+        return kernels_of("runs", FAST)
+
+    def _buffer(self, worker: Worker) -> int:
+        if worker.number not in self._buffers:
+            self._buffers[worker.number] = Buffer(1 << c.DIGIT)
+        return self._buffers[worker.number].address
+
+    def sort(self, sources: Sequence[Keys], scratch: Callable[[int], int]) -> list[Range]:
+        """Sort keys, without repeats, into ascending ranges: one for each of the first workers.
+
+        There is at most one source for each worker. `scratch` gives the address of so many bytes.
+        """
+        crew, spread = self._crew, self.kernels["spread"]
+        bounds = _bounds(sources, len(crew.workers))
+        places = [Buffer(len(bounds)) for _ in sources]
+
+        def copy(target: int) -> None:
+            def work(number: int) -> None:
+                at = places[number].address
+                spread(*sources[number], ctypes.addressof(bounds), len(bounds), at, target)
+
+            if len(bounds) > 1:
+                crew.each(lambda worker: work(worker.number), len(sources))
+                return
+            for source, at in zip(sources, places, strict=True):
+                if target:
+                    ctypes.memmove(target + 8 * at.words[0], source.address, 8 * source.size)
+                at.words[0] += source.size
+
+        copy(0)
+        counts = [sum(column) for column in zip(*(one.words for one in places), strict=True)]
+        rooms = [count + -count % 8 + c.PADDING for count in counts]
+        starts = list(accumulate(rooms, initial=0))
+        for part, start in enumerate(starts[:-1]):
+            for one in places:
+                one.words[part], start = start, start + one.words[part]
+        first = scratch(16 * starts[-1])
+        copy(first)
+
+        def sort(worker: Worker) -> Range:
+            keys, count = first + 8 * starts[worker.number], counts[worker.number]
+            spare = keys + 8 * starts[-1]
+            done = self.kernels["sort"](keys, count, spare, self._buffer(worker))
+            marks = keys + spare - done
+            return Range(done, self.kernels["prepare"](done, count, marks), marks)
+
+        return crew.each(sort, len(bounds))
+
+    def subtract(self, worker: Worker, keys: Range, runs: Iterable[Sequence[Segment]]) -> None:
+        """Remove the keys that are in some runs. Raises StoreError."""
+        mark, view, buffer = self.kernels["mark"], keys.view(), self._buffer(worker)
+        for run in runs if keys.count else ():
+            for segment in run[bisect_left(run, view[0], key=lambda one: one.last) :]:
+                if segment.first > view[-1]:
+                    break
+                if segment.data or view[bisect_left(view, segment.first)] <= segment.last:
+                    data = segment.read()
+                    mark(keys.keys, keys.count, keys.marks, address_of(data), buffer)
+        keys.count = self.kernels["sweep"](keys.keys, keys.count, keys.marks)
+
+    def pack(self, keys: Range, home: Disk) -> list[Segment]:
+        """The segments of a range, of about equal sizes."""
+        if not keys.count:
+            return []
+        pieces, view, segments = -(-keys.count // self.most), keys.view(), []
+        out = exactly(9 * (keys.count // pieces + c.PADDING), large_pages=False)
+        for piece in range(pieces):
+            start, end = (keys.count * (piece + k) // pieces for k in (0, 1))
+            size = self.kernels["pack"](keys.keys + 8 * start, end - start, out.address)
+            data = ctypes.string_at(out.address, size)
+            segments.append(Segment(view[start], view[end - 1], end - start, size, data, home))
+        return segments
+
+    def packed(self, sources: Sequence[Keys], home: Disk) -> list[Segment]:
+        """The run of some keys, sorted in memory of its own."""
+        scratch = exactly(scratch_for(sum(one.size for one in sources), self._crew))
+        ranges = self.sort(sources, lambda _: scratch.address)
+        made = self._crew.each(lambda worker: self.pack(ranges[worker.number], home), len(ranges))
+        return [segment for segments in made for segment in segments]
+
+    def unpack(self, segment: Segment, address: int) -> Keys:
+        """Write the keys of a segment to room for them and PADDING more. Raises StoreError."""
+        data = segment.read()
+        return Keys(address, self.kernels["unpack"](address_of(data), address))
+
+    def restored(self, data: bytes, home: Disk) -> Segment:
+        """The segment of packed keys."""
+        count = int.from_bytes(data[:8], "little")
+        keys = (ctypes.c_uint64 * (count + c.PADDING))()
+        self.kernels["unpack"](address_of(data), ctypes.addressof(keys))
+        return Segment(keys[0], keys[count - 1], count, len(data), data, home)
+
+
+def scratch_for(keys: int, crew: Crew) -> int:
+    """The bytes that sorting so many keys takes, at most."""
+    return 16 * (keys + (8 + c.PADDING) * crew.most)
+
+
+def _bounds(sources: Sequence[Keys], workers: int) -> ctypes.Array[ctypes.c_uint64]:
+    """The least key of each worker's range."""
+    total = sum(source.size for source in sources)
+    if workers == 1 or total < _ALONE:
+        return (ctypes.c_uint64 * 1)()
+    step = max(1, total // (_SAMPLED * workers))
+    views = ((ctypes.c_uint64 * one.size).from_address(one.address) for one in sources)
+    sample = sorted(key for view in views for key in view[::step])
+    return (ctypes.c_uint64 * workers)(
+        0, *(sample[len(sample) * part // workers] for part in range(1, workers))
+    )

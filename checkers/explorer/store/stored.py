@@ -1,0 +1,247 @@
+"""The closed levels of a search on one machine: where they lie, and how they are read and saved."""
+
+from __future__ import annotations
+
+import ctypes
+import json
+import random
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import pairwise
+from pathlib import Path
+
+from .. import control as c
+from ..crew.memory import Buffer, Region, exactly, reservable
+from ..crew.workers import Crew, Worker
+from .runs import Runs
+from .shape import Shape, balanced, fitted, nodes_for
+from .sorting import Segment, Sorter
+from .space import Kind, Record, Saved, StoreError
+from .table import Keys
+from .tree import Tree
+
+SAMPLE = 1 << 13
+"""The states that the shape of a tree is fitted to."""
+
+_PIECE = 1 << 18  # bytes of states that are decoded at once
+_PAIRS = 1 << 20  # in a record
+_SEGMENT = 1 << 18  # keys at most
+
+
+class Stored:
+    """Levels lie in the workers' arenas at first, and in `runs` once they are `packed`."""
+
+    def __init__(self, crew: Crew, budget: int, folder: Path) -> None:
+        self.sizes: list[int] = []
+        self.total = 0
+        self.packed = False
+        self.sorter = Sorter(crew, min(_SEGMENT, max(c.BLOCK, budget // (512 * crew.most))))
+        self.runs = Runs(crew, self.sorter, folder)
+        self._crew = crew
+        self._words = crew.functions.words
+        self._reserve = reservable(budget)
+        self._ends: list[list[int]] = []  # of the levels in each arena, behind a 0
+        self._trees = 1
+        self.tree = Tree(crew, balanced(self._words), self._reserve) if self._words > 1 else None
+
+    def equip(self, worker: Worker) -> None:
+        """Take in the next worker."""
+        self._ends.append([0] * (1 + len(self.sizes) * (not self.packed)))
+        if self.tree is not None and worker.number:
+            self.tree.equip(worker)
+
+    def note_levels(self) -> None:
+        """Note the levels that the kernels have closed in the arenas."""
+        for ends, worker in zip(self._ends, self._crew.workers, strict=True):
+            ends += worker.ended_levels()
+        totals = list(map(sum, zip(*(one[len(self.sizes) :] for one in self._ends), strict=True)))
+        self.sizes += [end - start for start, end in pairwise(totals)]
+        self.total = totals[-1]
+
+    def close_level(self) -> None:
+        """Close the open level of the runs."""
+        self.sizes.append(sum(segment.count for segment in self.runs.open))
+        self.total += self.sizes[-1]
+        self.runs.close_level()
+
+    def pack(self, most: int) -> None:
+        """Copy the levels from the arenas into runs, of which `most` bytes stay in memory."""
+        for level in range(1, len(self.sizes) + 1):
+            self.runs.add(self._segments(level))
+            self.runs.close_level()
+            self.runs.spill(most)
+            self.runs.tidy(most)
+        self.packed = True
+
+    def _in_arenas(self, first: int, last: int) -> list[Keys]:
+        return [
+            Keys(worker[c.ARENA] + 8 * ends[first - 1], ends[last] - ends[first - 1])
+            for worker, ends in zip(self._crew.workers, self._ends, strict=True)
+        ]
+
+    def _segments(self, level: int) -> list[Segment]:
+        if self.packed:
+            return self.runs.levels[level - 1]
+        return self.sorter.packed(self._in_arenas(level, level), self.runs.home)
+
+    # Reading
+
+    def pieces(self, first: int = 1, last: int | None = None) -> Iterator[Keys | Segment]:
+        """The keys of some levels, in the order of their numbers."""
+        last = len(self.sizes) if last is None else last
+        if self.packed:
+            return (segment for level in self.runs.levels[first - 1 : last] for segment in level)
+        if len(self._ends) == 1:
+            return iter(self._in_arenas(first, last))
+        return (keys for level in range(first, last + 1) for keys in self._in_arenas(level, level))
+
+    def opened(self, pieces: Iterable[Keys | Segment]) -> Iterator[Keys]:
+        """Pieces as arrays. Each is valid until the next one is asked for."""
+        room: Region | None = None
+        for piece in pieces:
+            if isinstance(piece, Keys):
+                yield piece
+                continue
+            if room is None or room.size < 8 * (piece.count + c.PADDING):
+                room = exactly(8 * (piece.count + c.PADDING), large_pages=False)
+            yield self.sorter.unpack(piece, room.address)
+
+    def rows(self, keys: Keys, worker: Worker | None = None) -> bytes:
+        """The packed states of keys."""
+        if self.tree is None:
+            return ctypes.string_at(keys.address, 8 * keys.size)
+        states = Buffer(self._words * keys.size)
+        self.tree.decode(worker or self._crew.workers[0], keys, states.address)
+        return bytes(states.words)
+
+    def _cut(self, keys: Keys) -> Iterator[Keys]:
+        step = max(1, _PIECE // (8 * self._words))
+        for start in range(0, keys.size, step):
+            yield Keys(keys.address + 8 * start, min(step, keys.size - start))
+
+    def every_state(self) -> Iterator[bytes]:
+        """See `Space`."""
+        return (self.rows(part) for keys in self.opened(self.pieces()) for part in self._cut(keys))
+
+    def states(self, numbers: Sequence[int]) -> bytes:
+        """See `Space`."""
+        wanted, done, start = Buffer(len(numbers)), 0, 0
+        for piece in self.pieces():
+            end = start + (piece.size if isinstance(piece, Keys) else piece.count)
+            here = numbers[done : bisect_left(numbers, end, done)]
+            for keys in self.opened([piece] if here else []):
+                view = (ctypes.c_int64 * keys.size).from_address(keys.address)
+                wanted.words[done : done + len(here)] = [view[number - start] for number in here]
+            done, start = done + len(here), end
+        return self.rows(Keys(wanted.address, len(numbers)))
+
+    # Another tree
+
+    def better_shape(self) -> Shape | None:
+        """A shape that would make the tree much smaller, if there seems to be one."""
+        if self.tree is None or (self._trees > 1 and self.tree.nodes < self.total // 32):
+            return None
+        count = min(self.total, max(256, min(SAMPLE, (1 << 19) // self._words)))
+        sample = self.states(sorted(random.Random(0).sample(range(self.total), count)))
+        shape = fitted(sample, self._words)
+        better = 10 * nodes_for(shape, sample) < 9 * nodes_for(self.tree.shape, sample)
+        return shape if better else None
+
+    def reshape(self, shape: Shape, most: int) -> int:
+        """Give all states their keys in a tree of another shape, right after a level was closed.
+
+        `most` bytes of new runs stay in memory. Nothing changes if memory or disk run out.
+        Returns the bytes that were held beside the new tree and runs.
+        """
+        tree, runs = self.tree, self.runs
+        assert tree is not None
+        tree.rest()
+        try:
+            self._begin(shape)
+            if self.packed:
+                self._recode_runs(tree, runs, most)
+                return tree.bytes() + runs.bytes
+            self._recode_arenas(tree)
+            return tree.bytes() + 8 * self.total
+        except (MemoryError, StoreError):
+            self.tree, self.runs = tree, runs
+            tree.resume()
+            return 0
+
+    def _recode_runs(self, tree: Tree, runs: Runs, most: int) -> None:
+        for segments in runs.levels:
+            for keys in self.opened(segments):
+                self._recode(tree, keys)
+                self.runs.add(self.sorter.packed([keys], self.runs.home))
+                self.runs.spill(most)
+            self.runs.close_level()
+            self.runs.tidy(most)
+
+    def _recode_arenas(self, tree: Tree) -> None:
+        arenas = self._in_arenas(1, len(self.sizes))
+        copies = [exactly(8 * keys.size) for keys in arenas]
+        for keys, copy in zip(arenas, copies, strict=True):
+            ctypes.memmove(copy.address, keys.address, 8 * keys.size)
+            self._recode(tree, Keys(copy.address, keys.size))
+        for keys, copy in zip(arenas, copies, strict=True):
+            ctypes.memmove(keys.address, copy.address, 8 * keys.size)
+
+    def _begin(self, shape: Shape) -> None:
+        spilled = self.runs.spilled
+        self.runs = Runs(self._crew, self.sorter, self.runs.home.folder)
+        self.runs.spilled = spilled
+        self.tree = Tree(self._crew, shape, self._reserve)
+        self._trees += 1
+
+    def _recode(self, old: Tree, keys: Keys) -> None:
+        assert self.tree is not None
+        worker, states = self._crew.workers[0], Buffer(max(_PIECE // 8, self._words))
+        for part in self._cut(keys):
+            old.decode(worker, part, states.address)
+            done = 0
+            while True:
+                rest = Keys(part.address + 8 * done, part.size - done)
+                done += self.tree.encode(worker, states.address + 8 * self._words * done, rest)
+                if done == part.size:
+                    break
+                self.tree.grow()
+
+    # Checkpoints
+
+    def records(self, part: int, saved: list[Saved]) -> Iterator[Record]:
+        """See `Space`. These states are the part with that number."""
+        known, tree = saved[part], self.tree
+        if tree is not None:
+            if known.tree != self._trees:
+                known = Saved()
+                yield Record(part, Kind.SHAPE, 0, json.dumps(tree.shape).encode())
+            for start in range(max(known.nodes, 1), tree.nodes, _PAIRS):
+                pairs = tree.pairs(start, min(start + _PAIRS, tree.nodes))
+                yield Record(part, Kind.PAIRS, 0, pairs)
+        for level in range(known.levels + 1, len(self.sizes) + 1):
+            yield from (Record(part, Kind.SEGMENT, level, s.read()) for s in self._segments(level))
+        saved[part] = self.saved()
+
+    def saved(self) -> Saved:
+        """All that there is to save."""
+        return Saved(self._trees, self.tree.nodes if self.tree else 0, len(self.sizes))
+
+    def restore(self, record: Record) -> None:
+        """Take in the next record. The last level stays open."""
+        self.packed = True
+        if record.kind is Kind.SHAPE:
+            self._begin(tuple((high, low) for high, low in json.loads(record.data)))
+            self.sizes.clear()
+            self.total = 0
+        elif record.kind is Kind.PAIRS:
+            assert self.tree is not None
+            self.tree.extend(record.data)
+        else:
+            self.close_up_to(record.level - 1)
+            self.runs.extend(self.sorter.restored(record.data, self.runs.home))
+
+    def close_up_to(self, level: int) -> None:
+        """Close the levels of the runs up to one."""
+        self.packed = True
+        while len(self.sizes) < level:
+            self.close_level()
