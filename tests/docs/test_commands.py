@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.histories.models import BUILT_IN
+from quorate.checkers.histories.models import MODELS
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.layers import select
 from quorate.cli.commands.table import load_command
@@ -47,7 +47,7 @@ def test_a_command_names_what_is_there(command: str) -> None:
     model = None
     for trace in given.get("traces") or [given[key] for key in ("trace",) if key in given]:
         model = _of_traces(trace)
-    if given.get("model") and not (name == "histories" and given["model"] in BUILT_IN):
+    if given.get("model") and not (name == "histories" and given["model"] in MODELS):
         model = registry.find(given["model"])
         options = ("instance", "set_", "flaw", "property_")
         instance, set_, flaws, properties = (given.get(option) for option in options)

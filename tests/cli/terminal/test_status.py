@@ -244,7 +244,9 @@ def test_a_small_spec_holds_in_a_small_address_space(tmp_path: Path) -> None:
 
 
 @on_linux
-def test_an_infinite_spec_ends_in_a_small_address_space_and_names_its_variable(tmp_path: Path) -> None:
+def test_an_infinite_spec_ends_in_a_small_address_space_and_names_its_variable(
+    tmp_path: Path,
+) -> None:
     status, said = check_within(500, tmp_path, COUNTERS, "Endless")
     assert status == 3, said
     assert "inconclusive: the search does not seem to end" in said
