@@ -60,14 +60,16 @@ def fitted(sample: bytes, words: int) -> Shape:
     return _numbered(trees[0])
 
 
-def nodes_for(shape: Shape, sample: bytes) -> int:
-    """The pairs that a tree of a shape needs for some states, at most."""
+def nodes_for(shape: Shape, sample: bytes, states: int) -> float:
+    """An estimate of the pairs that a tree of a shape needs for so many states like these."""
     leaves, halves = len(shape) + 1, array("I", sample)
-    join, total = _Join(len(halves) // leaves), 0
+    count = len(halves) // leaves
+    join, total = _Join(count), 0.0
     values = {leaf: halves[leaf::leaves] for leaf in range(leaves)}
     for node, (high, low) in enumerate(shape[:-1], leaves):
         distinct, values[node] = join(values.pop(high), values.pop(low))
-        total += distinct
+        # The fewer repeats a sample has, the more values it has missed.
+        total += min(states, distinct * (count - distinct / 2) / (count - distinct + 1))
     return total
 
 

@@ -21,8 +21,10 @@ from .table import Keys
 from .tree import Tree
 
 SAMPLE = 1 << 13
-"""The states that the shape of a tree is fitted to."""
+"""The states that the shape of a tree is fitted to, or a part of a large search's."""
 
+_SAMPLED = 1 << 19  # words of a sample at most
+_GAIN = 1.5  # that pays for encoding all states once more
 _PIECE = 1 << 18  # bytes of states that are decoded at once
 _PAIRS = 1 << 20  # in a record
 _SEGMENT = 1 << 18  # keys at most
@@ -139,13 +141,14 @@ class Stored:
 
     def better_shape(self) -> Shape | None:
         """A shape that would make the tree much smaller, if there seems to be one."""
-        if self.tree is None or (self._trees > 1 and self.tree.nodes < self.total // 32):
+        is_first, total = self._trees == 1, self.total
+        if self.tree is None or not (is_first or self.tree.nodes > total // 16):
             return None
-        count = min(self.total, max(256, min(SAMPLE, (1 << 19) // self._words)))
-        sample = self.states(sorted(random.Random(0).sample(range(self.total), count)))
+        count = min(total, max(SAMPLE, total // 64), max(256, _SAMPLED // self._words))
+        sample = self.states(sorted(random.Random(0).sample(range(total), count)))
         shape = fitted(sample, self._words)
-        better = 10 * nodes_for(shape, sample) < 9 * nodes_for(self.tree.shape, sample)
-        return shape if better else None
+        gain = nodes_for(self.tree.shape, sample, total) / max(1, nodes_for(shape, sample, total))
+        return shape if gain > (1 if is_first else _GAIN) else None
 
     def reshape(self, shape: Shape, most: int) -> int:
         """Give all states their keys in a tree of another shape, right after a level was closed.
