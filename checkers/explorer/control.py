@@ -69,6 +69,7 @@ READ_MASK = 85
 RIGHT_STEPS = 86  # 2**RIGHT_BITS cache lines; see `kernels/steps.py`
 CHANGES = 87  # 2**CHANGE_BITS pairs of words
 CHANGE_COUNT = 88
+RIGHT_BITS = 89
 
 # What was found: candidates of `finding_words(words)` words each.
 FOUND_PREDICATES = 48  # one a predicate
@@ -119,7 +120,6 @@ FOUND_STATE_TRAP = 2  # while evaluating a predicate or the constraint: the stat
 FOUND_STEP_TRAP = 3  # while evaluating a step property or a refinement: both states
 OTHERS = 4
 
-RIGHT_BITS = 13
 CHANGE_BITS = 10
 FEW_WORDS = 4  # that are compared one by one
 CHUNK = 128  # states that a worker takes at once

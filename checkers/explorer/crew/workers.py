@@ -70,9 +70,8 @@ class Worker:
         self._buffer(c.LAST_STATE, words)
         self[c.LAST_STALE] = 1
         self[c.READ_WORD], self[c.READ_MASK] = functions.step_reads
-        if self[c.READ_MASK]:
-            self._buffer(c.RIGHT_STEPS, 8 << c.RIGHT_BITS)
-            self._buffer(c.CHANGES, 2 << c.CHANGE_BITS)
+        self._buffer(c.CHANGES, 2 << c.CHANGE_BITS)
+        self.remember_steps(1 << 16)
         for field in (c.COVERAGE, c.CLOSED_COVERAGE, c.SPARE_COVERAGE):
             self._buffer(field, functions.counters + functions.scratch)
         self._findings = {
@@ -129,6 +128,13 @@ class Worker:
         for number, item in enumerate(functions.refinements):
             table[number * c.REFINEMENT_FIELDS + c.REFINEMENT_ABSTRACT] = item.abstract
             table[number * c.REFINEMENT_FIELDS + c.REFINEMENT_EXPAND] = item.expand
+
+    def remember_steps(self, size: int) -> None:
+        """Let the cache of right steps grow to about so many bytes, if the spec can use one."""
+        bits = (size // 64).bit_length() - 1
+        if self[c.READ_MASK] and bits > self[c.RIGHT_BITS]:
+            self[c.RIGHT_BITS] = bits
+            self._buffer(c.RIGHT_STEPS, 8 << bits)
 
     def make_room(self, successors: int) -> None:
         """Room for that many successors of one state."""
@@ -266,7 +272,7 @@ class Crew:
 
     def bytes(self) -> int:
         """The memory of all buffers."""
-        return len(self.workers) * self.workers[0].bytes()
+        return sum(worker.bytes() for worker in self.workers)
 
     def _stop(self) -> None:
         """Make waiting workers return."""

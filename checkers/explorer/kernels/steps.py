@@ -46,7 +46,7 @@ def _change_at(changes, change):  # type: ignore[no-untyped-def]
 @njit
 def _right_changes(ctl, value):  # type: ignore[no-untyped-def]
     """The address of the changes that are known to be right for a value; it makes place for it."""
-    cache, line = peek(ctl, c.RIGHT_STEPS), _place(value, c.RIGHT_BITS)
+    cache, line = peek(ctl, c.RIGHT_STEPS), _place(value, peek(ctl, c.RIGHT_BITS))
     found = matches(cache, line, value) & ((1 << _WAYS) - 1)
     entries = cache + 64 * line
     if found != 0:

@@ -38,6 +38,7 @@ ALONE = 0.2
 """Seconds of a search before the other cores join in, unless the number of workers is given."""
 
 _AGAIN = 8  # times the states at which the shape of the tree is looked at again
+_REMEMBERED = 1 << 19, 1 << 24  # bytes of a worker's cache of right steps in a large search
 _LEAST = 1 << 10  # the least capacity of the table
 _SHARED = 256  # states of a level that are worth sharing
 
@@ -182,6 +183,10 @@ class LocalSpace:
     def _review(self) -> None:
         """Between two levels: see whether the states are better kept in another way."""
         stored, due = self._stored, self._review_due or self._stored.packed
+        low, high = _REMEMBERED
+        size = min(max(low, stored.total // 4), high, self._budget // (16 * self._crew.most))
+        for worker in self._crew.workers:
+            worker.remember_steps(size)
         if stored.packed:
             self._table.empty(self._expected(self._candidates))
         self._review_due, self._just_closed, self._candidates = False, False, 0
