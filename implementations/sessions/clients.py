@@ -41,16 +41,18 @@ class CountingClients(Clients):
 
     def __init__(self) -> None:
         super().__init__()
-        self._counts: dict[tuple[str, int], int] = {}
+        self._machines: dict[str, tuple[object, int]] = {}
         self._positions, self._snapshots = [0], [0]
 
     def count(self, site: Site) -> int:
-        """The state of a site's machine. A crash loses it."""
-        return self._counts.get((site.name, site.crashes), 0)
+        """The state of a site's machine. It is lost with the core, as in a crash or with a disk."""
+        core, count = self._machines.get(site.name, (None, 0))
+        return count if core is site.core else 0
 
     def execute(self, site: Site, position: int) -> int:
         """Let a site execute the command at a position of the log. Returns the new count."""
-        count = self._counts[site.name, site.crashes] = self.count(site) + 1
+        count = self.count(site) + 1
+        self._machines[site.name] = site.core, count
         if position > self._positions[-1]:
             self._positions.append(position)
             self._snapshots.append(count)
@@ -59,4 +61,4 @@ class CountingClients(Clients):
     def restore(self, site: Site, position: int) -> None:
         """Give a site the state of a snapshot: that of the first site to get to the position."""
         at = bisect_right(self._positions, position) - 1
-        self._counts[site.name, site.crashes] = self._snapshots[at]
+        self._machines[site.name] = site.core, self._snapshots[at]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict, deque
 from typing import Any
 
 from ... import raft as core
@@ -16,7 +15,7 @@ class RaftClients(CountingClients):
     def __init__(self) -> None:
         super().__init__()
         self._commands: dict[tuple[str, int, int], tuple[int, int]] = {}
-        self._reads: defaultdict[tuple[str, int, int], deque[int]] = defaultdict(deque)
+        self._reads: dict[tuple[str, int, int], list[int]] = {}
 
     def see(self, site: Site, event: Any, effects: tuple[Any, ...]) -> None:
         """Note requests, and the effects that answer them."""
@@ -24,7 +23,7 @@ class RaftClients(CountingClients):
         if type(event) is core.ClientRequest:
             call = self.call("add-and-get", 1)
         elif type(event) is core.ReadRequest:
-            self._reads[*life, event.number].append(self.call("read"))
+            self._reads.setdefault((*life, event.number), []).append(self.call("read"))
         for effect in effects:
             kind = type(effect)
             if kind is core.Apply:
@@ -36,6 +35,7 @@ class RaftClients(CountingClients):
                 self._commands[*life, effect.index] = call, effect.term
             elif kind is core.Restore:
                 self.restore(site, effect.snapshot.last_index)
-            elif kind in (core.ReadReady, core.ReadFailed) and self._reads[*life, effect.number]:
-                read = self._reads[*life, effect.number].popleft()
-                self.answer(read, self.count(site), "ok" if kind is core.ReadReady else "fail")
+            elif kind in (core.ReadReady, core.ReadFailed):
+                # A retry replaces the pending read, so its answer is that to the earlier tries too.
+                for read in self._reads.pop((*life, effect.number), ()):
+                    self.answer(read, self.count(site), "ok" if kind is core.ReadReady else "fail")

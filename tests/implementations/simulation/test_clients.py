@@ -5,9 +5,14 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.histories import check_history
+from quorate.checkers.result import Verdict
 from quorate.cli.catalog.layers import select
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
+from quorate.implementations import multi_paxos, raft
+from quorate.implementations.multi_paxos.adapters.cluster import PaxosClients
+from quorate.implementations.raft.adapters.clients import RaftClients
+from quorate.implementations.sessions import Site
 from quorate.implementations.simulation import simulate
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.depth import by_depth
@@ -56,3 +61,21 @@ def test_a_command_that_is_applied_twice_is_seen_by_clients_alone(quorate: Quora
     assert ran.status == 1
     assert "violated: clients-see-linearizable" in ran.out
     assert "cannot be ordered" in ran.out
+
+
+def test_a_site_that_loses_its_disk_without_a_crash_counts_from_the_start() -> None:
+    clients, site = PaxosClients(), Site("a", object())
+    first, second = (multi_paxos.Command(name, 1, "add") for name in "xy")
+    log = multi_paxos.Execute(1, first), multi_paxos.Execute(2, second)
+    clients.see(site, multi_paxos.Submit(first), log[:1])
+    site.core = object()
+    clients.see(site, multi_paxos.Submit(second), log)
+    assert [one["value"] for one in clients.events if one["type"] == "ok"] == [1, 2]
+
+
+def test_a_stale_read_is_seen_though_an_earlier_try_was_not_answered() -> None:
+    clients, old, new = RaftClients(), Site("old", object()), Site("new", object())
+    clients.see(old, raft.ReadRequest(1), ())
+    clients.answer(clients.call("add-and-get", 1), clients.execute(new, 1))
+    clients.see(old, raft.ReadRequest(1), (raft.ReadReady(1),))
+    assert check_history(clients.events, clients.model).verdict is Verdict.VIOLATED
