@@ -16,7 +16,7 @@ from .base.failures import UsageError
 from .base.kinds import Kind, TrapKind
 from .declare.members import DeclarationError, DeclarationErrors
 from .evaluation.evaluator import Evaluator
-from .evaluation.traps import HIDDEN, ORDER_MATTERS, TIE, TOO_MANY_ORDERS, is_limit, nothing_to_pop
+from .evaluation.traps import is_about_order, is_limit, nothing_to_pop
 from .ir.capacity import OutOfRoom, Strings, parts
 from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType
 from .schema.checking import Destination, check
@@ -198,9 +198,7 @@ class Reference:
             return replace(theirs, message=own.message)
         if own.subject == IndexError.__name__ and theirs.kind is TrapKind.MISSING:
             return nothing_to_pop(theirs.kind, theirs.subject, theirs.line)
-        if (
-            own.subject == IndexError.__name__ and theirs.subject == list.__name__
-        ):  # It has no name.
+        if own.subject == IndexError.__name__ and theirs.subject == "list":  # It has no name.
             return replace(theirs, message=own.message)
         if own.kind is not theirs.kind:
             return theirs
@@ -364,12 +362,8 @@ def same_failure(
         asserted = [{one.kind is TrapKind.ASSERT for one in side} for side in (own, theirs)]
         return bool(asserted[0] & asserted[1])
     # Compiled code fails if some order of a set does, and CPython has taken one order.
-    ordinary = any(_is_about_order(one) or not is_limit(one) for one in theirs)
+    ordinary = any(is_about_order(one.subject) or not is_limit(one) for one in theirs)
     return ordinary and machine.sees_order(again)
-
-
-def _is_about_order(trap: Trap) -> bool:
-    return trap.subject in (HIDDEN, ORDER_MATTERS, TOO_MANY_ORDERS) or trap.subject.startswith(TIE)
 
 
 def _shown(machine: Machine, snapshot: Snapshot, names: Sequence[str]) -> State:

@@ -114,6 +114,11 @@ def is_limit(trap: Trap) -> bool:
     return trap.kind is TrapKind.LIMIT or trap.subject in LIMITS
 
 
+def is_about_order(subject: str) -> bool:
+    """True for the subject of a trap that CPython may avoid by its one order of a set."""
+    return subject in (HIDDEN, ORDER_MATTERS, TOO_MANY_ORDERS) or subject.startswith(TIE)
+
+
 def may_overflow(expr: Expr) -> bool:
     """True if the exact result of an operation may be beyond `INT`."""
     return isinstance(expr.type, IntType) and not is_subtype(expr.type, INT)

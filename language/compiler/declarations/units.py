@@ -10,10 +10,12 @@ from typing import Any
 from ...base.diagnostics import Code, Diagnostics
 from ...declare.computed import shares_object
 from ...declare.members import Method
+from ...evaluation.traps import is_about_order
 from ...ir.analysis.definedness import completes
 from ...ir.dicts import unencoded
-from ...ir.nodes import Action, Expr, Kind, Local, Parameter, Require, Stmt, Variable
+from ...ir.nodes import Action, Apply, Expr, Kind, Local, Parameter, Require, Stmt, Variable
 from ...ir.types import BoolType, IntType, SetType
+from ...ir.walk import find
 from ...schema.tables import Feature
 from ...syntax import scopes
 from ...syntax.scopes import assigned_in, assigned_names, without_docstring
@@ -73,8 +75,11 @@ class Units(Driver):
 
     def action(self, method: Method) -> Action | None:
         """An action; None where an error was noted."""
+        answer = returns.Answer()
 
         def build(unit: Unit, sink: Diagnostics) -> Action:
+            nonlocal answer
+            answer = unit[returns.Answer]
             body = self.body(unit, sink, method.function, method.owner)
             body.effects = body.guards = True
             parameters = self.parameters(body, unit, gaps=True)
@@ -85,11 +90,16 @@ class Units(Driver):
             return drawing_keys(made)
 
         made = self.attempt(build)
-        if made is None or self.followed or never_enabled(made):
+        if made is None or never_enabled(made) or (self.followed and not answer.node):
             return made
         try:  # on the finished IR, in which the engines look for the guards
             body = self.body(Unit(self.ruled_out), self.sink, method.function, method.owner)
-            require_few_values(body, made)
+            if answer.node and any(is_about_order(one.label) for one in find(made, Apply)):
+                # The step would fail even if only its value differs, which CPython allows.
+                message = "an action that returns a value may depend on the order of a set"
+                body.fail(Code.ORDER, message, answer.node, "use `choose` or `sorted`")
+            if not self.followed:
+                require_few_values(body, made)
         except Skip:
             return None
         return made

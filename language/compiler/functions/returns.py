@@ -27,6 +27,13 @@ _UNUSED = Const(BOOL, False)
 """The result of a helper that has raised, until its type is known."""
 
 
+class Answer:
+    """The `return` with which an action gives a value, if it has one. The IR drops the value."""
+
+    def __init__(self) -> None:
+        self.node: ast.Return | None = None
+
+
 def leave(body: Builder, node: ast.Return, result: str | None) -> list[Stmt]:
     """Translate `return`. `result` is the local for its value, if the caller uses that."""
     body.stale_at_return.update(body.unit[Aliases].stale)
@@ -45,6 +52,8 @@ def leave(body: Builder, node: ast.Return, result: str | None) -> list[Stmt]:
             made = body.expression_hinted(value, body.unit.hints.get(result))
         out.append(body.store_local(result, made, value))
     elif not is_none(value):
+        if len(body.calls) == 1:
+            body.unit[Answer].node = node
         made = (body.condition if isinstance(value, ast.BoolOp) else body.expression)(value)
         out.append(Bind(body.unit.fresh("unused"), made.type, made, made.span))
     return [*out, *returned(body, node)]

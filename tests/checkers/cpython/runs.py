@@ -535,6 +535,10 @@ RUNS = {
         ("error", 2),
     ),
     "a generator is no state": ("g = None\nstep go(): self.g = (x for x in [1])", ("error", 1)),
+    "a claim that gives None on one side is false there": (
+        "n = 0\nstep go(): self.n = 1\nclaim: True if self.n == 0 else None",
+        ("violated", 2),
+    ),
     "a generator is no truth": ("claim: (False for _ in self.nodes)", ("error", 1)),
     "a sum does not depend on the order of a set": (
         """s: set[str] = {"a", "bc", "d"}
