@@ -160,6 +160,9 @@ language.* = language.schema.* adopt=checking annotations chains=recursive_recor
 language.* = language.schema.* proposals=bound_proposals shape union_annotations
 language.* = language.values.* boxes domains enums frozen_dicts labels mutable=mutable_records rows=tuples
 language.adapters > language.syntax.forms
+language.base.patches = language.declare.plain_classes
+language.compiler.analysis.widening = language.compiler.variables.widening
+language.compiler.values.entries = language.compiler.extensions.library.typed_dicts
 language.cpython.machine > language.cpython.runner
 language.cpython.snapshots > language.cpython.anatomy
 language.evaluation.evaluator > language.ir.analysis.guarded_parameters
