@@ -301,9 +301,12 @@ class Simulating:
 
 
 def _not_simulated(cluster: Cluster) -> Iterator[str]:
-    """The faults that the cores' contract excludes, and progress if it is not judged."""
-    for need in session_of(cluster.adapter).vocabulary.needs:
+    """The faults that the cores' contract excludes, and the checks that are skipped."""
+    session = session_of(cluster.adapter)
+    for need in session.vocabulary.needs:
         yield f"{need.value}: the cores need a network without them"
+    if session.clients_seen and not cluster.histories:
+        yield f"{LINEARIZABLE}: not judged where the properties are named"
     if not settles(cluster.adapter):
         yield "progress once faults stop: the adapter has no method `unsettled`"
     elif not cluster.settle:

@@ -79,3 +79,10 @@ def test_a_stale_read_is_seen_though_an_earlier_try_was_not_answered() -> None:
     clients.answer(clients.call("add-and-get", 1), clients.execute(new, 1))
     clients.see(old, raft.ReadRequest(1), (raft.ReadReady(1),))
     assert check_history(clients.events, clients.model).verdict is Verdict.VIOLATED
+
+
+def test_a_history_that_is_not_judged_is_mentioned(quorate: Quorate) -> None:
+    words = "check", "raft", "--engine", "simulate", "--against", "raft", "--seeds", "1"
+    assert "clients-see-linearizable" not in quorate(*words).out
+    named = quorate(*words, "--property", "ElectionSafety")
+    assert "clients-see-linearizable: not judged" in named.out
