@@ -72,9 +72,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--cluster")
     options = parser.parse_args(arguments)
-    print(
-        f"{'seconds':>31}{'times':>7}{'in memory':>11}{'on disk':>11}{'exchanged':>11}  (bytes a state)"
-    )
+    print(f"{'seconds':>31}{'times':>7}{'memory':>11}{'disk':>11}{'exchanged':>11} bytes a state")
     for name in options.models:
         *_, size = (one for one in sizes(name, 9) if _STATES[0] < one.states < _STATES[1])
         compare(size, options.rounds, options.cluster)
