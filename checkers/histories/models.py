@@ -150,7 +150,8 @@ class Register(Model):
             if type(one.value) is tuple and len(one.value) == 2 and one.value[1] is None:
                 raise WrongOperation("a read is given [key, null]: --independent reads such pairs")
             if one.value is not None and one.key is None and self._unwritten:
-                raise WrongOperation(f"{one} has a value and no key: give the key under `key`")
+                advice = "give the key under `key`, or wrap the client with keyed=True"
+                raise WrongOperation(f"{one} has a value and no key: {advice}")
         elif one.f not in SWAPS:
             _require_taken(one)
         elif type(one.value) is not tuple or len(one.value) != 2:

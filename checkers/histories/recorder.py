@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any, TypeVar, cast
 from weakref import WeakKeyDictionary
 
+from ...language.base.failures import UsageError
 from ...language.base.files import write_whole
 from .values import frozen, thawed
 
@@ -34,12 +35,12 @@ class Recorder:
     """A history in the making. Each thread or task is a process.
 
     An exception leaves an operation open for ever, since it may still take effect. Only those in
-    `fails` say that it did not happen.
+    `fails`, which can also be set as an attribute, say that it did not happen.
     """
 
     def __init__(self, *, fails: Errors = ()) -> None:
         # The garbage collector may end an abandoned call while the lock is held.
-        self._fails, self._lock = fails, threading.RLock()
+        self.fails, self._lock = fails, threading.RLock()
         self._events: list[dict[str, Any]] = []
         self._idle: WeakKeyDictionary[Any, int] = WeakKeyDictionary()
         self._processes = 0
@@ -67,7 +68,7 @@ class Recorder:
         self._add(process, "invoke", f, key, value)
         try:
             yield made
-        except self._fails:
+        except self.fails:
             self._add(process, "fail", f, key, value)
             self._idle[owner] = process
             raise
@@ -82,8 +83,12 @@ class Recorder:
 
         The method's name is `f`, unless `names` gives another: `set="put"`. With `names`, only
         these methods are recorded. The positional arguments are the value, a list if there are
-        several. With `keyed`, the first is the key.
+        several. With `keyed`, the first is the key. Keyword arguments count if they are required,
+        or named `key` or `value`. A call that returns a future ends when the future does.
         """
+        for name in names:
+            if not callable(getattr(client, name, None)):
+                raise UsageError(f"{type(client).__name__} has no method {name} to record")
         return cast(T, _Wrapped(client, functools.partial(self._recording, keyed), names))
 
     def _recording(self, keyed: bool, f: str, method: Callable[..., Any]) -> Callable[..., Any]:
@@ -97,6 +102,12 @@ class Recorder:
             except BaseException:
                 block.__exit__(*sys.exc_info())
                 raise
+            if all(hasattr(type(result), name) for name in ("add_done_callback", "result", "done")):
+                if result.done():
+                    _settled(block, made, result)
+                else:
+                    result.add_done_callback(functools.partial(_settled, block, made))
+                return result
             if inspect.isawaitable(result):
                 return _finished(block, made, result)
             made.result = result
@@ -119,11 +130,21 @@ class Recorder:
 
 
 def _data(value: Any) -> Any:
-    """A copy of a value; the text of an object that is no data, such as a server's response."""
+    """A copy of a value, with the text of each object that is no data, such as a UUID."""
     try:
-        return frozen(value)
-    except TypeError:
+        return frozen(value, repr)
+    except RecursionError:  # A server's response may refer to itself.
         return repr(value)
+
+
+def _settled(block: Any, made: Call, future: Any) -> None:
+    """End a call whose future is done. The exception stays in the future, for the caller."""
+    try:
+        made.result = future.result()
+    except BaseException:  # noqa: BLE001
+        block.__exit__(*sys.exc_info())
+    else:
+        block.__exit__(None, None, None)
 
 
 async def _finished(block: Any, made: Call, answer: Awaitable[Any]) -> Any:
@@ -137,15 +158,16 @@ async def _finished(block: Any, made: Call, answer: Awaitable[Any]) -> Any:
 
 
 def _positional(method: Any, given: tuple[Any, ...], options: dict[str, Any]) -> tuple[Any, ...]:
-    """The arguments, with the required ones that are given by name. Others are options."""
+    """The arguments, with `key`, `value` and the required ones that are given by name."""
     if not options:
         return given
     try:
         later = list(inspect.signature(method).parameters.values())[len(given) :]
     except ValueError:  # a built-in one
-        return given
-    required = (one.name for one in later if one.default is one.empty and one.name in options)
-    return *given, *(options[name] for name in required)
+        later = []
+    usual = ("key", "value")
+    names = [one.name for one in later if one.default is one.empty or one.name in usual]
+    return *given, *(options[name] for name in dict.fromkeys((*names, *usual)) if name in options)
 
 
 def _owner() -> object:

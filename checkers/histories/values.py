@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Any
@@ -35,12 +35,12 @@ def truth(holds: bool) -> Atom:
     return TRUE if holds else FALSE
 
 
-def frozen(value: Any) -> Any:
-    """The value for a Python object. Raises TypeError for one that is no data."""
+def frozen(value: Any, other: Callable[[Any], str] | None = None) -> Any:
+    """The value for a Python object. A part that is no data goes to `other`, or is a TypeError."""
     if type(value) in SCALARS or isinstance(value, Atom | Table):
         return value
     if isinstance(value, list | tuple):
-        return tuple([one if type(one) in SCALARS else frozen(one) for one in value])
+        return tuple([one if type(one) in SCALARS else frozen(one, other) for one in value])
     if isinstance(value, bool):
         return truth(value)
     if isinstance(value, Enum):
@@ -50,11 +50,15 @@ def frozen(value: Any) -> Any:
     if isinstance(value, bytes | bytearray):
         return value.decode(errors="surrogateescape")
     if isinstance(value, Mapping):
-        return Table(frozenset((frozen(key), frozen(one)) for key, one in value.items()))
+        return Table(frozenset(frozen(pair, other) for pair in value.items()))
     if isinstance(value, AbstractSet | Sequence):
-        return (frozenset if isinstance(value, AbstractSet) else tuple)(map(frozen, value))
+        items = (frozen(one, other) for one in value)
+        return frozenset(items) if isinstance(value, AbstractSet) else tuple(items)
     if dataclasses.is_dataclass(value):
-        return frozen({one.name: getattr(value, one.name) for one in dataclasses.fields(value)})
+        fields = dataclasses.fields(value)
+        return frozen({one.name: getattr(value, one.name) for one in fields}, other)
+    if other is not None:
+        return other(value)
     raise TypeError(f"a {type(value).__name__} is no number, text, list, set or map")
 
 

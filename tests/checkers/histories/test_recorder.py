@@ -1,11 +1,13 @@
 """The recorder, from threads and from tasks."""
 
 import asyncio
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
+from uuid import UUID
 
 import pytest
 
 from quorate.checkers.histories import Recorder, check_history
+from quorate.language.base.failures import UsageError
 
 
 class Store(dict):
@@ -65,6 +67,67 @@ def test_an_exception_leaves_a_call_open_unless_it_is_known_to_fail():
         *((0, "info", "slow"), ("nemesis", "info", None), (1, "invoke", None), (1, "ok", "slow")),
     ]
     assert check_history(recorder, "key-value")
+
+
+class Echo:
+    def read(self, answer):
+        return answer
+
+    def put(self, key, value=None, timeout=None):
+        pass
+
+    def cas(self, *given, **options):
+        return True
+
+
+def ends(recorder):
+    return [(one["type"], one["value"]) for one in recorder.events if one["type"] != "invoke"]
+
+
+@pytest.mark.parametrize("kind", [Future, asyncio.Future])
+def test_a_call_ends_with_its_future(kind):
+    recorder = Recorder()
+    recorder.fails = ConnectionRefusedError
+
+    async def main():
+        early, late, refused, cancelled = futures = [kind() for _ in range(4)]
+        early.set_result(1)
+        assert [recorder.wrap(Echo()).read(one) for one in futures] == futures
+        assert ends(recorder) == [("ok", 1)]
+        late.set_result(2)
+        refused.set_exception(ConnectionRefusedError())
+        cancelled.cancel()
+        await asyncio.sleep(0)
+        assert isinstance(refused.exception(), ConnectionRefusedError)
+
+    asyncio.run(main())
+    assert [kind for kind, _ in ends(recorder)] == ["ok", "ok", "fail", "info"]
+    assert ends(recorder)[1] == ("ok", 2)
+
+
+@pytest.mark.parametrize(("old", "right"), [(1, True), (3, False)])
+def test_arguments_by_name_and_objects_in_lists(old, right):
+    recorder = Recorder()
+    store = recorder.wrap(Echo(), keyed=True)
+    store.put(timeout=3, value=UUID(int=1), key="a")
+    store.cas(value=[UUID(int=old), UUID(int=2)], key="a")
+    assert bool(check_history(recorder, "key-value")) is right
+
+
+def test_an_answer_may_contain_itself():
+    recorder, answer = Recorder(), []
+    answer.append(answer)
+    recorder.wrap(Echo()).read(answer)
+    assert ends(recorder) == [("ok", "[[...]]")]
+
+
+def test_mistakes_in_wrapping_are_named():
+    recorder = Recorder()
+    with pytest.raises(UsageError, match="Store has no method sett"):
+        recorder.wrap(Store(), sett="put")
+    recorder.wrap(Store()).get("a")
+    with pytest.raises(UsageError, match="keyed=True"):
+        check_history(recorder, "key-value")
 
 
 def test_the_fixtures(history_recorder, check_history, tmp_path):
