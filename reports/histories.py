@@ -35,6 +35,7 @@ def drawing(found: Judgement) -> dict[str, Any]:
         "headline": plain(found.headline),
         "verdict": found.verdict.value,
         "notes": [plain(one) for one in (*notes, *found.why)],
+        "caption": found.caption if conflict else "",
         "events": len(lines),
         "right": None if found else found.right,
         "faults": [[at, plain(text), lines[at]] for at, text in history.faults],
@@ -43,6 +44,7 @@ def drawing(found: Judgement) -> dict[str, Any]:
                 *(one.call, -1 if one.end == NEVER else one.end, lanes[one.process]),
                 *(_OUTCOMES.index(one.outcome), int(one in conflict), lines[one.call]),
                 *(plain(named(one.process)), plain(str(one))),
+                -1 if one.end == NEVER else lines[one.end],
             ]
             for one in every
         ],

@@ -58,16 +58,26 @@ class Judgement:
         size = counted(len(self.history.operations), "operation")
         return f"{self.history.name}: {self.word} ({self.model}, {size}, {self.seconds:.2f} s)"
 
+    @property
+    def caption(self) -> str:
+        """The words above the operations of the conflict."""
+        size = len(self.conflict)
+        those = "this operation" if size == 1 else f"these {size:,} operations"
+        return f"{those} cannot be ordered{'' if self.minimal else ' (fewer may do)'}"
+
     def summary(self) -> Iterator[str]:
         """The notes, the limit, and the prefix that is right."""
         yield from self.history.notes
+        if self and not any(one.outcome == "ok" for one in self.history.operations):
+            yield "no operation was answered, so nothing could be wrong"
         if self.verdict is Verdict.INCONCLUSIVE:
-            yield f"{self.reason}, after {counted(self.configurations, 'configuration')}"
+            searched = f", after {counted(self.configurations, 'configuration')} of the search"
+            yield self.reason + (searched if self.configurations else "")
         elif self.reason:
             yield f"the explanation is not complete: {self.reason}"
         if self.right is not None and self.right < len(lines := self.history.lines):
             answers = sum(one.answered < self.right for one in self.history.operations)
-            first = f"the {counted(self.right, 'event')} before line {lines[self.right]:,}"
+            first = f"the {counted(self.right, 'event')} before line {lines[self.right]}"
             prefix = (
                 "the longest linearizable prefix is"
                 if self.right == self.wrong
@@ -80,10 +90,8 @@ class Judgement:
         yield from (f"  {line}" for line in self.summary())
         if not self.conflict:
             return
-        size = len(self.conflict)
-        those = "this operation cannot" if size == 1 else f"these {size:,} operations cannot"
-        last = f"; the last {_ROWS} are shown" if size > _ROWS else ""
-        yield f"  {those} be ordered{'' if self.minimal else ' (fewer may do)'}{last}"
+        last = f"; the last {_ROWS} are shown" if len(self.conflict) > _ROWS else ""
+        yield f"  {self.caption}{last}"
         yield ""
         yield from self._bars(self.conflict[-_ROWS:], width)
         yield ""

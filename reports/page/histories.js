@@ -2,15 +2,16 @@
 "use strict";
 const $ = (id) => document.getElementById(id);
 const histories = JSON.parse($("data").textContent);
-const [CALL, END, LANE, OUTCOME, CONFLICT, LINE, PROCESS, TEXT] = [0, 1, 2, 3, 4, 5, 6, 7];
-const WORDS = ["answered", "failed", "timed out", "never returned"];
+const [CALL, END, LANE, OUTCOME, CONFLICT, LINE, PROCESS, TEXT, END_LINE] = Array(9).keys();
+const WORDS = ["answered", "failed", "outcome unknown", "never returned"];
 const COLOURS = ["#b6d7ff", "#e1e4e8", "#ffe08a", "#ffe08a"];
 const canvas = $("bars");
-let shown, lanes, conflict, left, span, row, picked, dragged;
+let whole, shown, lanes, conflict, left, span, row, picked, dragged;
 
 const endOf = (one) => (one[END] < 0 ? shown.events : one[END]);
+const where = (one) => (one[END] < 0 ? `line ${one[LINE]}` : `lines ${one[LINE]}-${one[END_LINE]}`);
 const told = (one) =>
-  `line ${one[LINE]}, process ${one[PROCESS]}: ${one[TEXT]}, ${WORDS[one[OUTCOME]]}`;
+  `${where(one)}, process ${one[PROCESS]}: ${one[TEXT]}, ${WORDS[one[OUTCOME]]}`;
 
 function element(tag, text) {
   const made = document.createElement(tag);
@@ -18,12 +19,40 @@ function element(tag, text) {
   return made;
 }
 
-function show(number) {
-  shown = histories[number];
+// The conflict and the latest faults before its end, without the events and lanes between them.
+function squeezed() {
+  const some = whole.operations.filter((one) => one[CONFLICT]);
+  const ranks = (all) => new Map([...new Set(all)].sort((a, b) => a - b).map((x, at) => [x, at]));
+  const events = some.flatMap((one) => (one[END] < 0 ? [one[CALL]] : [one[CALL], one[END]]));
+  const last = events.reduce((most, at) => Math.max(most, at), 0);
+  const faults = whole.faults.filter(([at]) => at < last).slice(-3);
+  const place = ranks([...events, ...faults.map(([at]) => at), whole.right ?? last]);
+  const lane = ranks(some.map((one) => one[LANE]));
+  const moved = ([call, end, from, ...rest]) =>
+    [place.get(call), place.get(end) ?? -1, lane.get(from), ...rest];
+  return {
+    events: place.size,
+    right: place.get(whole.right) ?? null,
+    faults: faults.map(([at, ...rest]) => [place.get(at), ...rest]),
+    operations: some.map(moved),
+  };
+}
+
+function arrange(only) {
+  $("only").checked = only;
+  shown = only ? squeezed() : whole;
   conflict = shown.operations.filter((one) => one[CONFLICT]);
   lanes = shown.operations.reduce((most, one) => Math.max(most, one[LANE] + 1), 1);
   row = Math.min(24, 8000 / (lanes + 1)); // browsers limit the height of a canvas
   picked = null;
+  $("place").max = shown.events;
+}
+
+function show(number) {
+  whole = histories[number];
+  arrange(false);
+  $("detail").textContent = "";
+  $("caption").textContent = whole.caption + (conflict.length > 200 ? "; the last 200 are listed" : "");
   document.title = $("headline").textContent = shown.headline;
   $("headline").className = shown.verdict;
   $("notes").replaceChildren(...shown.notes.map((text) => element("li", text)));
@@ -35,8 +64,8 @@ function show(number) {
     }),
   );
   $("focus").disabled = $("only").disabled = !conflict.length;
-  $("only").checked = false;
-  $("place").max = shown.events;
+  // Among many other bars, those of the conflict would be too small, or out of view.
+  if (conflict.length && (lanes > 12 || conflict.at(-1)[CALL] - conflict[0][CALL] > 60)) arrange(true);
   toConflict();
 }
 
@@ -45,14 +74,16 @@ function toConflict() {
   const last = conflict.reduce((most, one) => Math.max(most, one[END], one[CALL]), 0);
   const size = Math.min(last - conflict[0][CALL], 2000);
   view(last - size * 1.1 - 2, size * 1.2 + 4);
+  $("frame").scrollTop = conflict.at(-1)[LANE] * row - 100;
 }
 
 function pick(one) {
+  arrange(false);
   picked = one;
   $("detail").textContent = told(one);
-  $("frame").scrollTop = one[LANE] * row - 100;
   const size = Math.max(20, Math.min(3 * (endOf(one) - one[CALL]), 300));
   view(one[CALL] - size / 3, size);
+  $("frame").scrollTop = one[LANE] * row - 100;
 }
 
 function view(from, size) {
@@ -96,7 +127,7 @@ function draw() {
   };
   const inView = (one) => one[CALL] <= left + span && (one[OUTCOME] > 1 || endOf(one) >= left);
   const painted = new Float64Array(lanes).fill(-1); // no pixel of a lane is painted twice
-  for (const one of $("only").checked ? [] : shown.operations) {
+  for (const one of shown.operations) {
     if (!inView(one) || (x(endOf(one)) < painted[one[LANE]] && one[OUTCOME] < 2)) continue;
     painted[one[LANE]] = bar(one);
   }
@@ -148,17 +179,25 @@ canvas.onkeydown = (event) => {
 };
 $("find").onkeydown = (event) => {
   if (event.key !== "Enter") return;
-  const [text, every] = [$("find").value.trim(), shown.operations];
-  const fits = (one) => String(one[LINE]) === text || one[TEXT].includes(text);
+  const [text, every] = [$("find").value.trim(), whole.operations];
+  const fits = (one) =>
+    [one[LINE], one[END_LINE]].includes(Number(text)) || one[TEXT].includes(text);
   const one = every.find((x) => x[CALL] > (picked?.[CALL] ?? -1) && fits(x)) ?? every.find(fits);
   if (one) pick(one);
   else $("detail").textContent = "nothing found";
 };
 $("closer").onclick = () => zoom(0.5);
 $("wider").onclick = () => zoom(2);
-$("all").onclick = () => view(-1, Infinity);
+$("all").onclick = () => {
+  arrange(false);
+  view(-1, Infinity);
+};
 $("focus").onclick = toConflict;
-$("only").onchange = window.onresize = draw;
+$("only").onchange = () => {
+  arrange($("only").checked);
+  toConflict();
+};
+window.onresize = draw;
 $("place").oninput = () => view($("place").value - span / 2, span);
 $("choice").onchange = () => show($("choice").selectedIndex);
 $("choice").replaceChildren(...histories.map((one) => element("option", one.headline)));

@@ -162,3 +162,21 @@ def test_a_long_history_can_be_searched_and_its_text_stays_text(page: Any, tmp_p
     page.locator("#find").fill("write(77")
     page.locator("#find").press("Enter")
     assert "write(77" in page.locator("#detail").inner_text()
+
+
+def test_a_crowded_history_opens_with_its_conflict_in_view(page: Any, tmp_path: Any) -> None:
+    calls = [(0, "write", 1), (1, "write", 2), *((n % 30, "read", 2) for n in range(300))]
+    events = [
+        {"process": process, "type": kind, "f": f, "value": value}
+        for process, f, value in [*calls, (29, "read", 1)]
+        for kind in ("invoke", "ok")
+    ]
+    file = tmp_path / "history.html"
+    file.write_text(histories.render([histories.drawing(check_history(events, "register"))]))
+    page.goto(file.as_uri())
+    assert "operations cannot be ordered" in page.locator("#caption").inner_text()
+    assert page.evaluate("lanes < 5 && conflict.every((x) => x[0] > left && x[1] < left + span)")
+    page.locator("#find").fill(str(len(events)))  # the line of an answer
+    page.locator("#find").press("Enter")
+    assert "lines 605-606, process 29" in page.locator("#detail").inner_text()
+    assert not page.locator("#only").is_checked()
