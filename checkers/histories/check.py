@@ -37,6 +37,8 @@ def check_history(
     sequential: bool = False,
     initial: Any = None,
     independent: bool = False,
+    order: str | None = None,
+    drop_cut_line: bool = False,
     time_limit: float | None = None,
     max_memory: int | None = None,
 ) -> Judgement:
@@ -44,13 +46,22 @@ def check_history(
 
     The history is a recorder, a file, or events with Jepsen's keys. The model is the name of a
     built-in one, a spec class, or a `SpecModel`. `initial` is the first value of a register or
-    counter. With `independent`, each value is a pair of key and value. The limits are seconds, and
-    bytes beyond those that the process has already. Raises UsageError for a wrong history.
+    counter. With `independent`, each value is a pair of key and value. `order` and `drop_cut_line`
+    are the command's options. The limits are seconds, and bytes beyond those that the process has
+    already. Raises UsageError for a wrong history.
     """
     chosen = model_of(model, initial)
     source = history.events if isinstance(history, Recorder) else history
     budget = Budget(time_limit, max_memory)
-    return judge_history(source, chosen, budget, sequential=sequential, independent=independent)
+    return judge_history(
+        source,
+        chosen,
+        budget,
+        sequential=sequential,
+        independent=independent,
+        order=order,
+        drop_cut_line=drop_cut_line,
+    )
 
 
 def model_of(model: str | type | Model, initial: Any = None) -> Model:

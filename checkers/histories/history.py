@@ -25,6 +25,10 @@ Event = tuple[int, Mapping[str, Any]]
 
 _TYPES = {sign + name: name for name in ("invoke", "ok", "fail", "info") for sign in ("", ":")}
 _NEEDED = "an event has process, type and f, and may have value, key and time"
+_MISNAMED = frozenset(
+    {"Value", "v", "val", "values", "arg", "args", "argument", "input", "output", "result", "ret"}
+)
+"""Other names for `value`. If they were ignored, all reads and writes would agree on null."""
 
 
 @dataclass(slots=True, eq=False)
@@ -111,6 +115,10 @@ class History:
                 if times[-1] is None:
                     times[-1] = times[-2] if at else 0
                 continue
+            lacks = value is None and "value" not in event and kind in ("invoke", "ok")
+            if lacks and (others := _MISNAMED & event.keys()):
+                problem = f"rename {min(others)} to value, which holds the argument or the answer"
+                raise self.error(line, f"no value: {problem}")
             one = waiting.pop(process, None)
             if one is None and kind == "invoke":
                 waiting[process] = one = Operation(process, f, key, value, at)

@@ -25,7 +25,9 @@ _NO_TEXT = re.compile("[\0\udc80-\udcff]")
 _TORN = re.compile("[\udc80-\udcff]{1,3}")  # the start of a character, at the end of a file
 _COMMENTS = re.compile(r"(?:\s++|;[^\n]*+)*+")
 _LOGGED = re.compile(r"(?<!\S)(\d{1,18}|:nemesis)\s+:(invoke|ok|fail|info)\s+:?(\S+)\s*(.*)")
-_LIKE_LOGGED = re.compile(r"(?:^\s*|jepsen\.util(?: -)?\s+)(?:\d+|:nemesis)\s+:|:invoke\s+:\w+\t")
+_LIKE_LOGGED = re.compile(
+    r"(?:^\s*|jepsen\.(?:util|print)(?: -|:)?\s+)(?:\d+|:nemesis)\s+:|:invoke\s+:\w+\t"
+)
 _LOG_FORM = "a line of a log ends in process, :type, :f and value, as in `0 :invoke :write 3`"
 _FORMS = "JSON lines or EDN maps with process, type, f and value, or Jepsen's log"
 _NO_EVENT = f"not an event (allowed: {_FORMS})"
@@ -95,7 +97,7 @@ def _until_cut(history: History, lines: _Lines, drop: bool) -> Iterator[Event]:
         if not drop:
             advice = "--drop-cut-line leaves out what is unfinished"
             raise history.error(error.line, f"the file is cut off: {error}; {advice}") from None
-        history.notes.append(f"the file is cut off in line {error.line}: the rest is judged")
+        history.notes.append(f"the file is cut off in line {error.line}: only whole events count")
 
 
 def _events(lines: _Lines) -> Iterator[Event]:
@@ -108,7 +110,7 @@ def _events(lines: _Lines) -> Iterator[Event]:
     blocks = chain([first], blocks)
     if re.match(r'\[\s*\{\s*"|\{\s*\n\s*"', start):
         raise LineError(1, "JSON needs one event a line, as `jq -c` writes (`.[]` for a list)")
-    if re.match(r'\{\s*"', start):
+    if re.match(r"""\{\s*["']""", start):
         return _json(blocks)
     if re.match(r"[\[(]?\s*(\{|;|#[\w._]|[\])]|$)", start):
         return edn.events(chain.from_iterable(blocks))
@@ -140,7 +142,8 @@ def _json(blocks: Iterator[list[str]]) -> Iterator[Event]:
                         line.rstrip()[-1] == "}" and line.count("{") == line.count("}")
                     )
                     said = getattr(error, "msg", "a value is too large")
-                    problem = f"not JSON ({said}): each line is one object"
+                    said = said.removesuffix(" at").removesuffix(" starting")
+                    problem = f"not JSON ({said})" + ("" if cut else ": each line is one object")
                     raise LineError(number + at, problem, cut=cut) from None
         number += len(block)
 
@@ -157,7 +160,7 @@ def _logged(lines: Iterable[str], source: _Lines) -> Iterator[Event]:
             continue
         process, kind, f, text = found.groups()
         if process == ":nemesis":
-            value = None if text == "nil" else text
+            value = _fault(text)
         else:
             if len(known) > 10_000:
                 known.clear()
@@ -174,6 +177,13 @@ def _logged(lines: Iterable[str], source: _Lines) -> Iterator[Event]:
         seen = True
         who = process if process == ":nemesis" else int(process)
         yield number, {"process": who, "type": kind, "f": f, "value": value}
+
+
+def _fault(text: str) -> Any:
+    """The value of a line of the nemesis, which may be any text."""
+    if text == "nil":
+        return None
+    return text[1:-1] if re.fullmatch(r'"[^"]*"', text) else text
 
 
 def _logged_value(number: int, text: str, *, cut: bool) -> Any:

@@ -137,6 +137,10 @@ def _initial(text: str | None) -> Any:
     try:
         return None if text in (None, "nil") else json_text.loads(str(text))
     except (ValueError, RecursionError):
+        if str(text).lstrip().startswith(("[", "{", '"')):
+            raise UsageError(
+                f'--initial takes JSON, such as 0, "a" or [1, 2], not {text}'
+            ) from None
         return text
 
 

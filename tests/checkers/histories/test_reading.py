@@ -114,6 +114,11 @@ def test_a_broken_line_in_the_middle_is_never_left_out(broken, tmp_path):
         (b"\x1f\x8b\x08\0\0\0\0\0\0", ":1: not a text"),
         ("# run 3\n" + FORMS["json"], ":1: not an event"),
         ('{"process": 0,}', ":1: not JSON"),
+        (lines((0, "invoke", "write"), val=1), ":1: no value: rename val to value"),
+        (lines((0, "invoke", "read")) + lines((0, "ok", "read"), result=1), ":2: .*rename result"),
+        (str(EVENTS[0]) + "\n", ":1: not JSON .*double quotes"),
+        ("0 :invoke :read nil\nINFO jepsen.print 0 :okay :read 1\n", ":2: a line of a log"),
+        ("0 :invoke :read nil\nINFO jepsen.util: 0 :okay :read 1\n", ":2: a line of a log"),
         ("a,b\n1,2\n", "no line is an event"),
         ("", "no line is an event"),
     ],
@@ -131,6 +136,23 @@ def test_times_order_the_logs_of_several_clients(tmp_path):
     assert not judged(tmp_path, text, order="lines")
     assert judged(tmp_path, lines(*reader, (0, "invoke", "write", 1, 6)), order="time")
     assert not judged(tmp_path, lines(*reader, (0, "invoke", "write", 1, 7)), order="time")
+
+
+def test_the_function_has_the_options_of_the_command(tmp_path):
+    reader = (1, "invoke", "read", None, 5), (1, "ok", "read", 1, 6)
+    (tmp_path / "h").write_text(lines(*reader, (0, "invoke", "write", 1, 1)) + '{"pro')
+    assert check_history(tmp_path / "h", "register", drop_cut_line=True)
+    assert not check_history(tmp_path / "h", "register", drop_cut_line=True, order="lines")
+
+
+def test_a_fault_in_a_log_is_quoted_once(tmp_path):
+    found = judged(tmp_path, ':nemesis :info :start "cut n1"\n:nemesis :info :stop healed {\n')
+    assert found.history.faults == [(0, 'start "cut n1"'), (1, 'stop "healed {"')]
+
+
+def test_a_history_without_answers_says_so(tmp_path):
+    assert "no operation was answered" in str(judged(tmp_path, lines((0, "invoke", "read"))))
+    assert "answered" not in str(judged(tmp_path, lines((0, "invoke", "read"), (0, "ok", "read"))))
 
 
 def test_values_keep_their_kind(tmp_path):

@@ -46,6 +46,7 @@ def test_not_decided(quorate: Quorate) -> None:
     ran = quorate("histories", "hard", "--model", "counter", "--max-memory", "1M")
     assert ran.status == 3
     assert "the memory limit of 1 MiB was reached" in ran.out
+    assert "0 configurations" not in ran.out
 
 
 def test_text_stays_text(quorate: Quorate) -> None:
@@ -62,6 +63,7 @@ def test_text_stays_text(quorate: Quorate) -> None:
     [
         ("--model registr", "did you mean 'register'"),
         ("--model queue --initial 3", "queue takes no initial value"),
+        ("--model register --initial [1,", "--initial takes JSON"),
         ("--model queue --set a=1", "are for specs"),
         ("--model register --max-memory 5", "not a size such as"),
         ("--model register --html h", "would be overwritten"),
