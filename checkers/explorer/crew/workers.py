@@ -230,8 +230,13 @@ class Crew:
             for worker in self.workers:
                 worker.use(functions)
 
-    def each(self, work: Callable[[Worker], T], count: int | None = None) -> list[T]:
-        """Do some work on all workers at once, or on the first few. Returns the results."""
+    def each(
+        self, work: Callable[[Worker], T], count: int | None = None, *, meeting: bool = False
+    ) -> list[T]:
+        """Do some work on all workers at once, or on the first few. Returns the results.
+
+        If work fails in which they are `meeting`, they never meet again.
+        """
         first, *others = self.workers[:count]
         futures: list[Future[T]] = []
         try:
@@ -240,7 +245,8 @@ class Crew:
                     futures.append(self._pool.submit(work, worker))  # noqa: PERF401 - it may fail
             return [work(first), *(future.result() for future in futures)]
         except BaseException:
-            self._stop()
+            if meeting:
+                self._stop()
             for future in futures:
                 future.exception()
             raise
@@ -248,7 +254,7 @@ class Crew:
     def run(self, kernel: str, *arguments: int) -> int:
         """Run a kernel on all workers. Returns the greatest result."""
         function = self.kernels[kernel]
-        return max(self.each(lambda worker: function(worker.address, *arguments)))
+        return max(self.each(lambda worker: function(worker.address, *arguments), meeting=True))
 
     def make_room(self, successors: int) -> None:
         """Give every worker room for that many successors of one state, at least."""

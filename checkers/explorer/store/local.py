@@ -403,13 +403,13 @@ class LocalSpace:
         pieces = list(stored.pieces(level, level))
         count = len(crew.workers) if self.levels[level - 1] >= _SHARED else 1
 
-        def look(worker: Worker) -> None:
+        def look(worker: Worker) -> bool:
             worker.put(c.TARGET, target)
-            for keys in stored.opened(pieces[worker.number :: count]):
-                if crew.kernels["predecessor"](worker.address, *keys) == c.OVERFULL:
-                    raise RuntimeError("a state has more successors than in the search")
+            kernel, own = crew.kernels["predecessor"], stored.opened(pieces[worker.number :: count])
+            return all(kernel(worker.address, *keys) != c.OVERFULL for keys in own)
 
-        crew.each(look, count)
+        while not all(crew.each(look, count)):  # a limit has kept some states from being expanded
+            crew.make_room(4 * crew[c.RAW_LIMIT])
         found = self.findings().get((c.FOUND_BEFORE, 0))
         return None if found is None else found.before
 
