@@ -140,14 +140,15 @@ class _Check:
         if independent:
             self._operations = [replace(one) for one in self._budget.each(self._operations)]
             self._note(history=replace(history, operations=self._operations))
-        for one in self._budget.each(self._operations):
-            try:
-                if independent:
-                    _unpair(one)
-                admit(one)
-            except WrongOperation as error:
-                at = one.end if error.answer and one.end != NEVER else one.call
-                raise history.error(history.lines[at], str(error)) from None
+        with self._model.admitting(self._operations):
+            for one in self._budget.each(self._operations):
+                try:
+                    if independent:
+                        _unpair(one)
+                    admit(one)
+                except WrongOperation as error:
+                    at = one.end if error.answer and one.end != NEVER else one.call
+                    raise history.error(history.lines[at], str(error)) from None
 
     def _first_refuted(self, judge: Judge, parts: Sequence[Part]) -> tuple[Part, Refutation] | None:
         """Decide the parts, with more effort in each round. Raises Undecided."""

@@ -150,7 +150,8 @@ class Explanation:
         for value in _observed(last):
             source = sources.get(value)
             if source is None and value not in (model.initial, None, "", ()):
-                self.reasons.append(f"nothing had written {shown(value)} by then")
+                itself = last.f in SWAPS and last.value[-1] == value
+                self.reasons.append(f"nothing{' else' * itself} had written {shown(value)} by then")
             elif source is not None and source.outcome == "fail":
                 self.sources.append(source)
                 self.reasons.append(f"{_who(source)} failed, so it did not happen")

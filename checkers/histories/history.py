@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from array import array
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from decimal import Decimal
 from itertools import islice
 from operator import attrgetter, le
 from typing import Any
@@ -24,6 +26,7 @@ Event = tuple[int, Mapping[str, Any]]
 """The number of a line, and its fields."""
 
 _TYPES = {sign + name: name for name in ("invoke", "ok", "fail", "info") for sign in ("", ":")}
+_FRACTION = re.compile(r"[.,](\d+)")
 _NEEDED = "an event has process, type and f, and may have value, key and time"
 _MISNAMED = frozenset(
     {"Value", "v", "val", "values", "arg", "args", "argument", "input", "output", "result", "ret"}
@@ -87,7 +90,9 @@ class History:
             return
         if not {int, float}.issuperset(map(type, times)):
             times = [self._time(at, one) for at, one in enumerate(budget.each(times))]
-        if order == "time" or not all(map(le, times, islice(times, 1, None))):
+        faults = {at for at, _ in self.faults}  # Their clock changes no verdict.
+        own = [one for at, one in enumerate(times) if at not in faults] if faults else times
+        if order == "time" or not all(map(le, own, islice(own, 1, None))):
             self._sort(times, budget)
 
     def _pair(self, events: Iterable[Event], budget: Budget) -> list[Any]:
@@ -141,11 +146,16 @@ class History:
         this = named(f) + ("" if key is None else f" on key {shown(key)}")
         return f"an answer to {this}, but {who} waits for {earlier}: f and key must be the same"
 
-    def _time(self, at: int, given: Any) -> float:
+    def _time(self, at: int, given: Any) -> float | Decimal:
+        """A time with all its digits: rounding would let operations touch."""
         try:
-            if isinstance(given, str):
-                return int(given) if given.isdigit() else datetime.fromisoformat(given).timestamp()
-            return float(given)
+            if not isinstance(given, str):
+                return given if type(given) is int else float(given)
+            if given.isdigit():
+                return int(given)
+            whole = datetime.fromisoformat(given).replace(microsecond=0).timestamp()
+            fraction = _FRACTION.search(given)
+            return int(whole) + Decimal(f"0.{fraction[1]}") if fraction else int(whole)
         except (TypeError, ValueError, OverflowError):
             problem = f"the time {shown(given)} is no number or ISO 8601 date"
             raise self.error(self.lines[at], f"{problem}; --order lines ignores times") from None

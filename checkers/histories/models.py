@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any, ClassVar
 
 from ...language.base.failures import UsageError
@@ -57,6 +57,10 @@ class Model:
     def running(self, budget: Budget) -> AbstractContextManager[object]:
         """The context in which the other methods work."""
         return without_collector()
+
+    def admitting(self, operations: Sequence[Operation]) -> AbstractContextManager[object]:
+        """The context in which each of the operations is admitted."""
+        return nullcontext()
 
     def admit(self, one: Operation) -> None:
         """Raise WrongOperation unless this is an operation of the model."""

@@ -4,16 +4,38 @@ from __future__ import annotations
 
 import dataclasses
 import inspect
-from collections.abc import Hashable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager
+import json
+from collections import defaultdict
+from collections.abc import (
+    Callable,
+    Collection,
+    Hashable,
+    Iterable,
+    Iterator,
+    Mapping,
+    MappingView,
+    Sequence,
+    ValuesView,
+)
+from contextlib import AbstractContextManager, contextmanager, suppress
 from enum import Enum
 from typing import Any
 
 from ...language.base.failures import UsageError
-from ...language.cpython.declared import Declared, Ints, Keyed, Listed, Many, OneOf, Record
+from ...language.cpython.declared import (
+    ANYTHING,
+    Declared,
+    Ints,
+    Keyed,
+    Listed,
+    Many,
+    OneOf,
+    Record,
+)
 from ...language.cpython.machine import Machine, Step
 from ...language.cpython.rules import Rule, only_asserts
 from ...language.cpython.snapshots import Snapshot
+from ...language.declare.members import evaluated
 from ...language.handover import machine_of
 from ...language.spec import Spec
 from ...language.values.core import Node
@@ -21,7 +43,9 @@ from ...language.values.labels import Trap
 from .history import NEVER, Operation
 from .limits import Budget
 from .models import NOTHING, Model, Outcome, WrongOperation
-from .values import FALSE, TRUE, Table, frozen, named, shown, thawed
+from .values import FALSE, TRUE, Atom, Table, frozen, named, shown, thawed
+
+Pairs = Collection[tuple[Any, Any]]
 
 _START = "any initial state"
 _COST = 600
@@ -57,10 +81,22 @@ class SpecModel(Model):
         self._known: dict[Hashable, list[Outcome]] = {}
         self._returned: Any = None
         self._telling = {name: self._with_result(one) for name, one in self._rules.items()}
+        self._returns = {name: self._declared_result(one) for name, one in self._rules.items()}
+
+    def _declared_result(self, rule: Rule) -> Declared:
+        written = inspect.unwrap(rule.function)
+        with suppress(Exception):  # It may be missing or wrong: the language does not read it.
+            hint = written.__annotations__["return"]
+            hint = evaluated(hint, written.__globals__, vars(rule.owner))
+            return self._machine.program.hints.read(hint, rule.owner)
+        return ANYTHING
 
     def _with_result(self, rule: Rule) -> Rule:
         def function(*arguments: Any) -> None:
-            self._returned = self._machine.objects.view(rule.function(*arguments))
+            result = rule.function(*arguments)
+            if isinstance(result, MappingView | bytes):  # A view would be the text of its `repr`.
+                result = _plain(result)
+            self._returned = self._machine.objects.view(result)
 
         return dataclasses.replace(rule, function=function)
 
@@ -69,6 +105,20 @@ class SpecModel(Model):
         self._budget, self.failure = budget, ""
         self._nodes, self._calls, self._closures, self._known = {}, {}, {}, {}
         return self._machine.entered()
+
+    @contextmanager
+    def admitting(self, operations: Sequence[Operation]) -> Iterator[None]:
+        """Nodes go to their own names first, then to arguments, and what is left to answers."""
+        nodes = {one.name: one for one in self._machine.program.hints.nodes}
+        for one in self._budget.each(operations) if nodes else ():
+            for text in _texts((one.process, one.key, one.value, one.result)):
+                if text in nodes:
+                    self._nodes[nodes[text]] = text
+        yield
+        for one in self._budget.each(operations):
+            if len(self._nodes) < len(nodes) and one.answered != NEVER:
+                with suppress(Exception):  # No record can be made of it, so it fits no result.
+                    self._converted(one.result, self._returns[self._action(one)])
 
     def _action(self, one: Operation) -> str:
         return one.f if one.f in self._rules else one.f.replace("-", "_")
@@ -104,9 +154,7 @@ class SpecModel(Model):
             return None
         many = isinstance(one.value, tuple) and len(one.value) >= len(names)
         lacks = one.value is None if len(names) == 1 else not many
-        kind = parameters[names[0]]
-        nodes = isinstance(kind, Listed) and all(isinstance(x, Node) for x in kind.members)
-        return names[0] if lacks and nodes else None
+        return names[0] if lacks and _is_node(parameters[names[0]]) else None
 
     def _arguments(self, rule: Rule, one: Operation) -> dict[str, Any]:
         found = {self._caller(one) or "": one.process}
@@ -130,7 +178,7 @@ class SpecModel(Model):
         """The spec's value for one of the history; NOTHING if the type has none."""
         found = _python(value)
         if isinstance(kind, OneOf):
-            variants = sorted(kind.variants, key=lambda one: not one.has(found))
+            variants = sorted(kind.variants, key=lambda one: (not one.has(found), _is_node(one)))
             tried = (self._converted(value, one) for one in variants)
             return next((one for one in tried if one is not NOTHING), NOTHING)
         if isinstance(kind, Listed) and not kind.has(found):
@@ -148,21 +196,37 @@ class SpecModel(Model):
             found = NOTHING if any(one is NOTHING for one in parts) else kind.cls(parts)
         elif isinstance(kind, Keyed) and isinstance(value, Table):
             pairs = sorted(value.pairs, key=shown)
-            found = {self._converted(k, kind.key): self._converted(v, kind.value) for k, v in pairs}
+            found = {self._key(k, kind.key): self._converted(v, kind.value) for k, v in pairs}
             found = NOTHING if NOTHING in (*found, *found.values()) else found
         return found if found is not NOTHING and kind.has(found) else NOTHING
 
+    def _key(self, key: Any, kind: Declared) -> Any:
+        """The spec's value for the key of a map, which JSON has made a text."""
+        parsed = _parsed(key)
+        found = self._converted(parsed if parsed in self._nodes.values() else key, kind)
+        return self._converted(parsed, kind) if found is NOTHING else found
+
     def _member(self, value: Any, members: Sequence[Any]) -> Any:
         """A member by its name or value. A node stands for its name, or for any one value."""
-        for one in members:
-            if isinstance(one, Enum) and self._same(one, value):
-                return one
-        nodes = [one for one in members if isinstance(one, Node)] if value is not None else []
+        found = self._enumerated(value, [one for one in members if isinstance(one, Enum)])
+        if found is not NOTHING or value is None or isinstance(value, Atom):
+            return found
+        nodes = [one for one in members if isinstance(one, Node)]
         own = [one for one in nodes if self._nodes.get(one, one.name) == value]
         for one in own or [one for one in nodes if one not in self._nodes]:
             self._nodes[one] = value
             return one
         return NOTHING
+
+    def _enumerated(self, value: Any, members: Sequence[Enum]) -> Any:
+        """The one member that a value names: exactly, else by its value, else in another case."""
+        text = value.lower() if isinstance(value, str) else NOTHING
+        found = (
+            [one for one in members if one.name == value]
+            or [one for one in members if self._same(one.value, value)]
+            or [one for one in members if str(one.name).lower() == text]
+        )
+        return found[0] if found else NOTHING
 
     def identity(self, one: Operation) -> Hashable:
         """The process counts only for an action that takes it."""
@@ -193,11 +257,16 @@ class SpecModel(Model):
         self._budget.spend(_COST)
         machine, ends = self._machine, list[tuple[Any, Step]]()
         machine.on_end = lambda step: ends.append((self._returned, step))
+        trials = machine.objects.trials
+        sampled, trials.sampled = trials.sampled, False
         try:
             with machine.unbounded():
                 fine = [self._is_state(step.target) for step in machine.taken(rule, state, binding)]
+            if trials.sampled and len({(step, x) for x, step in ends}) > len({x for _, x in ends}):
+                problem = f"the result of {self.name}.{rule.name} depends on the order of a set"
+                self.failure = self.failure or f"{problem}: return a set, or `sorted(...)`"
         finally:
-            machine.on_end = None
+            machine.on_end, trials.sampled = None, sampled or trials.sampled
         silent = rule.name in self._silent
         return [
             (NOTHING if silent else result, step.target)
@@ -227,29 +296,52 @@ class SpecModel(Model):
         return self._closures[state]
 
     def fits(self, one: Operation, result: Any) -> bool:
-        """Jepsen repeats the value of a call that has succeeded: that stands for True."""
-        if result is NOTHING:
-            return True
-        echo = one.result == one.value and one.value not in (None, TRUE, FALSE)
-        return (echo and result is True) or self._same(result, one.result)
+        """Jepsen repeats the value of a call that has succeeded: that stands for True.
+
+        It does not if the action declares that it can return such a value itself.
+        """
+        if result is True and one.result == one.value and one.value not in (None, TRUE, FALSE):
+            kind = self._returns[self._action(one)]
+            return kind is ANYTHING or not kind.has(_python(one.result))
+        return result is NOTHING or self._same(result, one.result)
 
     def _same(self, ours: Any, theirs: Any) -> bool:
         """True if a value of the spec is one of the history, which may lack sets and enums."""
         if isinstance(ours, Enum):
-            return str(theirs).lower() == ours.name.lower() or self._same(ours.value, theirs)
-        items = _fields(ours)
+            return self._enumerated(theirs, [*type(ours).__members__.values(), ours]) is ours
+        items = ours._asdict() if hasattr(ours, "_asdict") else _fields(ours)
         if items is not None and isinstance(theirs, Table):
-            given = {named(key): one for key, one in theirs.pairs}
-            mine = {named(self.answer(key)): one for key, one in items.items()}
-            return mine.keys() == given.keys() and all(self._same(mine[k], given[k]) for k in mine)
+            return self._paired(items.items(), theirs.pairs, self._same_key)
         if isinstance(ours, frozenset) and isinstance(theirs, tuple | frozenset):
-            return self.answer(ours) == frozenset(theirs) or (
-                len(ours) == len(theirs)
-                and all(any(self._same(a, b) for b in theirs) for a in ours)
+            return self.answer(ours) == frozenset(theirs) or self._paired(
+                [(one, None) for one in ours], [(one, None) for one in theirs], self._same
             )
+        if items is not None and not isinstance(ours, Mapping):
+            ours = tuple(items.values())  # A record may be a list, as it may in a call.
         if isinstance(ours, tuple) and isinstance(theirs, tuple):
             return len(ours) == len(theirs) and all(map(self._same, ours, theirs))
         return bool(self.answer(ours) == theirs)
+
+    def _same_key(self, ours: Any, theirs: Any) -> bool:
+        return self._same(ours, theirs) or self._same(ours, _parsed(theirs))
+
+    def _paired(self, ours: Pairs, theirs: Pairs, same_key: Callable[[Any, Any], bool]) -> bool:
+        """True if each of our keys, with its value, has one of theirs to itself."""
+        if len(ours) != len(theirs):
+            return False
+        left: dict[Any, list[tuple[Any, Any]]] = defaultdict(list)
+        for pair in theirs:
+            left[_parsed(pair[0])].append(pair)
+        for key, value in ours:
+            plain = isinstance(key, int | str | Node) and not isinstance(key, Enum)
+            groups = [left[_parsed(self.answer(key))]] if plain else left.values()
+            for group, pair in ((some, one) for some in groups for one in some):
+                if same_key(key, pair[0]) and self._same(value, pair[1]):
+                    group.remove(pair)
+                    break
+            else:
+                return False
+        return True
 
     def answer(self, ours: Any) -> Any:
         """A result as a value of the history."""
@@ -290,6 +382,33 @@ def _python(value: Any) -> Any:
     if isinstance(value, tuple | frozenset):
         return type(value)(map(_python, value))
     return thawed(value)
+
+
+def _plain(value: Any) -> Any:
+    """Bytes, or the keys, values or items of a dict, as text, a list or a set."""
+    if isinstance(value, bytes):
+        return frozen(value)
+    return list(value) if isinstance(value, ValuesView) else frozenset(value)
+
+
+def _parsed(key: Any) -> Any:
+    """The value that a key stands for, if JSON has had to write it as text."""
+    with suppress(ValueError, RecursionError):
+        return frozen(json.loads(key)) if isinstance(key, str) else key
+    return key
+
+
+def _texts(values: Iterable[Any]) -> Iterator[str]:
+    """The texts among some values of the history, at any depth."""
+    for one in values:
+        if isinstance(one, str):
+            yield one
+        elif isinstance(one, tuple | frozenset | Table):
+            yield from _texts(one.pairs if isinstance(one, Table) else one)
+
+
+def _is_node(kind: Declared) -> bool:
+    return isinstance(kind, Listed) and all(isinstance(one, Node) for one in kind.members)
 
 
 def _fields(value: Any) -> Mapping[Any, Any] | None:

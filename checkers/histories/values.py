@@ -45,6 +45,8 @@ def frozen(value: Any, other: Callable[[Any], str] | None = None) -> Any:
         return truth(value)
     if isinstance(value, Enum):
         return value.name
+    if isinstance(value, float) and value.is_integer() and abs(value) < 1e16:
+        return int(value)
     if isinstance(value, int | float | str):
         return value if value == value else Atom.NAN
     if isinstance(value, bytes | bytearray):
