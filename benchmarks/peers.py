@@ -29,8 +29,9 @@ from ..cli.commands.export import module_of
 from ..cli.running.instances import build
 from ..language import Instance
 from ..language.tla.module import Module
-from . import promela, tlc
+from . import tlc
 from .measure import prepare
+from .twins import promela
 
 _PAN = "-O3 -march=native -w -DSAFETY -DNOREDUCE -DNOFAIR -DNOCLAIM -DNOBOUNDCHECK -DNOCOMP"
 """The fastest options of those tried. `-DBFS` and other hash functions are slower."""

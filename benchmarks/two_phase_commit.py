@@ -20,8 +20,8 @@ from statistics import median
 from ..checkers.explorer import explore
 from ..language import instantiate
 from ..models.atomic_commit.two_phase import TwoPhaseCommit
-from . import yardstick
 from .measure import Known, explored, prepare
+from .twins import yardstick
 
 KNOWN = {
     3: Known(288, 1146, 11),

@@ -1,0 +1,1 @@
+"""Hand-written searches and models that the explorer is measured against."""
