@@ -49,6 +49,7 @@ from .jit.functions import Functions
 from .jit.native import compile_quickly
 from .lowering.context import NO_ROOM
 from .reduction import Doubt
+from .store.space import StoreError
 from .symmetry import require_held, require_symmetry
 from .tiers import Upgrade
 
@@ -221,7 +222,7 @@ class Check:
             reason = self.search.run()
             self._require_room()
             require_held(self.compiled, self.search)
-            if reason is not Reason.INTERRUPTED and not self.search.findings:
+            if reason not in (Reason.INTERRUPTED, Reason.STORE) and not self.search.findings:
                 require_symmetry(self.compiled, self.search.space)
             for finding in self.search.findings:
                 self._report(finding)
@@ -238,6 +239,9 @@ class Check:
             self._decide(Reason.MEMORY)
             short.so_far = self._result(Reason.MEMORY)
             raise
+        except StoreError as error:
+            reason, self.search.failure = Reason.STORE, self.search.failure or str(error)
+            self._decide(reason)
         finally:
             self.upgrade.close()
             self.search.close()

@@ -27,7 +27,7 @@ def searched(instance: Instance, names: Sequence[str], seconds: float, states: i
 
     with at_once():
         found = explore(
-            instance, properties=names, max_states=states, time_limit=seconds, once=True
+            instance, workers=1, properties=names, max_states=states, time_limit=seconds, once=True
         )
     return found.ended()
 

@@ -179,6 +179,7 @@ def left_bounds(instance: Instance, clock: Clock) -> list[Violation] | None:
         with at_once():
             found = explore(
                 instance,
+                workers=1,
                 properties=(),
                 max_states=REACH_STATES,
                 time_limit=_seconds(clock),

@@ -175,7 +175,9 @@ def _limits(instance: Instance, settings: Settings) -> Iterator[str]:
 
     # A claim can end the first search early or leave it inconclusive; TLC may be run without it.
     for properties in (settings.properties, ()):
-        found = explore(instance, properties=properties, max_states=_SIZING, once=True).ended()
+        found = explore(
+            instance, workers=1, properties=properties, max_states=_SIZING, once=True
+        ).ended()
         if not found.violations and (not found.reason or (found.distinct_states or 0) >= _SIZING):
             break
     if found.reason:

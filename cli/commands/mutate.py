@@ -193,6 +193,7 @@ def _expected(model: Model, entry: InstanceEntry) -> Expected:
     properties = tuple(name for name in names if not model.is_witness(name))
     result = explore(
         instance,
+        workers=1,
         properties=(*properties, *entry.witnesses),
         symmetry=entry.symmetry,
         deadlock=settings.deadlock,

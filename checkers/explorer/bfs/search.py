@@ -240,6 +240,8 @@ class Search:
                 reason, self.failure = Reason.STORE, str(error)
             if reason is not Reason.FOUND:
                 self._save()
+        if reason is Reason.COMPLETE and checkpoint and checkpoint.interrupted:
+            return Reason.INTERRUPTED
         if reason in (Reason.COMPLETE, Reason.FOUND, Reason.MAX_DEPTH, Reason.INTERRUPTED):
             return reason
         return self._look_back(reason)

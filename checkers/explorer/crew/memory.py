@@ -8,11 +8,13 @@ import gc
 import mmap
 import sys
 
-from ...memory import free_addresses, free_memory, machine_memory
+from ...memory import free_addresses, free_memory, machine_memory, usable_cores
 
 _NORESERVE = getattr(mmap, "MAP_NORESERVE", 0x4000 if sys.platform == "linux" else 0x40)
 _SMALLEST = 1 << 20
 _SHARE = 0.7  # of the free memory
+_WORKER_BYTES = 1 << 23  # of a budget, so that buffers take a small part of it
+_WORKER_ADDRESSES = 1 << 29  # malloc reserves much for each thread
 _STACK = 16 << 20  # of a worker's threads
 
 _BESIDE = 192 << 20
@@ -28,6 +30,13 @@ def budget(workers: int, asked: int | None) -> int:
     if addresses is not None:
         most = min(most, int(_SHARE * max(addresses - _BESIDE - workers * _STACK, addresses // 8)))
     return most
+
+
+def most_workers(budget: int) -> int:
+    """The cores of this process, but no more workers than its memory and addresses allow."""
+    addresses = free_addresses()
+    by_addresses = [] if addresses is None else [addresses // _WORKER_ADDRESSES]
+    return max(1, min(usable_cores(), budget // _WORKER_BYTES, *by_addresses))
 
 
 def reservable(size: int) -> int:

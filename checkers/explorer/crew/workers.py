@@ -208,8 +208,8 @@ class Crew:
         for worker in self.workers:
             worker[field] = value
 
-    def hire(self) -> Worker:
-        """Add a worker, between two calls of the kernels."""
+    def hire(self, equip: Callable[[Worker], None] = lambda _: None) -> None:
+        """Add a worker once it is equipped, between two calls of the kernels."""
         worker = Worker(self.functions, len(self.workers))
         for field, value in self._common.items():
             worker[field] = value
@@ -218,9 +218,9 @@ class Crew:
             self._pool = self._pool or _threads(self.most - 1)
         worker.make_room(self[c.RAW_LIMIT] if self.workers else RAW_LIMIT)
         self.kernels["begin"](worker.address)
+        equip(worker)
         self.workers.append(worker)
         self[c.WORKERS] = len(self.workers)
-        return worker
 
     def use(self, functions: Functions) -> None:
         """Take over other functions that do the same, and faster kernels if there are any."""

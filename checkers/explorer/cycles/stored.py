@@ -29,6 +29,7 @@ LARGE = 500_000
 LEAST_RING = 1 << 15
 """Words of edges that are kept at least. A larger graph gets one or two bytes a state."""
 
+_MOST_BYTES = 40  # of the analysis for each state, beside its words
 _MOST_CUTS = 1 << 20  # steps of one state that end at a bound
 _MOST_DUTIES = 1 << 24
 _LOOK = 0.02  # seconds between two looks at the limits
@@ -76,7 +77,7 @@ class StoredGraph:
         self._batch = 0
         self._actions: Sequence[int] = ()
         self._pool = ThreadPoolExecutor(len(workers))
-        search.space.rest()
+        search.space.rest(self.states * (8 * search.functions.words + _MOST_BYTES))
         self._describe()
         self[f.KEY_WORDS] = key_words(roles)
         assumed = len({one.fairness for one in roles})

@@ -14,12 +14,14 @@ from ..bfs.search import Search
 from ..compiled import Compiled
 from ..evidence import Witness
 from ..lowering.claims import batches, roles
+from ..store.space import StoreError
 from .possible import out_of_reach
 from .progress import Finding, Trial
 from .stored import StoredGraph
 
 _STOPS = {
     TimeoutError: "the time limit was reached",
+    StoreError: "its states could not be read or written",
     MemoryError: "the memory limit was reached",
     KeyboardInterrupt: INTERRUPTED,
 }

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ctypes
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import accumulate
 from typing import Any, NamedTuple
@@ -19,9 +19,8 @@ from ..jit.functions import Functions
 from ..jit.kernel_code import kernels_of
 from ..jit.native import NativeSpec
 from ..store.local import LocalSpace
-from ..store.sorting import scratch_for
 from ..store.space import Counters, Outcome, Record, Saved
-from ..store.table import Keys
+from ..store.table import Keys, scratch_for
 from ..tiers import PATIENCE
 
 ROUND = 1.0
@@ -82,6 +81,7 @@ class Part(LocalSpace):
         self._number, self._parts = number, parts
         self._parcels: list[Parcel] = [[] for _ in range(parts)]
         self._saved = [Saved()] * parts
+        self._unsaved: Iterator[Record] = iter(())
         self._is_fast = self._is_done = False
         self._worked = 0.0
         self._sent = 0
@@ -197,12 +197,24 @@ class Part(LocalSpace):
 
         return self._crew.each(encode)
 
-    def end_level(self, *, close: bool) -> tuple[Candidates, list[Record]]:
-        """Take the findings and, after closing the level, the records that save it."""
+    def _is_deep(self) -> bool:
+        return False  # only runs can take the states that arrive
+
+    def end_level(self, *, close: bool) -> Candidates:
+        """Take the findings, and close the level if any part has states in it."""
         if close:
             self._close_level()
             self._is_done, self._just_closed = False, True
-        return self.findings(), list(self._stored.records(self._number, self._saved))
+            self._unsaved = self._stored.records(self._number, self._saved)
+        return self.findings()
+
+    def unsaved(self, size: int) -> list[Record]:
+        """The next records that save the closed level, of about a size; none after the last."""
+        records = []
+        while size > 0 and (record := next(self._unsaved, None)):
+            records.append(record)
+            size -= len(record.data)
+        return records
 
     def go_on(self, levels: int, counters: Counters) -> None:
         """Get ready to expand the last of so many restored levels."""

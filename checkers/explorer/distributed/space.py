@@ -142,15 +142,19 @@ class ClusterSpace:
 
     def _end_level(self) -> Outcome:
         shares = [one.fresh for one in self._reports]
-        answers = self._all("end_level", close=any(shares))
+        # If the level is not closed after all, it has the same findings when it is done again.
+        self._found = least([self._found, *self._all("end_level", close=any(shares))])
         if any(shares):
-            self._write(record for _, records in answers for record in records)
+            self._write(self._unsaved())
             self._closed, self._losses = self.counters(), 0
             self._reports = [one._replace(fresh=0, frontier=one.fresh) for one in self._reports]
             self._shares.append(shares)
             self.levels.append(sum(shares))
-        self._found = least([found for found, _ in answers])
         return Outcome.LEVEL if any(shares) else Outcome.DONE
+
+    def _unsaved(self) -> Iterator[Record]:
+        while any(batches := self._all("unsaved", _BATCH // self.parts + 1)):
+            yield from (record for batch in batches for record in batch)
 
     def cut_short(self, most: int | None) -> None:
         """See `Space`."""
@@ -207,7 +211,7 @@ class ClusterSpace:
         """See `Space`."""
         return self._sent + sum(one.sent for one in self._reports)
 
-    def rest(self) -> None:
+    def rest(self, wanted: int) -> None:
         """See `Space`. It holds nothing here."""
 
     def close(self) -> None:

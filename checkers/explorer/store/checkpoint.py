@@ -18,7 +18,7 @@ import threading
 import time
 import zlib
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
@@ -157,12 +157,13 @@ class Checkpoint:
             os.fsync(file.fileno())
         new.replace(self.folder / _SUMMARY)
         self.summary = summary
-        folder = os.open(self.folder, os.O_RDONLY)
-        try:
-            os.fsync(folder)
-        finally:
-            os.close(folder)
-        os.ftruncate(self._states, summary["length"])
+        with suppress(OSError):  # it counts from now on, whatever follows
+            folder = os.open(self.folder, os.O_RDONLY)
+            try:
+                os.fsync(folder)
+            finally:
+                os.close(folder)
+            os.ftruncate(self._states, summary["length"])
 
     @contextmanager
     def deferring_interrupts(self) -> Iterator[None]:

@@ -13,9 +13,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from ...memory import usable_cores
 from .. import control as c
-from ..crew.memory import Region, exactly, reservable
+from ..crew.memory import Region, exactly, most_workers, reservable
 from ..crew.workers import MOST_LEVELS, Candidates, Crew, Words, Worker, least
 from ..jit.functions import Functions
 from . import table as tables
@@ -34,9 +33,13 @@ BROAD = 8
 Each level is compared with all packed ones, so a deep search is better off with the table.
 """
 
+DEEP = 96
+"""Levels after which a search that has become thin goes back to the table, if that has room."""
+
 ALONE = 0.2
 """Seconds of a search before the other cores join in, unless the number of workers is given."""
 
+_LEVEL = 4000  # keys that are unpacked in the time that a packed level takes at least
 _AGAIN = 8  # times the states at which the shape of the tree is looked at again
 _REMEMBERED = 1 << 19, 1 << 24  # bytes of a worker's cache of right steps in a large search
 _LEAST = 1 << 10  # the least capacity of the table
@@ -52,7 +55,7 @@ class LocalSpace:
         self, functions: Functions, workers: int | None, budget: int, folder: Path | None = None
     ) -> None:
         self._budget = budget
-        self._crew = crew = Crew(functions, workers or usable_cores())
+        self._crew = crew = Crew(functions, workers or most_workers(budget))
         self._table = Table(crew, max(reservable(budget) // tables.COST, _LEAST))
         self._stored = Stored(crew, budget, folder or usual_folder())
         self._equip(crew.workers[0])
@@ -77,12 +80,13 @@ class LocalSpace:
         return self._stored.sizes
 
     def _equip(self, worker: Worker) -> None:
-        self._table.equip(worker)
         self._stored.equip(worker)
+        self._table.equip(worker)
+        self._stored.enrol()
 
     def _hire(self) -> None:
         while len(self._crew.workers) < self._crew.most:
-            self._equip(self._crew.hire())
+            self._crew.hire(self._equip)
 
     def look_for(self, masks: Mapping[int, int]) -> None:
         """See `Space`."""
@@ -196,6 +200,23 @@ class LocalSpace:
         if due and not stored.packed and BROAD * stored.sizes[-1] >= stored.total:
             self._pack()
             self._table.empty(self._expected(stored.sizes[-1]))
+        elif stored.packed and self._is_deep():
+            self._unpack()
+
+    def _is_deep(self) -> bool:
+        """True if thin levels have cost about as much as unpacking all would, and they fit."""
+        sizes, total = self._stored.sizes, self._stored.total
+        if len(sizes) <= DEEP or 4 * BROAD * sizes[-1] > total:
+            return False
+        paid = BROAD * (total - sum(sizes[: DEEP // 2])) + _LEVEL * len(sizes)
+        fits = self._table.holds(2 * total) and 3 * tables.COST * total < self._room()
+        return fits and paid >= total
+
+    def _unpack(self) -> None:
+        last = self._stored.unpack()
+        self._table.resize(max(_LEAST, 3 * self._stored.total // 2))
+        self._crew.kernels["offer"](self._crew.workers[0].address, *last)
+        self._frontier, self._offered, self._offered_bytes = [], [], 0
 
     def _reshape(self) -> None:
         stored = self._stored
@@ -349,12 +370,18 @@ class LocalSpace:
         """See `Space`."""
         return 0
 
-    def rest(self) -> None:
+    def rest(self, wanted: int) -> None:
         """See `Space`."""
         self._note_peak()
         self._table.close()
         if self._stored.tree is not None:
             self._stored.tree.rest()
+        if self.memory() + wanted > self._budget:
+            if not self._stored.packed:
+                self._stored.pack(0)
+            self._stored.runs.spill(0)
+            self._table.retire()
+            self._offered, self._offered_bytes = [], 0
 
     def close(self) -> None:
         """See `Space`."""
@@ -442,5 +469,6 @@ class LocalSpace:
         self._frontier = stored.runs.levels[-1][::-1] if levels else []
         self._table.empty(self._expected(stored.sizes[-1] if levels else 0))
         self._expanded = stored.total - self.frontier()
+        self._just_closed, self._candidates = levels > 0, self.frontier()
         self._reshape_at = max(self._reshape_at, 2 * stored.total)
         return stored.saved()

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import ctypes
 from bisect import bisect_left
-from collections import defaultdict
+from collections import OrderedDict, defaultdict
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
@@ -16,8 +16,8 @@ from .. import control as c
 from ..crew.memory import exactly
 from ..crew.workers import Crew
 from .disk import Disk
-from .sorting import Range, Segment, Sorter, scratch_for
-from .table import Keys
+from .sorting import Range, Segment, Sorter
+from .table import Keys, scratch_for
 
 Run = list[Segment]
 """Segments with ascending keys."""
@@ -43,7 +43,7 @@ class Runs:
         self.spilled = 0
         self._crew = crew
         self._sorter = sorter
-        self._resident: dict[Segment, None] = {}  # the oldest first
+        self._resident = OrderedDict[Segment, None]()  # the oldest first
         self._merging = False
 
     def add(self, run: Run) -> None:

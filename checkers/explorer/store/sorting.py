@@ -15,7 +15,7 @@ from ..crew.workers import Crew, Worker
 from ..jit.codegen import FAST
 from ..jit.kernel_code import Kernel, kernels_of
 from .disk import Disk
-from .table import Keys
+from .table import Keys, scratch_for
 
 _ALONE = 1 << 13  # keys that are not worth dividing
 _SAMPLED = 256  # keys for each worker from which their ranges are chosen
@@ -153,11 +153,6 @@ class Sorter:
         keys = (ctypes.c_uint64 * (count + c.PADDING))()
         self.kernels["unpack"](address_of(data), ctypes.addressof(keys))
         return Segment(keys[0], keys[count - 1], count, len(data), data, home)
-
-
-def scratch_for(keys: int, crew: Crew) -> int:
-    """The bytes that sorting so many keys takes, at most."""
-    return 16 * (keys + (8 + c.PADDING) * crew.most)
 
 
 def _bounds(sources: Sequence[Keys], workers: int) -> ctypes.Array[ctypes.c_uint64]:

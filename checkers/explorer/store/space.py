@@ -118,8 +118,8 @@ class Space(Protocol):
     def exchanged(self) -> int:
         """The bytes of states that were sent from one part to another."""
 
-    def rest(self) -> None:
-        """Free what only the search needed."""
+    def rest(self, wanted: int) -> None:
+        """Free what only the search needed, and more if fewer bytes are left than are wanted."""
 
     def states(self, numbers: Sequence[int]) -> bytes:
         """The packed states with these ascending numbers."""

@@ -7,7 +7,7 @@ import json
 import random
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from pathlib import Path
 
 from .. import control as c
@@ -47,10 +47,13 @@ class Stored:
         self.tree = Tree(crew, balanced(self._words), self._reserve) if self._words > 1 else None
 
     def equip(self, worker: Worker) -> None:
-        """Take in the next worker."""
-        self._ends.append([0] * (1 + len(self.sizes) * (not self.packed)))
+        """Give the next worker what it needs for the tree."""
         if self.tree is not None and worker.number:
             self.tree.equip(worker)
+
+    def enrol(self) -> None:
+        """Note that the next worker has no keys in any level."""
+        self._ends.append([0] * (1 + len(self.sizes) * (not self.packed)))
 
     def note_levels(self) -> None:
         """Note the levels that the kernels have closed in the arenas."""
@@ -74,6 +77,24 @@ class Stored:
             self.runs.spill(most)
             self.runs.tidy(most)
         self.packed = True
+
+    def unpack(self) -> Keys:
+        """Move the levels back from the runs to the first arena, and return the last of them."""
+        first = self._crew.workers[0]
+        at = first[c.ARENA]
+        for segment in (segment for level in self.runs.levels for segment in level):
+            at += 8 * self.sorter.unpack(segment, at).size
+        first[c.COUNT] = first[c.LEVEL_END] = self.total
+        self._ends = [[0] * (1 + len(self.sizes)) for _ in self._ends]
+        self._ends[0] = list(accumulate(self.sizes, initial=0))
+        self._renew_runs()
+        self.packed = False
+        return Keys(at - 8 * self.sizes[-1], self.sizes[-1])
+
+    def _renew_runs(self) -> None:
+        spilled = self.runs.spilled
+        self.runs = Runs(self._crew, self.sorter, self.runs.home.folder)
+        self.runs.spilled = spilled
 
     def _in_arenas(self, first: int, last: int) -> list[Keys]:
         return [
@@ -190,9 +211,7 @@ class Stored:
             ctypes.memmove(keys.address, copy.address, 8 * keys.size)
 
     def _begin(self, shape: Shape) -> None:
-        spilled = self.runs.spilled
-        self.runs = Runs(self._crew, self.sorter, self.runs.home.folder)
-        self.runs.spilled = spilled
+        self._renew_runs()
         self.tree = Tree(self._crew, shape, self._reserve)
         self._trees += 1
 

@@ -27,15 +27,20 @@ class Keys(NamedTuple):
     size: int
 
 
+def scratch_for(keys: int, crew: Crew) -> int:
+    """The bytes that sorting so many keys takes, at most."""
+    return 16 * (keys + (8 + c.PADDING) * crew.most)
+
+
 class Table:
     """The keys that are held in memory as they are, at most `capacity` of them."""
 
     def __init__(self, crew: Crew, most: int) -> None:
         """`most` is the greatest capacity that it will be asked for."""
         self._crew = crew
-        self._region = Region(16 * most + 16 * c.PADDING * (crew.most + 1), large_pages=True)
+        self._region = Region(scratch_for(most, crew), large_pages=True)
         self._arenas: list[Region] = []
-        self.most = min(most, self._region.size // 16 - c.PADDING * (crew.most + 1))
+        self.most = min(most, (self._region.size - scratch_for(0, crew)) // 16)
         self.capacity = 0
         self._used = 0  # bytes of the region
         self._dirty = 0  # bytes of it that have ever been used
@@ -51,7 +56,7 @@ class Table:
 
     def retire(self) -> list[Region]:
         """Give all workers new arenas, and return the old ones."""
-        old = list(self._arenas)
+        old, self._kept = list(self._arenas), 0
         for worker in self._crew.workers:
             self.equip(worker)
         return old
@@ -77,6 +82,10 @@ class Table:
         """True if an arena is full, which `ulimit` can bring about early."""
         pairs = zip(self._crew.workers, self._arenas, strict=True)
         return any(8 * worker[c.COUNT] >= arena.size for worker, arena in pairs)
+
+    def holds(self, keys: int) -> bool:
+        """True if so many keys fit into the table and into the first arena."""
+        return keys <= self.most and 8 * (keys + c.PADDING) <= self._arenas[0].size
 
     def allot(self, most: int | None) -> None:
         """Let each worker add its part of the keys that there is room for, up to `most` in all."""

@@ -239,7 +239,7 @@ def infer(
     clock = Clock(time_limit or SECONDS)
     with at_once():
         first = explore(
-            instance, properties=goals, max_states=MOST_STATES, time_limit=clock.seconds
+            instance, workers=1, properties=goals, max_states=MOST_STATES, time_limit=clock.seconds
         )
     if first.verdict in (Verdict.VIOLATED, Verdict.ERROR):
         return Inference(Module("", (), {}), first, instance, "")

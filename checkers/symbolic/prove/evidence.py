@@ -34,7 +34,9 @@ def explored(
 ) -> CheckResult:
     """Explore an instance. Raises KeyboardInterrupt."""
     with at_once():
-        result = explore(instance, properties=properties, max_states=STATES, time_limit=time_limit)
+        result = explore(
+            instance, workers=1, properties=properties, max_states=STATES, time_limit=time_limit
+        )
     return result.ended()
 
 

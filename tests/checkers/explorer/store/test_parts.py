@@ -94,7 +94,7 @@ def test_a_part_may_be_lost_at_any_call(call, monkeypatch, caplog):
 
 def test_parts_that_keep_dying_end_the_search(monkeypatch):
     monkeypatch.setattr(Hosts, "lost", range(30, 10**6))
-    result = explore(instance(), cluster="local", actors=2)
+    result = explore(instance(), cluster="local", actors=2, symmetry=True)
     assert result.verdict is Verdict.INCONCLUSIVE
     assert result.reason == f"the cluster lost a worker 4 times at depth {result.depth}"
 

@@ -11,7 +11,7 @@ from quorate.checkers.explorer.crew.workers import Crew
 from quorate.checkers.explorer.jit.functions import Functions
 from quorate.checkers.explorer.store import sorting
 from quorate.checkers.explorer.store.disk import Disk
-from quorate.checkers.explorer.store.table import Keys
+from quorate.checkers.explorer.store.table import Keys, scratch_for
 from quorate.tests.depth import by_depth
 
 
@@ -40,7 +40,7 @@ def test_sorting_packing_and_subtracting(seed, monkeypatch, tmp_path):
         key for one in run for key in room[: sorter.unpack(one, ctypes.addressof(room)).size]
     ]
     assert unpacked == sorted(set(old))
-    scratch = exactly(sorting.scratch_for(len(new), crew))
+    scratch = exactly(scratch_for(len(new), crew))
     ranges = sorter.sort(new_keys, lambda _: scratch.address)
     for keys in ranges:
         sorter.subtract(crew.workers[0], keys, [run])

@@ -7,8 +7,10 @@ from typing import Annotated
 import pytest
 
 from quorate.checkers.explorer import check, explore
+from quorate.checkers.explorer.bfs import search
+from quorate.checkers.explorer.crew import memory
 from quorate.checkers.explorer.queries.visited import visited
-from quorate.checkers.explorer.store import local, stored
+from quorate.checkers.explorer.store import local, sorting, stored
 from quorate.checkers.explorer.store.space import StoreError
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.language import Spec, action, always_possible, between, instantiate, invariant, require
@@ -77,7 +79,7 @@ def test_a_tenth_of_the_memory_is_kept(wide):
 
 
 def test_a_large_search_is_packed_and_takes_all_cores(monkeypatch):
-    monkeypatch.setattr(local, "usable_cores", lambda: 3)
+    monkeypatch.setattr(memory, "usable_cores", lambda: 3)
     assert explore(instance(3), properties=[]).workers == 1
     monkeypatch.setattr(local, "ALONE", 0.0)
     result = explore(instance(8), properties=[])
@@ -181,3 +183,34 @@ def test_a_new_shape_that_finds_no_room_is_given_up(monkeypatch):
     monkeypatch.setattr(stored.Stored, "_recode", failing)
     assert counts(checker("zab/two-servers")()) == counts(plain)
     assert len(calls) > 1
+
+
+def test_many_cores_do_not_use_up_a_small_budget(monkeypatch):
+    monkeypatch.setattr(memory, "usable_cores", lambda: 64)
+    monkeypatch.setattr(local, "ALONE", 0.0)
+    result = explore(instance(7), properties=[], max_memory=16 << 20)
+    assert (result.workers, result.distinct_states) == (2, two_phase(7))
+
+
+@pytest.mark.parametrize("workers", [1, 2])
+def test_a_search_that_becomes_thin_goes_back_to_the_table(workers, monkeypatch, tmp_path):
+    subject, unpack, depths = instantiate(Grid), stored.Stored.unpack, []
+    plain = explore(subject)
+    explore(subject, checkpoint=tmp_path, max_depth=60)
+    monkeypatch.setattr(local, "DEEP", 64)
+    monkeypatch.setattr(stored.Stored, "unpack", lambda s: depths.append(len(s.sizes)) or unpack(s))
+    assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)
+    assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)
+    assert depths == [65, 81]
+
+
+def test_a_save_that_runs_out_of_memory_stops_no_worker(monkeypatch, tmp_path, caplog):
+    def failing(*_):
+        raise MemoryError
+
+    monkeypatch.setattr(sorting.Sorter, "pack", failing)
+    monkeypatch.setattr(search, "MOST_LEVELS", 1)
+    result = explore(
+        instance(), properties=[], checkpoint=tmp_path, checkpoint_every=1e-9, workers=2
+    )
+    assert (result.distinct_states, "not saved: out of memory" in caplog.text) == (288, True)
