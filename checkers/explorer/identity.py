@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import logging
 from collections.abc import Mapping
 from typing import Any
 
@@ -53,6 +54,9 @@ def fits(
             )
             return False
         _require_same(checkpoint, saved, identity)
+        logging.getLogger("quorate").info(
+            "going on from depth %d, as saved in %s", checkpoint.levels, checkpoint.folder
+        )
     checkpoint.begin(identity)
     return True
 
@@ -79,8 +83,9 @@ def _require_same(
 def _shown(value: Any) -> str:
     if isinstance(value, bool):
         return "on" if value else "off"
-    items = (f"{key}={one}" for key, one in value.items()) if isinstance(value, dict) else value
-    return f"({', '.join(items) or 'none'})"
+    if isinstance(value, dict):
+        return f"({', '.join(f'{key}={one}' for key, one in value.items()) or 'defaults'})"
+    return f"({', '.join(value) or 'none'})"
 
 
 def _stored(key: Key) -> tuple[str, str]:

@@ -64,8 +64,10 @@ class Resources:
             raise UsageError("--resume goes on saving to its own folder: leave out --checkpoint")
         if self.checkpoint_every is not None and not (self.checkpoint or self.resume):
             raise UsageError("--checkpoint-every needs --checkpoint DIR")
-        if self.actors is not None and not (self.cluster and 1 <= self.actors <= MOST_ACTORS):
-            raise UsageError(f"--actors needs --cluster, and a number from 1 to {MOST_ACTORS}")
+        if self.actors is not None and not self.cluster:
+            raise UsageError("--actors needs --cluster; on one machine, --workers sets the cores")
+        if self.actors is not None and not 1 <= self.actors <= MOST_ACTORS:
+            raise UsageError(f"actors is {self.actors}; allowed: 1 to {MOST_ACTORS}")
         if self.cluster and options.partial_order:
             advice = "add --no-partial-order, or leave out --cluster"
             raise UsageError(f"partial order reduction works on one machine only: {advice}")

@@ -130,7 +130,8 @@ def _explore(job: _Job) -> CheckResult:
     from ...checkers.explorer import explore
 
     advice = Advice(job.model, job.instance, job.settings)
-    with doing("compiling the spec"), closing(advice):
+    stage = "compiling the spec" + (" and preparing the cluster" if job.limits.cluster else "")
+    with doing(stage), closing(advice):
         return explore(
             job.instance,
             properties=job.settings.properties,

@@ -69,7 +69,7 @@ def decided(
         if engine == EXPLORE and (given := [name for name in stores if stores[name]]):
             raise UsageError(
                 f"{given[0]} needs a compiled spec. Leave it out, or change what is "
-                f"{instance.not_compiled}"
+                f"{instance.not_compiled.removesuffix(f'; {SLOWER}')}"
             )
         return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
     if limits.against is not None:  # The verdict is about code.

@@ -81,7 +81,7 @@ def _stores(result: CheckResult) -> Iterator[str]:
     if result.exchanged_bytes:
         yield f"{size(result.exchanged_bytes)} of states went from one actor to another"
     if result.resumable:
-        yield f"to go on, give --resume {shlex.quote(result.resumable)} in place of --checkpoint"
+        yield f"to go on, run this check with --resume {shlex.quote(result.resumable)}"
 
 
 def title(model: Model, settings: Settings, parameters: Mapping[str, Setting]) -> Text:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import math
 import shutil
 import sys
@@ -25,7 +26,9 @@ if TYPE_CHECKING:
 
 _PLAIN_EVERY = 10.0  # seconds between lines in a log
 _LONG = 5.0  # seconds of a search before its first forecast
+_FEWEST = 1000  # states before it, too: on a cluster, the first seconds go into starting actors
 _RAREST = 600.0  # seconds between forecasts; until then, the time doubles from one to the next
+_LOG = logging.getLogger("quorate")
 
 
 class Progress:
@@ -40,8 +43,11 @@ class Progress:
         self._growing: set[str] = set()
         self._due = _LONG
         self._before: Figures | None = None  # a forecast takes the speed since then
+        self._level = _LOG.level
 
     def __enter__(self) -> Self:
+        _LOG.setLevel(logging.INFO)
+        _LOG.addFilter(self._logged)
         return self
 
     def __exit__(
@@ -50,8 +56,19 @@ class Progress:
         error: BaseException | None,
         tb: TracebackType | None,
     ) -> None:
+        _LOG.removeFilter(self._logged)
+        _LOG.setLevel(self._level)
         with contextlib.suppress(OSError):
             self._clear()
+
+    def _logged(self, record: logging.LogRecord) -> bool:
+        """Show an engine's note. A warning goes on to the handlers, and gets a line of its own."""
+        if record.levelno < logging.WARNING:
+            self.tell(record.getMessage())
+            return False
+        with contextlib.suppress(OSError):
+            self._clear()
+        return True
 
     def show(self, figures: Figures, advice: Adviser = lambda _: ()) -> None:
         """Report the figures of a running search. A long one is asked for new `advice`."""
@@ -99,7 +116,7 @@ class Progress:
     def _forecast(self, figures: Figures) -> None:
         from ...checkers.explorer.forecast import forecast  # small checks do not pay for it
 
-        if figures.seconds >= self._due:
+        if figures.seconds >= self._due and figures.distinct >= _FEWEST:
             self.tell(expected(forecast(figures, self._before), machine_memory()))
             self._due = figures.seconds + min(figures.seconds, _RAREST)
             self._before = figures

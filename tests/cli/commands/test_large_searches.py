@@ -12,6 +12,22 @@ from quorate.tests.depth import when_deep
 
 WORDS = ["check", "two-phase-commit", "--property", "AC1", "--no-symmetry", "--set"]
 COUNTS = ("verdict", "distinct_states", "generated_states", "levels", "coverage")
+TALLY = """
+from quorate.language import Spec, action, invariant, require
+
+class Tally(Spec):
+    most: int = 9
+    count: int = 0
+
+    @action
+    def up(self) -> None:
+        require(self.count < self.most)
+        self.count += 1
+
+    @invariant
+    def small(self) -> bool:
+        return self.count < 20
+"""
 
 
 def told(ran):
@@ -23,8 +39,28 @@ def test_a_limit_says_how_to_go_on(quorate):
     assert (stopped.status, "--resume 'my folder'" in stopped.out) == (3, True)
     other = quorate(*WORDS, "rms=4", "--resume", "my folder")
     assert (other.status, "(rms=5), not (rms=4)" in " ".join(other.err.split())) == (2, True)
+    again = quorate(*WORDS, "rms=5", "--resume", "my folder", "--max-depth", 8)
+    assert "going on from depth 6, as saved in my folder" in again.err
+    assert "to go on, run this check with --resume 'my folder'" in again.out
     resumed = quorate(*WORDS, "rms=5", "--resume", "my folder", "--json", "-")
+    assert "going on" not in other.err + resumed.err
     assert told(resumed) == told(quorate(*WORDS, "rms=5", "--json", "-"))
+
+
+def test_a_spec_of_ones_own_may_move_but_not_change(quorate):
+    Path("tally.py").write_text(TALLY)
+    Path("moved.py").write_text(f"# A comment.\n{TALLY}")
+    Path("changed.py").write_text(TALLY.replace("+= 1", "+= 2"))
+    Path("slow.py").write_text(TALLY.replace("+= 1", "+= eval('1')"))
+    assert quorate("check", "tally.py", "--checkpoint", "saved", "--max-depth", 3).status == 3
+    for words, said in [
+        (["changed.py"], "its code has changed"),
+        (["tally.py", "--set", "most=4"], "with parameters (defaults), not (most=4)"),
+        (["slow.py"], "--resume needs a compiled spec"),
+    ]:
+        ran = quorate("check", *words, "--resume", "saved")
+        assert (ran.status, said in ran.err, "CPython runs" in ran.err) == (2, True, False), ran.err
+    assert quorate("check", "moved.py", "--resume", "saved", "--json", "-").json["depth"] == 10
 
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, *when_deep(signal.SIGTERM, signal.SIGINT)])

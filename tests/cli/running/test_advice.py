@@ -42,6 +42,7 @@ def long(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
     """Every search counts as long, and none has earned a trial."""
     monkeypatch.setattr(search, "_EVERY", -1.0)
     monkeypatch.setattr(progress, "_LONG", 0.0)
+    monkeypatch.setattr(progress, "_FEWEST", 0)
     monkeypatch.setattr(advice, "_SHARE", 0.0)
 
 
@@ -89,9 +90,17 @@ def test_forecasts_become_rarer(capsys: pytest.CaptureFixture[str]) -> None:
     said = []
     with progress.Progress() as display:
         for seconds in range(2000):
-            display.show(Progress(seconds, 0, 1, 0, 0.0, 0, seconds))
+            display.show(Progress(1000 + seconds, 0, 1, 0, 0.0, 0, seconds))
             said += [seconds] * ("forecast" in capsys.readouterr().err)
     assert said == [5, 10, 20, 40, 80, 160, 320, 640, 1240, 1840]
+
+
+def test_a_forecast_waits_for_states(capsys: pytest.CaptureFixture[str]) -> None:
+    with progress.Progress() as display:
+        display.show(Progress(1, 1, 1, 1, 0.0, 0, 30.0))
+        assert "forecast" not in capsys.readouterr().err
+        display.show(Progress(1000, 1000, 5, 1, 0.0, 0, 31.0))
+        assert "forecast" in capsys.readouterr().err
 
 
 def test_the_words_of_a_forecast() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import logging
 import re
 import subprocess
 import sys
@@ -122,3 +123,15 @@ def test_symmetry_that_is_not_used_is_said_once_and_early(
         for states in (7, 8):
             progress.show(Figures(states, 9, 1, 1, 1.0, 1, 0.2, ("elect.py:17: why",)))
     assert log.getvalue() == "symmetry not used: elect.py:17: why\n"
+
+
+def test_a_warning_is_not_written_behind_the_figures(monkeypatch: pytest.MonkeyPatch) -> None:
+    screen, log = io.StringIO(), logging.getLogger("quorate")
+    monkeypatch.setattr(screen, "isatty", lambda: True)
+    monkeypatch.setattr(sys, "stderr", screen)
+    monkeypatch.setattr(log, "handlers", [logging.StreamHandler(screen)])
+    with Progress() as progress:
+        progress.say("12 states")
+        log.warning("full")
+    assert screen.getvalue() == "\r12 states\r         \rfull\n"
+    assert (log.filters, log.level) == ([], logging.NOTSET)
