@@ -130,7 +130,7 @@ def _explore(job: _Job) -> CheckResult:
     from ...checkers.explorer import explore
 
     advice = Advice(job.model, job.instance, job.settings)
-    stage = "compiling the spec" + (" and preparing the cluster" if job.limits.cluster else "")
+    stage = ("joining the cluster and " if job.limits.cluster else "") + "compiling the spec"
     with doing(stage), closing(advice):
         return explore(
             job.instance,
