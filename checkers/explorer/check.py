@@ -234,6 +234,9 @@ class Check:
             if reason is not Reason.INTERRUPTED:
                 self.upgrade.settle()
         except OutOfRoom as short:
+            if self.search.figures.seconds > LOOK_AFTER:
+                told = "%s: the search has to begin anew with more room, which a bound would avoid"
+                logging.getLogger("quorate").info(told, short)
             if self.search.figures.depth > _LONG_RUN:  # this may be the last attempt
                 self._measure(complete=False)
             self._decide(Reason.MEMORY)

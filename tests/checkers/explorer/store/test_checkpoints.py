@@ -140,6 +140,16 @@ class Log(Spec):
         return sum(self.entries) < 11
 
 
+def test_a_long_search_says_why_it_begins_anew(monkeypatch, caplog):
+    caplog.set_level("INFO", "quorate")
+    monkeypatch.setattr("quorate.checkers.explorer.check.LOOK_AFTER", 1e9)
+    explore(instantiate(Log), max_depth=7)
+    assert not caplog.messages
+    monkeypatch.setattr("quorate.checkers.explorer.check.LOOK_AFTER", -1.0)
+    explore(instantiate(Log), max_depth=7)
+    assert "entries grows to 5 elements: the search has to begin anew" in caplog.text
+
+
 def test_a_list_that_has_grown_keeps_its_room(tmp_path, monkeypatch):
     plain = explore(instantiate(Log))
     explore(instantiate(Log), checkpoint=tmp_path, max_depth=7)
