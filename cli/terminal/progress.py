@@ -149,7 +149,7 @@ def line(figures: Figures) -> str:
 def expected(forecast: Forecast, machine: int) -> str:
     """A forecast as one line. `machine` are the bytes of memory that there are."""
     lows, highs = zip(*forecast, strict=True)
-    formats = _states, _duration, lambda count: size(int(count))
+    formats = _states, _duration, _bytes
     if math.isinf(forecast.states.high):
         states, seconds, memory = (form(low) for form, low in zip(formats, lows, strict=True))
         told = f"no end is in sight yet; likely more than {states} states, {seconds} and {memory}"
@@ -168,6 +168,10 @@ def expected(forecast: Forecast, machine: int) -> str:
 
 def _states(count: float) -> str:
     return _rounded(count, {"": 1, " million": 1e6, " billion": 1e9, " trillion": 1e12})
+
+
+def _bytes(count: float) -> str:
+    return size(int(count))
 
 
 def _duration(seconds: float) -> str:
