@@ -541,7 +541,7 @@ class Check:
                 states=counted(limits.max_states or 0, "state"),
                 max_depth=limits.max_depth,
                 seconds=counted(limits.seconds or 0, "second"),
-                memory=size(self.search.budget),
+                memory=": ".join(filter(None, (size(self.search.budget), self.search.failure))),
                 failure=self.search.failure,
             )
         if not self.search.figures.generated:

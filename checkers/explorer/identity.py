@@ -14,7 +14,7 @@ from ...language.ir.capacity import About, Key, Payloads, Strings
 from ...language.ir.text.printer import print_ir
 from ...traces.trace import stored
 from ..errors import UsageError
-from .compiled import Compiled, names_of
+from .compiled import Compiled, chosen, names_of
 from .store.checkpoint import Checkpoint
 
 
@@ -32,17 +32,18 @@ def fits(
 
     False if the saved search renamed fewer nodes, which this one has yet to learn (see `Doubt`).
     """
-    native = compiled.native
+    native, names = compiled.native, names_of(compiled.properties, compiled.refinements)
     places = [
         (p.word, p.shift, p.layout.width, p.layout.words)
         for p in native.codec.layout.parts.values()
     ]
     identity = {
         **_of_instance(compiled.instance),
-        "properties": sorted(names_of(compiled.properties, compiled.refinements)),
+        "properties": sorted(names),
         **options,
+        "source": _digest(print_ir(chosen(compiled.instance.ir, names))),
         "doubts": doubts,
-        "text": hashlib.sha256(f"{print_ir(native.spec)}{places}".encode()).hexdigest(),
+        "text": _digest(f"{print_ir(native.spec)}{places}"),
         "rooms": sorted([*_stored(key), size] for key, size in compiled.instance.rooms.items()),
     }
     identity = json.loads(json.dumps(identity))
@@ -50,7 +51,9 @@ def fits(
     if saved and not checkpoint.has_begun:
         if saved["doubts"] > doubts:
             _require_same(
-                checkpoint, saved, {name: identity[name] for name in ("properties", *options)}
+                checkpoint,
+                saved,
+                {name: identity[name] for name in ("properties", *options, "source")},
             )
             return False
         _require_same(checkpoint, saved, identity)
@@ -59,6 +62,10 @@ def fits(
         )
     checkpoint.begin(identity)
     return True
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()
 
 
 def _of_instance(instance: Instance) -> dict[str, Any]:
@@ -75,7 +82,7 @@ def _require_same(
         told = f"{saved['spec']} with {name} {_shown(saved[name])}, not {_shown(value)}"
         if name == "spec":
             told = f"{saved[name]}, not of {value}"
-        elif name in ("text", "doubts", "rooms"):
+        elif name in ("source", "text", "doubts", "rooms"):
             told = f"another version of {saved['spec']}: its code has changed"
         raise UsageError(f"{checkpoint.folder} holds a checkpoint of {told}")
 

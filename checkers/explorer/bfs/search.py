@@ -234,8 +234,8 @@ class Search:
                 reason = self._resume() if checkpoint and checkpoint.levels else self._start()
                 while reason is None:
                     reason = self._look_around() or self._advance()
-            except MemoryError:
-                reason = Reason.MEMORY
+            except MemoryError as error:
+                reason, self.failure = Reason.MEMORY, str(error)
             except StoreError as error:
                 reason, self.failure = Reason.STORE, str(error)
             if reason is not Reason.FOUND:

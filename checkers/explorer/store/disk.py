@@ -9,6 +9,7 @@ from errno import ENOSPC
 from pathlib import Path
 from typing import BinaryIO
 
+from ...memory import size
 from .space import StoreError
 
 _SPARED = 1 << 30  # bytes of a disk that are left to others, or a fiftieth of a small one
@@ -27,7 +28,7 @@ def write_at(descriptor: int, data: bytes, offset: int) -> None:
     disk = os.fstatvfs(descriptor)
     spared = min(_SPARED, disk.f_blocks * disk.f_frsize // 50)
     if disk.f_blocks and disk.f_bavail * disk.f_frsize < len(data) + spared:
-        raise OSError(ENOSPC, os.strerror(ENOSPC))
+        raise OSError(ENOSPC, f"it is full but for the {size(spared)} that are left to others")
     rest = memoryview(data)
     while rest:
         rest = rest[os.pwrite(descriptor, rest, offset + len(data) - len(rest)) :]
@@ -65,11 +66,11 @@ class Disk:
         self._size += len(data)
         return self._size - len(data)
 
-    def read(self, offset: int, size: int) -> bytes:
+    def read(self, offset: int, length: int) -> bytes:
         """Read bytes that were appended. Raises StoreError."""
         assert self._file is not None
         with blaming(self.folder):
-            data = os.pread(self._file.fileno(), size, offset)
-        if len(data) != size:
+            data = os.pread(self._file.fileno(), length, offset)
+        if len(data) != length:
             raise StoreError(f"a temporary file in {self.folder} has lost its end")
         return data

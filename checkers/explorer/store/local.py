@@ -337,7 +337,7 @@ class LocalSpace:
     def _grow_tree(self, most: int | None) -> Outcome:
         assert self._stored.tree is not None
         if self._room() + self._offered_bytes < self._budget // 16:
-            raise MemoryError
+            raise MemoryError("the parts that states share cannot go to disk")
         self._stored.tree.grow()
         capacity = self._table.capacity
         return self._shrink(most) if self._capacity(capacity) < capacity * 7 // 8 else Outcome.MORE

@@ -214,3 +214,8 @@ def test_a_save_that_runs_out_of_memory_stops_no_worker(monkeypatch, tmp_path, c
         instance(), properties=[], checkpoint=tmp_path, checkpoint_every=1e-9, workers=2
     )
     assert (result.distinct_states, "not saved: out of memory" in caplog.text) == (288, True)
+
+
+def test_a_tree_that_does_not_fit_is_named():
+    result = checker("zab/three-epochs")(properties=[], max_memory=1 << 20)
+    assert result.reason.endswith("at 1 MiB: the parts that states share cannot go to disk")
