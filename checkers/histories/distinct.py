@@ -189,10 +189,10 @@ def queue(operations: Sequence[Operation], budget: Budget) -> Conflict | None:
     ends = list(accumulate(until, max))
 
     def conflict(items: Sequence[Operation], *more: Operation) -> Conflict:
-        found = [*items, *(taken.get(one.value) for one in items), *more]
+        # An open dequeue could take any of the items, were it not for their own dequeues.
+        found = [*items, *(taken.get(one.value) for one in items), *more, *opened]
         if rest := [one.answered for one in items if one.value not in taken]:
-            rivals = [one for one in left[: len(opened)] if one.answered < max(rest)]
-            found += [*rivals, *opened]
+            found += [one for one in left[: len(opened)] if one.answered < max(rest)]
         return _conflict(*found)
 
     for item, one in budget.each([*taken.items()]):

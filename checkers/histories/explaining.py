@@ -16,9 +16,9 @@ from typing import Any
 from ...traces.shrinking import fewer
 from .deciding import Judge, Refutation
 from .history import ASKING, NEVER, Operation
-from .kernel import ANY, SET
+from .kernel import ADD, ANY, IS, SET
 from .limits import Tired
-from .models import NOTHING, SWAPS, Lock
+from .models import NOTHING, SWAPS, Counter, Lock
 from .search import Search
 from .values import FALSE, named, shown
 
@@ -66,19 +66,28 @@ class Explanation:
         return Search(model, operations, cells, budget, sequential=self._judge.sequential)
 
     def _forget_the_past(self) -> None:
-        """Shrink a long history within its end: all before a write that has happened is void."""
+        """Shrink a long history within its end: all before a write that has happened is void.
+
+        A counter has no writes, but an operation that tells the count does as well.
+        """
         base, judge = self._base, self._judge
         cells = judge.model.cells(base, judge.budget) if len(base) > _LONG else None
         if cells is None or judge.sequential:
             return
-        pairs = zip(base, cells, strict=True)
-        writes = [x for x, cell in pairs if cell[::2] == (ANY, SET) and x.answered != NEVER]
+        cell_of = dict(zip(base, cells, strict=True))
+        if any(cell[2] == ADD for cell in cells):
+            counts = {x: cell[1] + (cell[3] or 0) for x, cell in cell_of.items() if cell[0] == IS}
+            blind = {x: (ANY, None, SET, count) for x, count in counts.items()}
+        else:
+            blind = {x: cell for x, cell in cell_of.items() if cell[::2] == (ANY, SET)}
+        writes = [one for one in blind if one.answered != NEVER]
         for write in (writes[-(1 << n)] for n in range(min(len(writes).bit_length(), 10))):
             window = [one for one in base if one.answered > write.call]
             later = tuple(
                 one for one in window if write.answered < one.call and one.answered != NEVER
             )
-            search = self._search(window, asking=False)
+            cells = [(blind if one is write else cell_of)[one] for one in window]
+            search = Search(judge.model, window, cells, judge.budget)
 
             def tried(some: Some, search: Search = search, write: Operation = write) -> Some | None:
                 if search.run((write, *some)):
@@ -128,6 +137,8 @@ class Explanation:
         self, readers: Sequence[Operation], among: Sequence[Operation]
     ) -> dict[Any, Operation]:
         """The latest write of each value that was observed: answered, else open, else failed."""
+        if isinstance(self._judge.model, Counter):  # An amount that equals a count is chance.
+            return {}
         wanted = {value: one for one in readers for value in _observed(one)}
         found: dict[Any, Operation] = {}
         for one in self._judge.budget.each(among) if wanted else ():

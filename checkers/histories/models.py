@@ -10,7 +10,7 @@ from typing import Any, ClassVar
 
 from ...language.base.failures import UsageError
 from ..memory import without_collector
-from . import distinct
+from . import distinct, queues
 from .distinct import Cell as Cell
 from .distinct import Conflict
 from .history import NEVER, Operation
@@ -116,7 +116,7 @@ class Model:
     def quickly(
         self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
     ) -> Conflict | None:
-        """The verdict of an algorithm that needs no search; None if there is none."""
+        """The verdict of an algorithm for this model alone; None if there is none."""
         return None
 
     def starting(self, value: Any) -> Model:
@@ -405,8 +405,15 @@ class Queue(Model):
     def quickly(
         self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: Budget
     ) -> Conflict | None:
-        """The verdict, if the items are distinct."""
-        return distinct.queue(operations, budget)
+        """Always a verdict, though it takes a search of its own if items repeat."""
+        if (conflict := distinct.queue(operations, budget)) is not None:
+            return conflict
+        items = [
+            (ANY, None, SET, one.value) if one.f == "enqueue" else (IS, one.result, KEEP, None)
+            for one in budget.each(operations)
+        ]
+        conflict = distinct.unwritten(operations, items, None, budget)
+        return conflict or Conflict(() if queues.has_order(operations, budget) else operations)
 
 
 class Counter(Model):

@@ -92,7 +92,7 @@ class Search:
                 spans[suffix] = start, len(text)
             self._text = bytes(text)
         elif k.ADD in effects:
-            codes = {value: value for value in (*observed, initial)}
+            codes = {value: value for value in (*observed, *written)}
         else:
             codes = {value: at for at, value in enumerate(observed)}
         self._initial = codes.get(initial, k.JUNK)

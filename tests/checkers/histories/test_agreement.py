@@ -179,6 +179,37 @@ def test_the_kernel_stays_within_its_arrays(monkeypatch):
                 assert bool(found) == has_order(events, model, sequential=sequential)
 
 
+def test_a_long_queue_with_repeated_items():
+    events = history(Random(0), "queue", 2000, 10, values=3)
+    found = check_history(events, "queue")
+    assert found
+    assert found.configurations < 10_000
+    at = max(n for n, one in enumerate(events) if (one["type"], one["f"]) == ("ok", "dequeue"))
+    events[at] = events[at] | {"value": 3}
+    assert [one.end for one in check_history(events, "queue").conflict] == [at]
+
+
+def test_a_conflict_has_the_dequeue_that_keeps_an_item_from_an_open_one():
+    steps = [
+        (0, "invoke", "dequeue", None),
+        (2, "invoke", "dequeue", None),
+        *((1, kind, "enqueue", item) for item in (5, 7) for kind in ("invoke", "ok")),
+        (2, "ok", "dequeue", 7),
+        *((1, kind, "dequeue", 5) for kind in ("invoke", "ok")),
+    ]
+    events = [dict(zip(("process", "type", "f", "value"), one, strict=True)) for one in steps]
+    calls = {one.call for one in check_history(events, "queue").conflict}
+    assert not has_order(events, "queue", required=calls)
+
+
+@pytest.mark.parametrize("error", [-40, 40])
+def test_a_long_counter_has_a_short_conflict(error):
+    events = history(Random(0), "counter", 3000, 5, values=4, operations=("add", "read"))
+    at = max(n for n, one in enumerate(events) if (one["type"], one["f"]) == ("ok", "read"))
+    events[at] = events[at] | {"value": events[at]["value"] + error}
+    assert 0 < len(check_history(events, "counter").conflict) <= 2
+
+
 def test_more_clients_than_a_word_has_bits():
     calls = [{"process": n, "type": "invoke", "f": "add-and-get", "value": 1} for n in range(150)]
     answers = [one | {"type": "ok", "value": 150 - one["process"]} for one in calls]

@@ -1,0 +1,84 @@
+"""A search for queues whose items repeat, which never has to guess what a queue holds.
+
+Items leave in the order in which they came. So an order is built from pairs of an enqueue and its
+dequeue, and from dequeues that find nothing between them. Enqueues and dequeues each have a front:
+the earliest answer among those that are left. A pair may be next if its enqueue was called before
+both fronts, and its dequeue before that of the dequeues. The queue may be found empty if all
+dequeues so far were called before the front of the enqueues.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from operator import attrgetter
+from typing import Any, NamedTuple
+
+from .history import NEVER, Operation
+from .limits import Budget, Undecided
+
+_COST = 100
+"""The time of a configuration, in steps of the kernel."""
+_URGENCY = attrgetter("answered", "call")
+
+
+class _Left(NamedTuple):
+    """The enqueues or dequeues that are left: those before the front, and all from `later` on."""
+
+    ready: tuple[Operation, ...] = ()
+    later: int = 0
+
+    @property
+    def front(self) -> int:
+        return self.ready[0].answered if self.ready else NEVER
+
+    def without(self, taken: Operation | None, every: Sequence[Operation]) -> _Left:
+        ready, later = [one for one in self.ready if one is not taken], self.later
+        front = ready[0].answered if ready else NEVER
+        while later < len(every) and every[later].call < front:
+            ready.append(every[later])
+            front, later = min(front, every[later].answered), later + 1
+        return _Left(tuple(sorted(ready, key=_URGENCY)), later)
+
+
+def has_order(operations: Sequence[Operation], budget: Budget) -> bool:
+    """True if some operations, none of them failed, are linearizable. Raises Undecided."""
+    puts = [one for one in budget.each(operations) if one.f == "enqueue"]
+    takes = [one for one in budget.each(operations) if one.f != "enqueue"]
+    todo = [(_Left().without(None, puts), _Left().without(None, takes), -1)]
+    seen, reached = set(todo), 0
+    try:
+        while todo:
+            coming, going, latest = todo.pop()
+            if (reached := max(reached, going.front)) == NEVER:
+                return True
+            budget.configurations += 1
+            for put, take in reversed([*_next(coming, going, latest)]):
+                budget.spend(_COST)
+                left = coming.without(put, puts), going.without(take, takes)
+                if (after := (*left, max(latest, take.call))) not in seen:
+                    seen.add(after)
+                    todo.append(after)
+    except Undecided as stop:
+        stop.reached = reached
+        raise
+    return False
+
+
+def _next(coming: _Left, going: _Left, latest: int) -> Iterator[tuple[Operation | None, Operation]]:
+    """The pairs worth trying, the likeliest first. `latest` is the last call of a used dequeue."""
+    answered = [one for one in going.ready if one.answered != NEVER]
+    for take in answered:
+        if take.result is None and max(latest, take.call) < coming.front:
+            yield None, take  # That rules out nothing.
+            return
+    puts: dict[Any, Operation] = {}  # Of equal ones, that which is answered first will do.
+    for put in coming.ready:
+        if put.call < going.front:
+            puts.setdefault(put.value, put)
+    calls: dict[Any, int] = {}  # So among dequeues, unless its call keeps the queue from emptying.
+    for take in answered:
+        if take.result in puts and max(take.call, coming.front - 1) < calls.get(take.result, NEVER):
+            calls[take.result] = take.call
+            yield puts[take.result], take
+    for take in going.ready[len(answered) :][:1]:  # An open one takes any item.
+        yield from ((put, take) for put in puts.values() if put.answered != NEVER)
