@@ -311,11 +311,16 @@ class LocalSpace:
         taken = self._crew.bytes() + self._offered_bytes + (tree.grown_bytes() if tree else 0)
         return self._budget - taken
 
+    def _short(self) -> MemoryError:
+        tree = self._stored.tree
+        is_why = tree is not None and 2 * tree.grown_bytes() > self._budget - self._crew.bytes()
+        return MemoryError("the parts that states share cannot go to disk" if is_why else "")
+
     def _capacity(self, wanted: int) -> int:
         """The capacity nearest to a wish that the table can have. Runs go to disk for it."""
         room = self._room()
         if room + self._offered_bytes < tables.COST * _LEAST:
-            raise MemoryError
+            raise self._short()
         capacity = max(_LEAST, min(wanted, self._table.most, room * 7 // 8 // tables.COST))
         self._stored.runs.spill(room - tables.COST * capacity)
         return capacity
@@ -337,7 +342,7 @@ class LocalSpace:
     def _grow_tree(self, most: int | None) -> Outcome:
         assert self._stored.tree is not None
         if self._room() + self._offered_bytes < self._budget // 16:
-            raise MemoryError("the parts that states share cannot go to disk")
+            raise self._short()
         self._stored.tree.grow()
         capacity = self._table.capacity
         return self._shrink(most) if self._capacity(capacity) < capacity * 7 // 8 else Outcome.MORE
@@ -454,7 +459,7 @@ class LocalSpace:
         for record in records:
             self._stored.restore(record)
             if self._room() < -self._budget // 4:
-                raise MemoryError
+                raise self._short()
             self._stored.runs.spill(self._room() // 2)
             self._stored.runs.tidy(self._room() // 2)
 
