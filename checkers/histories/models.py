@@ -130,6 +130,13 @@ def _require_taken(one: Operation) -> None:
         raise WrongOperation(problem, answer=True)
 
 
+def _require_plain_failure(one: Operation) -> None:
+    """Some stores answer 0 for a failure and others for a success, so a guess could be wrong."""
+    if one.result == 0 != one.value:
+        problem = f"{named(one.f)} is answered 0: write false if it failed, and true if it did not"
+        raise WrongOperation(problem, answer=True)
+
+
 class Register(Model):
     """One value. A compare-and-set that is answered `false` has found another than it expected."""
 
@@ -160,6 +167,8 @@ class Register(Model):
             _require_taken(one)
         elif type(one.value) is not tuple or len(one.value) != 2:
             raise WrongOperation(f"the value of {one.f} is [old, new], not {shown(one.value)}")
+        else:
+            _require_plain_failure(one)
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """Exactly one."""
@@ -476,10 +485,9 @@ class Lock(Model):
     initial = cell_initial = "free"
 
     def admit(self, one: Operation) -> None:
-        """Also check the answer to a release."""
+        """Also check the answer."""
         super().admit(one)
-        if one.f == "release":
-            _require_taken(one)
+        (_require_taken if one.f == "release" else _require_plain_failure)(one)
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """None for the release of a free lock."""

@@ -73,7 +73,7 @@ class SpecModel(Model):
             raise UsageError(f"{self.name} has no action {name} (allowed: {', '.join(self.names)})")
         self.unlogged = tuple(unlogged)
         self._keyed = any("key" in one.parameters for one in self._rules.values())
-        self._silent = {name for name, one in self._rules.items() if only_asserts(one.function)}
+        self._silent = {name for name, one in self._rules.items() if _is_silent(one)}
         self._budget = Budget()
         self._nodes: dict[Node, Any] = {}
         self._calls: dict[Hashable, tuple[Rule, Any]] = {}
@@ -93,10 +93,7 @@ class SpecModel(Model):
 
     def _with_result(self, rule: Rule) -> Rule:
         def function(*arguments: Any) -> None:
-            result = rule.function(*arguments)
-            if isinstance(result, MappingView | bytes):  # A view would be the text of its `repr`.
-                result = _plain(result)
-            self._returned = self._machine.objects.view(result)
+            self._returned = self._machine.objects.view(_plain(rule.function(*arguments)))
 
         return dataclasses.replace(rule, function=function)
 
@@ -375,6 +372,12 @@ class SpecModel(Model):
             yield f"never taken: {', '.join(never)}; --unlogged ACTION lets one happen unseen"
 
 
+def _is_silent(rule: Rule) -> bool:
+    """True if an action returns nothing, by its body or by its annotation."""
+    declared = inspect.unwrap(rule.function).__annotations__.get("return", NOTHING)
+    return only_asserts(rule.function) or declared in (None, "None")
+
+
 def _python(value: Any) -> Any:
     """A value of the history as a spec takes it, if no type says more."""
     if isinstance(value, Table):
@@ -384,11 +387,20 @@ def _python(value: Any) -> Any:
     return thawed(value)
 
 
-def _plain(value: Any) -> Any:
-    """Bytes, or the keys, values or items of a dict, as text, a list or a set."""
+def _plain(value: Any, depth: int = 8) -> Any:
+    """A result with text for bytes, and lists or sets for the views of dicts.
+
+    Otherwise these would be the text of their `repr`.
+    """
     if isinstance(value, bytes):
         return frozen(value)
-    return list(value) if isinstance(value, ValuesView) else frozenset(value)
+    if isinstance(value, MappingView):
+        value = list(value) if isinstance(value, ValuesView) else frozenset(value)
+    if depth and type(value) is dict:
+        return {_plain(key, depth - 1): _plain(one, depth - 1) for key, one in value.items()}
+    if depth and type(value) in (list, tuple, set, frozenset):
+        return type(value)(_plain(one, depth - 1) for one in value)
+    return value
 
 
 def _parsed(key: Any) -> Any:
