@@ -30,7 +30,7 @@ def variants(size: Size, cluster: str | None) -> Iterator[tuple[str, Check]]:
     """The ways to check an instance. The first is the standard."""
     instance = build(find(size.model), size.settings.parameters, size.settings.flaws)
     kinds = {one.name: one.kind for one in instance.ir.properties}
-    one = [next(name for name, kind in kinds.items() if kind is PropertyKind.ALWAYS)]
+    one = [name for name, kind in kinds.items() if kind is PropertyKind.ALWAYS][:1]
     safety = [
         n for n, k in kinds.items() if not k.of_runs and k is not PropertyKind.ALWAYS_POSSIBLE
     ]

@@ -111,7 +111,7 @@ STOPPED = 6  # another worker stopped, or Python said so
 
 # What passes return in place of a count or a position.
 NONE = -1
-OVERFULL = -2  # a state has more successors than in the search: our bug
+OVERFULL = -2  # a state has more successors than RAW holds
 
 # Findings of FOUND_OTHER.
 FOUND_DEADLOCK = 0
@@ -124,7 +124,7 @@ CHANGE_BITS = 10
 FEW_WORDS = 4  # that are compared one by one
 CHUNK = 128  # states that a worker takes at once
 BATCH = 1024  # successors of a batch before they are looked up
-AHEAD = 24  # how many entries before its turn a bucket is asked for
+AHEAD = 40  # how many entries before its turn a bucket is asked for
 
 REFINEMENT_FIELDS = 16
 REFINEMENT_ABSTRACT = 0

@@ -22,6 +22,7 @@ MOST_LEVELS = 1 << 10  # that end in one call of the kernels
 EXPAND = ctypes.CFUNCTYPE(ctypes.c_int64, *[ctypes.c_int64] * 5)
 
 Words = tuple[int, ...]
+S = TypeVar("S")
 T = TypeVar("T")
 
 
@@ -250,6 +251,17 @@ class Crew:
             for future in futures:
                 future.exception()
             raise
+
+    def map(self, work: Callable[[Worker, S], T], items: Sequence[S]) -> list[T]:
+        """Do some work on each item, by the worker that is free first. Returns the results."""
+        todo, done = iter(range(len(items))), dict[int, T]()
+
+        def take(worker: Worker) -> None:
+            for number in todo:
+                done[number] = work(worker, items[number])
+
+        self.each(take, max(1, len(items)))
+        return [done[number] for number in range(len(items))]
 
     def run(self, kernel: str, *arguments: int) -> int:
         """Run a kernel on all workers. Returns the greatest result."""

@@ -120,10 +120,7 @@ class Part(LocalSpace):
         """Sorted states have much in common, which makes them small and quick to encode."""
         self._candidates += sum(keys.size for keys in sources)
         ranges = self._stored.sorter.sort(sources, self._table.scratch)
-        divided = self._crew.each(
-            lambda w: self._divide(w, Keys(ranges[w.number].keys, ranges[w.number].count)),
-            len(ranges),
-        )
+        divided = self._crew.map(self._divide, [Keys(one.keys, one.count) for one in ranges])
         for parcels in divided:
             for whole, more in zip(self._parcels, parcels, strict=True):
                 whole += more

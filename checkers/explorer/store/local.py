@@ -255,7 +255,7 @@ class LocalSpace:
     def _keep(self, ranges: Sequence[Range], most: int | None) -> Outcome | None:
         """Add the new ones of sorted keys to the open level, and check their states."""
         crew, sorter, runs = self._crew, self._stored.sorter, self._stored.runs
-        crew.each(lambda w: sorter.subtract(w, ranges[w.number], runs.index), len(ranges))
+        crew.map(lambda worker, keys: sorter.subtract(worker, keys, runs.index), ranges)
         new = sum(keys.count for keys in ranges)
         left = new if most is None else most - self._stored.total - self._open()
         outcome = Outcome.OUT_OF_STATES if new > left else None
@@ -263,12 +263,11 @@ class LocalSpace:
             keys.count = max(0, min(keys.count, left))
             left -= keys.count
 
-        def keep(worker: Worker) -> list[Segment]:
-            keys = ranges[worker.number]
+        def keep(worker: Worker, keys: Range) -> list[Segment]:
             crew.kernels["check"](worker.address, keys.keys, keys.count)
             return sorter.pack(keys, runs.home)
 
-        runs.add([segment for run in crew.each(keep, len(ranges)) for segment in run])
+        runs.add([segment for run in crew.map(keep, ranges) for segment in run])
         self._note_peak()
         return outcome
 

@@ -22,7 +22,7 @@ from .table import Keys, scratch_for
 Run = list[Segment]
 """Segments with ascending keys."""
 
-MOST_RUNS = 96
+MOST_RUNS = 400
 """Runs that keys are compared with one by one. From then on, runs of a size are merged."""
 
 FAN_IN = 4

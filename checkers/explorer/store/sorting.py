@@ -15,10 +15,10 @@ from ..crew.workers import Crew, Worker
 from ..jit.codegen import FAST
 from ..jit.kernel_code import Kernel, kernels_of
 from .disk import Disk
-from .table import Keys, scratch_for
+from .table import RANGES, Keys, scratch_for
 
 _ALONE = 1 << 13  # keys that are not worth dividing
-_SAMPLED = 256  # keys for each worker from which their ranges are chosen
+_SAMPLED = 32  # keys for each range from which the bounds are chosen
 
 
 @dataclass(eq=False, slots=True)
@@ -40,7 +40,7 @@ class Segment:
 
 @dataclass
 class Range:
-    """One worker's share of sorted keys. `marks` is the address of room for as many words."""
+    """A share of sorted keys. `marks` is the address of room for as many words."""
 
     keys: int
     count: int
@@ -66,11 +66,11 @@ class Sorter:
 
     def _buffer(self, worker: Worker) -> int:
         if worker.number not in self._buffers:
-            self._buffers[worker.number] = Buffer(1 << c.DIGIT)
+            self._buffers[worker.number] = Buffer((64 // c.DIGIT + 2) << c.DIGIT)
         return self._buffers[worker.number].address
 
     def sort(self, sources: Sequence[Keys], scratch: Callable[[int], int]) -> list[Range]:
-        """Sort keys, without repeats, into ascending ranges: one for each of the first workers.
+        """Sort keys, without repeats, into ascending ranges that workers can take one by one.
 
         There is at most one source for each worker. `scratch` gives the address of so many bytes.
         """
@@ -101,14 +101,14 @@ class Sorter:
         first = scratch(16 * starts[-1])
         copy(first)
 
-        def sort(worker: Worker) -> Range:
-            keys, count = first + 8 * starts[worker.number], counts[worker.number]
+        def sort(worker: Worker, part: int) -> Range:
+            keys, count = first + 8 * starts[part], counts[part]
             spare = keys + 8 * starts[-1]
             done = self.kernels["sort"](keys, count, spare, self._buffer(worker))
             marks = keys + spare - done
             return Range(done, self.kernels["prepare"](done, count, marks), marks)
 
-        return crew.each(sort, len(bounds))
+        return crew.map(sort, range(len(bounds)))
 
     def subtract(self, worker: Worker, keys: Range, runs: Iterable[Sequence[Segment]]) -> None:
         """Remove the keys that are in some runs. Raises StoreError."""
@@ -139,7 +139,7 @@ class Sorter:
         """The run of some keys, sorted in memory of its own."""
         scratch = exactly(scratch_for(sum(one.size for one in sources), self._crew))
         ranges = self.sort(sources, lambda _: scratch.address)
-        made = self._crew.each(lambda worker: self.pack(ranges[worker.number], home), len(ranges))
+        made = self._crew.map(lambda _, keys: self.pack(keys, home), ranges)
         return [segment for segments in made for segment in segments]
 
     def unpack(self, segment: Segment, address: int) -> Keys:
@@ -156,13 +156,13 @@ class Sorter:
 
 
 def _bounds(sources: Sequence[Keys], workers: int) -> ctypes.Array[ctypes.c_uint64]:
-    """The least key of each worker's range."""
+    """The least key of each range."""
     total = sum(source.size for source in sources)
-    if workers == 1 or total < _ALONE:
+    parts = min(RANGES * workers, total // _ALONE)
+    if workers == 1 or parts < 2:
         return (ctypes.c_uint64 * 1)()
-    step = max(1, total // (_SAMPLED * workers))
+    step = max(1, total // (_SAMPLED * parts))
     views = ((ctypes.c_uint64 * one.size).from_address(one.address) for one in sources)
     sample = sorted(key for view in views for key in view[::step])
-    return (ctypes.c_uint64 * workers)(
-        0, *(sample[len(sample) * part // workers] for part in range(1, workers))
-    )
+    bounds = (sample[len(sample) * part // parts] for part in range(1, parts))
+    return (ctypes.c_uint64 * parts)(0, *bounds)

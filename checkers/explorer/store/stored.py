@@ -21,7 +21,7 @@ from .table import Keys
 from .tree import Tree
 
 SAMPLE = 1 << 13
-"""The states that the shape of a tree is fitted to, or a part of a large search's."""
+"""The states that the shape of a tree is fitted to."""
 
 _SAMPLED = 1 << 19  # words of a sample at most
 _GAIN = 1.5  # that pays for encoding all states once more
@@ -165,7 +165,7 @@ class Stored:
         is_first, total = self._trees == 1, self.total
         if self.tree is None or not (is_first or self.tree.nodes > total // 16):
             return None
-        count = min(total, max(SAMPLE, total // 64), max(256, _SAMPLED // self._words))
+        count = min(total, SAMPLE, max(256, _SAMPLED // self._words))
         sample = self.states(sorted(random.Random(0).sample(range(total), count)))
         shape = fitted(sample, self._words)
         gain = nodes_for(self.tree.shape, sample, total) / max(1, nodes_for(shape, sample, total))

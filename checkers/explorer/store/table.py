@@ -15,6 +15,9 @@ COST = 24
 FIRST = 3 << 12
 """The capacity that a search begins with."""
 
+RANGES = 4
+"""Ranges of sorted keys for each of several workers, because ranges differ in their work."""
+
 _KEYS = 6  # in a bucket of eight, on average, when the table is full
 _FEW = 64  # keys left to a limit that one worker alone may add
 _ALONE = 1 << 20  # bytes that are not worth clearing together
@@ -29,7 +32,7 @@ class Keys(NamedTuple):
 
 def scratch_for(keys: int, crew: Crew) -> int:
     """The bytes that sorting so many keys takes, at most."""
-    return 16 * (keys + (8 + c.PADDING) * crew.most)
+    return 16 * (keys + (8 + c.PADDING) * RANGES * crew.most)
 
 
 class Table:

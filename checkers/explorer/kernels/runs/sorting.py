@@ -29,33 +29,42 @@ def _digit(key, shift):  # type: ignore[no-untyped-def]
 
 
 @njit
+def _count(keys, count, shift, places):  # type: ignore[no-untyped-def]
+    for digit in range(_MASK + 1):
+        poke(places, digit, 0)
+    for k in range(count):
+        digit = _digit(load(keys, k), shift)
+        poke(places, digit, peek(places, digit) + 1)
+
+
+@njit
 def sort(keys, count, spare, places):  # type: ignore[no-untyped-def]
     """A radix sort on the bits in which keys differ. Returns `keys` or `spare`: where they are.
 
-    `places` has a word for each value of a digit.
+    `places` has a word for each value of each digit of a key, and of one more.
     """
     varying = 0
     for k in range(count):
         varying |= signed(load(keys, k) ^ load(keys, 0))
+    if varying != 0:
+        _count(keys, count, lowest(varying), places)
     while varying != 0:
         shift = lowest(varying)
         varying &= ~(_MASK << shift)
-        for digit in range(_MASK + 1):
-            poke(places, digit, 0)
-        for k in range(count):
-            digit = _digit(load(keys, k), shift)
-            poke(places, digit, peek(places, digit) + 1)
+        following, later = lowest(varying) if varying != 0 else 0, places + (8 << DIGIT)
         total = 0
         for digit in range(_MASK + 1):
             size = peek(places, digit)
             poke(places, digit, total)
+            poke(later, digit, 0)
             total += size
         for k in range(count):
             key = load(keys, k)
             place = peek(places, _digit(key, shift))
             poke(places, _digit(key, shift), place + 1)
             store(spare, place, key)
-        keys, spare = spare, keys
+            poke(later, _digit(key, following), peek(later, _digit(key, following)) + 1)
+        keys, spare, places = spare, keys, later
     return keys
 
 
