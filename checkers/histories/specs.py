@@ -19,7 +19,7 @@ from collections.abc import (
 )
 from contextlib import AbstractContextManager, contextmanager, suppress
 from enum import Enum
-from typing import Any
+from typing import Any, cast
 
 from ...language.base.failures import UsageError
 from ...language.cpython.declared import (
@@ -395,7 +395,7 @@ def _plain(value: Any, depth: int = 8) -> Any:
     if isinstance(value, bytes):
         return frozen(value)
     if isinstance(value, MappingView):
-        value = list(value) if isinstance(value, ValuesView) else frozenset(value)
+        value = (list if isinstance(value, ValuesView) else frozenset)(cast("Iterable[Any]", value))
     if depth and type(value) is dict:
         return {_plain(key, depth - 1): _plain(one, depth - 1) for key, one in value.items()}
     if depth and type(value) in (list, tuple, set, frozenset):
