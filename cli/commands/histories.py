@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json as json_text
 import shutil
+import sys
 from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
@@ -164,7 +165,7 @@ def _model(
 def _print(found: Judgement) -> None:
     with unread():
         tell(found.headline, fg=_STATUS[found.verdict][1], bold=True)
-        for line in found.lines(shutil.get_terminal_size((100, 24)).columns):
+        for line in found.lines(shutil.get_terminal_size().columns if sys.stdout.isatty() else 100):
             tell(line)
 
 
