@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import weakref
 from collections.abc import Iterator
 from contextlib import contextmanager
 from errno import ENOSPC
@@ -51,10 +52,6 @@ class Disk:
         self._file: BinaryIO | None = None
         self._size = 0
 
-    def __del__(self) -> None:
-        if self._file is not None:
-            self._file.close()
-
     def append(self, data: bytes) -> int:
         """Write bytes, and return their offset. Raises StoreError."""
         import tempfile  # slow to import, and seldom needed
@@ -62,6 +59,7 @@ class Disk:
         with blaming(self.folder):
             if self._file is None:
                 self._file = tempfile.TemporaryFile(dir=self.folder, buffering=0)  # noqa: SIM115
+                weakref.finalize(self, self._file.close)
             write_at(self._file.fileno(), data, self._size)
         self._size += len(data)
         return self._size - len(data)
