@@ -28,10 +28,8 @@ Event = tuple[int, Mapping[str, Any]]
 _TYPES = {sign + name: name for name in ("invoke", "ok", "fail", "info") for sign in ("", ":")}
 _FRACTION = re.compile(r"[.,](\d+)")
 _NEEDED = "an event has process, type and f, and may have value, key and time"
-_MISNAMED = frozenset(
-    {"Value", "v", "val", "values", "arg", "args", "argument", "input", "output", "result", "ret"}
-)
-"""Other names for `value`. If they were ignored, all reads and writes would agree on null."""
+_KNOWN = frozenset({"process", "type", "f", "key", "time", "index", "error"})
+"""Any other field may be a misnamed `value`. If it were ignored, all would agree on null."""
 
 
 @dataclass(slots=True, eq=False)
@@ -121,8 +119,8 @@ class History:
                     times[-1] = times[-2] if at else 0
                 continue
             lacks = value is None and "value" not in event and kind in ("invoke", "ok")
-            if lacks and (others := _MISNAMED & event.keys()):
-                problem = f"rename {min(others)} to value, which holds the argument or the answer"
+            if lacks and (others := event.keys() - _KNOWN):
+                problem = f"rename {named(min(map(str, others)))} to value, or give value as null"
                 raise self.error(line, f"no value: {problem}")
             one = waiting.pop(process, None)
             if one is None and kind == "invoke":

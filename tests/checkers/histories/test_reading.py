@@ -114,6 +114,7 @@ def test_a_broken_line_in_the_middle_is_never_left_out(broken, tmp_path):
         (b"\x1f\x8b\x08\0\0\0\0\0\0", ":1: not a text"),
         ("# run 3\n" + FORMS["json"], ":1: not an event"),
         ('{"process": 0,}', ":1: not JSON"),
+        (lines((0, "invoke", "write"), payload=1), ":1: no value: rename payload to value"),
         (lines((0, "invoke", "write"), val=1), ":1: no value: rename val to value"),
         (lines((0, "invoke", "read")) + lines((0, "ok", "read"), result=1), ":2: .*rename result"),
         (str(EVENTS[0]) + "\n", ":1: not JSON .*double quotes"),
