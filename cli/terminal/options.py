@@ -132,10 +132,7 @@ TimeLimitOption = Annotated[
     float | None,
     typer.Option(metavar="SECONDS", parser=_seconds, help="Stop as inconclusive after this time."),
 ]
-MaxMemoryOption = Annotated[
-    int | None,
-    typer.Option(metavar="SIZE", parser=_bytes, help="Stop as inconclusive at this much memory."),
-]
+MaxMemoryOption = Annotated[int | None, size_option("Stop as inconclusive at this much memory.")]
 _CONFIRM = "Seconds in which CPython confirms the compiled spec. Default: QUORATE_CONFIRM, or 1."
 ConfirmOption = Annotated[
     float | None, typer.Option(metavar="SECONDS|all|none", parser=parse_confirm, help=_CONFIRM)
