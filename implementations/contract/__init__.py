@@ -3,14 +3,25 @@
 A driver passes one event at a time to `Core.handle` and carries out the effects in order, each
 completely before the next: a forced `Persist` is on the device before a later `Send` leaves.
 A protocol adds its own messages and records, the application's requests as further events, and
-its replies as further effects.
+its replies as further effects. On a `BaseCore`, a driver needs to know none of them.
 """
 
-from .errors import DamagedRecordError, LocalError, ProtocolError, RemoteError
+from .base import BaseCore, Interface
+from .calls import Call, Cancel, Inspect, Reason, Refusal, Reply
+from .errors import (
+    BusyError,
+    DamagedRecordError,
+    LocalError,
+    NotLeaderError,
+    ProtocolError,
+    RemoteError,
+    UnknownOutcomeError,
+)
 from .handover import Flawed, hand_over
 from .interface import (
     CancelTimer,
     Clock,
+    Continue,
     Core,
     Discard,
     NamedKey,
@@ -22,10 +33,16 @@ from .interface import (
     TimedOut,
 )
 from .json_codec import JsonCodec
-from .persistence import Codec, RecordLog, decoding
+from .message_codec import MessageCodec
+from .opening import Setup
+from .persistence import Codec, Journal, RecordLog, decoding, storable
 
 __all__ = [
     "Core",
+    "BaseCore",
+    "Interface",
+    "Setup",
+    "MessageCodec",
     # events
     "Start",
     "Received",
@@ -37,17 +54,30 @@ __all__ = [
     "Discard",
     "SetTimer",
     "CancelTimer",
+    "Continue",
     "NamedKey",
+    # requests
+    "Call",
+    "Cancel",
+    "Inspect",
+    "Reply",
+    "Refusal",
+    "Reason",
     # persistence
     "RecordLog",
+    "Journal",
     "Codec",
     "JsonCodec",
     "decoding",
+    "storable",
     # errors
     "ProtocolError",
     "LocalError",
     "RemoteError",
     "DamagedRecordError",
+    "NotLeaderError",
+    "BusyError",
+    "UnknownOutcomeError",
     # known mistakes
     "Flawed",
     "hand_over",

@@ -15,3 +15,19 @@ class RemoteError(ProtocolError):
 
 class DamagedRecordError(ProtocolError):
     """A log entry is not a valid record, or cannot follow the entries before it."""
+
+
+class NotLeaderError(LocalError):
+    """The request needs the leader. `leader` names it, if this node knows it."""
+
+    def __init__(self, leader: str | None) -> None:
+        super().__init__(f"not the leader; it is {leader!r}" if leader else "no leader is known")
+        self.leader = leader
+
+
+class BusyError(LocalError):
+    """The core cannot take the request now. Repeat it later."""
+
+
+class UnknownOutcomeError(LocalError):
+    """An accepted request may or may not take effect. Never raised: it ends an open call."""

@@ -26,7 +26,7 @@ class _Erased(Generic[T_co]):
 
 @dataclass(frozen=True)
 class Start:
-    """Event: the core has been created or recovered. For cores that act first, it comes first."""
+    """Event: the core has been opened, fresh or from its log. It comes first, and once."""
 
 
 @dataclass(frozen=True)
@@ -48,7 +48,7 @@ class TimedOut(_Erased[K_co]):
 class Clock:
     """Event: the local clock shows `now` ticks. It never goes back.
 
-    A core that uses time, for leases say, needs this event right before every other one.
+    Every core takes it. One that uses time, for leases say, needs it right before all other events.
     """
 
     now: int
@@ -89,6 +89,15 @@ class CancelTimer(_Erased[K_co]):
     """Effect: stop a timer. Its `TimedOut` must not be delivered afterwards."""
 
     timer: K_co
+
+
+class Continue:
+    """Base of effects that ask for an event: feed `event` once the earlier effects are done."""
+
+    @property
+    def event(self) -> object:
+        """The event for the same core."""
+        raise NotImplementedError
 
 
 @dataclass(frozen=True)

@@ -1,4 +1,4 @@
-"""Stores dataclass records as canonical JSON, and checks their types when reading them back."""
+"""Stores dataclass records as canonical JSON, and checks their types in both directions."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ from functools import partial
 from types import NoneType, UnionType
 from typing import Any, TypeVar, Union, get_args, get_origin, get_type_hints
 
-from .persistence import Codec, decoding
+from .errors import LocalError
+from .persistence import Codec, decoding, storable
 
 R = TypeVar("R")
 _Reader = Callable[[Any], Any]
@@ -38,7 +39,10 @@ class JsonCodec(Codec[R]):
                 raise TypeError(f"{kind.__name__}: the field name 'record' is reserved")
 
     def encode(self, record: R) -> bytes:
-        """The record as JSON with sorted keys."""
+        """The record as JSON with sorted keys. Raises LocalError if `decode` would refuse it."""
+        if type(record) not in self._names:
+            raise LocalError(f"cannot store a {type(record).__name__}: it is no record of this log")
+        record = storable(record, type(record))
         tagged = {"record": self._names[type(record)], **(_plain(record) or {})}
         return _ENCODER.encode(tagged).encode()
 
@@ -51,7 +55,8 @@ class JsonCodec(Codec[R]):
 
     def to_entry(self, record: R) -> tuple[str, bytes]:
         """See `Codec`."""
-        return self._key(record), self.encode(record)
+        entry = self.encode(record)
+        return self._key(record), entry
 
     def from_entry(self, key: str, entry: bytes) -> R:
         """See `Codec`."""
@@ -87,7 +92,7 @@ def _reader(kind: Any) -> _Reader:
     if origin in (Union, UnionType) and sorted(map(_is_null, arguments)) == [False, True]:
         some, null = map(_reader, sorted(arguments, key=_is_null))
         return lambda value: null(value) if value is None else some(value)
-    if isinstance(kind, type) and issubclass(kind, Enum):
+    if isinstance(kind, type) and issubclass(kind, Enum) and all(map(_is_scalar, kind)):
         return kind
     raise TypeError(
         f"cannot store {kind} as JSON: use str, int, bool, an Enum, a tuple, a dataclass or "
@@ -97,8 +102,14 @@ def _reader(kind: Any) -> _Reader:
 
 def _object_reader(kind: Any) -> _Reader:
     hints = get_type_hints(kind)
+    if derived := [one.name for one in fields(kind) if not one.init]:
+        raise TypeError(f"cannot store {kind.__name__}.{derived[0]}: its constructor lacks it")
     readers = {one.name: _reader(hints[one.name]) for one in fields(kind)}
     return lambda value: kind(**{name: readers[name](one) for name, one in value.items()})
+
+
+def _is_scalar(member: Enum) -> bool:
+    return isinstance(member.value, str | int | float | None)
 
 
 def _is_null(kind: Any) -> bool:

@@ -2,25 +2,51 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
+from typing import Any, Self
 
-from ..contract import hand_over
-from .configuration import Configuration
-from .effects import Effect
-from .events import Event
-from .log import RaftLog
-from .messages import (
-    Entry,
-    Snapshot,
+from ..contract import (
+    BaseCore,
+    Interface,
+    NotLeaderError,
+    SetTimer,
+    Setup,
+    UnknownOutcomeError,
+    hand_over,
 )
+from .configuration import Configuration
+from .effects import Accepted, AlreadyApplied, Apply, Effect, ReadFailed, ReadReady
+from .events import (
+    AddServer,
+    ClientRequest,
+    Event,
+    ReadRequest,
+    Reconfigure,
+    RemoveServer,
+    Request,
+    Timer,
+)
+from .journal import Journal
+from .log import RaftLog
+from .messages import Entry, Message, Snapshot
 from .options import Options
 from .records import Record
 from .rules import Rules
 from .server import Role
 
+_MEMBERS = "members"
 
-class Raft:
-    """One server's core. `handle` either does the whole step or raises and does nothing."""
+
+class Raft(BaseCore[Effect]):
+    """One server's core. `handle` either does the whole step or raises and does nothing.
+
+    A `Call` is answered with `Apply` or `AlreadyApplied` for a command, `ReadReady` for a read, and
+    the `Configuration` for a change of members, once that is committed.
+    """
+
+    interface = Interface(
+        messages=Message, requests=Request, timers=Timer, clock=True, journal=Journal
+    )
 
     def __init__(self, name: str, voters: Iterable[str], options: Options | None = None) -> None:
         """Create a server that has never run: a follower in term 0.
@@ -30,6 +56,8 @@ class Raft:
         """
         self._server = Rules(name, options or Options(), Configuration.of(voters))
         hand_over(self._server, self._server.options.flaws)
+        self._called_in = 0
+        """The term of the open calls."""
 
     @classmethod
     def recover(
@@ -40,7 +68,7 @@ class Raft:
         options: Options | None = None,
         *,
         now: int = 0,
-    ) -> tuple[Raft, tuple[Effect, ...]]:
+    ) -> tuple[Self, tuple[Effect, ...]]:
         """Start or restart a server. Return the core and the effects to carry out first.
 
         `records` are all stored records, oldest first, and `now` is the local time. Raises
@@ -49,9 +77,72 @@ class Raft:
         core = cls(name, voters, options)
         return core, core._server.recover(records, now)
 
-    def handle(self, event: Event) -> tuple[Effect, ...]:
-        """Process one event. Raises LocalError or RemoteError, leaving the state unchanged."""
+    def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
+        """The times that `Timer` asks for, from `Options.election_timeout`."""
+        least = self._server.options.election_timeout
+        if timer.timer is Timer.HEARTBEAT:
+            return (max(least // 5, 1),) * 2
+        return least, least * (2 if timer.timer is Timer.ELECTION else 1)
+
+    def report(self) -> dict[str, Any]:
+        """Role, leader, term, progress and voters."""
+        return {
+            "role": self.role.value,
+            "leader": self.leader,
+            "term": self.current_term,
+            "commit_index": self.commit_index,
+            "last_index": self.last_index,
+            "voters": list(self.configuration.voters),
+        }
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[Effect]]:
+        return cls.recover(setup.name, setup.nodes, records, setup.fill(Options), now=setup.now)
+
+    def _start(self) -> tuple[Effect, ...]:
+        return () if self._opened or self.role is Role.LEADER else (SetTimer(Timer.ELECTION),)
+
+    def _handle(self, event: Event) -> tuple[Effect, ...]:
         return self._server.handle(event)
+
+    # Calls
+
+    def _awaits(self, request: Request, effects: Sequence[Effect]) -> Hashable | None:
+        self._called_in = self.current_term
+        match request:
+            case ClientRequest(_, client, sequence):
+                if client is not None and self._server.options.deduplicate:
+                    return client, sequence
+                return next(one.index for one in effects if isinstance(one, Accepted))
+            case ReadRequest():
+                return request
+            case AddServer() | RemoveServer() | Reconfigure():
+                return _MEMBERS
+        return None
+
+    def _answers(self, effect: Effect) -> tuple[Hashable, object] | None:
+        if isinstance(effect, Apply):
+            command = effect.command
+            if command.client is not None and self._server.options.deduplicate:
+                return (command.client, command.sequence), effect
+            # In a later term, another leader's command may have taken the index.
+            return (effect.index, effect) if self.current_term == self._called_in else None
+        if isinstance(effect, AlreadyApplied):
+            return (effect.client, effect.sequence), effect
+        if isinstance(effect, ReadReady):
+            return ReadRequest(effect.number), effect
+        if isinstance(effect, ReadFailed):
+            return ReadRequest(effect.number), NotLeaderError(self.leader)
+        return None
+
+    def _outcomes(self, keys: Collection[Hashable]) -> Iterable[tuple[Hashable, object]]:
+        server = self._server
+        if _MEMBERS in keys and server.current_term == self._called_in:
+            latest = server.configuration_at(self.last_index)
+            if not latest.is_joint and latest == server.configuration_at(self.last_applied):
+                yield _MEMBERS, latest
+        if server.role is not Role.LEADER:
+            yield from ((key, UnknownOutcomeError("the leader has stepped down")) for key in keys)
 
     # Read-only state
 

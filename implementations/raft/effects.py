@@ -8,6 +8,8 @@ from typing import TypeAlias
 from ..contract import (
     CancelTimer,
     Persist,
+    Refusal,
+    Reply,
     Send,
     SetTimer,
 )
@@ -72,4 +74,6 @@ Effect: TypeAlias = (
     | Restore
     | ReadReady
     | ReadFailed
+    | Reply
+    | Refusal
 )

@@ -102,11 +102,8 @@ class TransferLeadership:
     to: str
 
 
-Event: TypeAlias = (
-    TimedOut[Timer]
-    | Clock
-    | Received[Message]
-    | ClientRequest
+Request: TypeAlias = (
+    ClientRequest
     | ReadRequest
     | Replicate
     | Heartbeat
@@ -117,3 +114,4 @@ Event: TypeAlias = (
     | Reconfigure
     | TransferLeadership
 )
+Event: TypeAlias = TimedOut[Timer] | Clock | Received[Message] | Request

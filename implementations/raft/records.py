@@ -16,7 +16,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-from ..contract import DamagedRecordError, decoding
+from ..contract import DamagedRecordError, LocalError, decoding, storable
 from .configuration import Configuration
 from .messages import Command, Entry, NoOp, Payload, Snapshot
 
@@ -80,7 +80,15 @@ def _part_of(record: Record) -> tuple[int, int]:
 
 
 def encode(record: Record) -> bytes:
-    """The record as canonical JSON in UTF-8."""
+    """The record as canonical JSON in UTF-8. Raises LocalError if `decode` would refuse it."""
+    record = storable(record, Record)
+    try:
+        return json.dumps(_fields(record), sort_keys=True, separators=(",", ":")).encode()
+    except (TypeError, ValueError) as error:
+        raise LocalError(f"cannot store the record: {error}") from error
+
+
+def _fields(record: Record) -> dict[str, object]:
     fields: dict[str, object]
     match record:
         case TermRecord(term, voted_for, commit):
@@ -95,17 +103,20 @@ def encode(record: Record) -> bytes:
                 "voted_for": voted_for,
                 "commit": commit,
                 "snapshot": {
-                    "last_index": snapshot.last_index,
-                    "last_term": snapshot.last_term,
+                    "last_index": _number(snapshot.last_index),
+                    "last_term": _number(snapshot.last_term),
                     "configuration": _configuration(snapshot.configuration),
-                    "sessions": snapshot.sessions,
+                    "sessions": [(client, _number(last)) for client, last in snapshot.sessions],
                     "data": b64encode(snapshot.data).decode(),
                 },
                 "entries": [_entry(entry) for entry in entries],
             }
     if (part := _part_of(record)) != WHOLE:
-        fields["part"] = part
-    return json.dumps(fields, sort_keys=True, separators=(",", ":")).encode()
+        fields["part"] = _part({"part": part})
+    for value in fields.values():
+        if isinstance(value, int):
+            _number(value)
+    return fields
 
 
 def decode(entry: bytes) -> Record:
@@ -148,12 +159,12 @@ def _entry(entry: Entry) -> dict[str, object]:
         case Command(data, client, sequence):
             fields: dict[str, object] = {"data": b64encode(data).decode()}
             if client is not None:
-                fields |= {"client": client, "sequence": sequence}
+                fields |= {"client": client, "sequence": _number(sequence)}
         case NoOp():
             fields = {}
         case Configuration():
             fields = {"configuration": _configuration(entry.payload)}
-    return {"term": entry.term, **fields}
+    return {"term": _number(entry.term), **fields}
 
 
 def _configuration(configuration: Configuration) -> dict[str, object]:

@@ -9,6 +9,7 @@ from ...contract import RemoteError
 from ..messages import (
     AppendEntries,
     AppendEntriesReply,
+    Command,
     Entry,
     InstallSnapshot,
     InstallSnapshotReply,
@@ -72,13 +73,14 @@ def _is_well_formed(message: Message) -> bool:
         case RequestVote(term, index, last_term):
             return index >= 0 and 0 <= last_term < term
         case AppendEntries(term, index, previous, entries, commit):
-            return (
-                term > 0 and index >= 0 and commit >= 0 and _is_ascending(previous, entries, term)
-            )
+            commands = (one.payload for one in entries if isinstance(one.payload, Command))
+            numbers = (term - 1, index, previous, commit, *(one.sequence for one in commands))
+            return min(numbers) >= 0 and _is_ascending(previous, entries, term)
         case AppendEntriesReply(success=success, match_index=match, conflict=conflict):
             return match >= 0 and (conflict is None or (not success and conflict.rejected > 0))
         case InstallSnapshot(term, part, offset):
-            return 0 < part.last_term <= term and part.last_index > 0 and offset >= 0
+            numbers = (part.last_index - 1, offset, *(last for _, last in part.sessions))
+            return 0 < part.last_term <= term and min(numbers) >= 0
         case InstallSnapshotReply(last_index=index, offset=offset):
             return index > 0 and offset >= 0
         case RequestVoteReply() | TimeoutNow():
