@@ -90,7 +90,7 @@ class BaseCore(Generic[E_co]):
     """Checks each event against `interface`, and takes `Start`, `Clock`, `Call` and `Cancel`.
 
     A subclass sets `interface`, and defines `_open` and `_handle`. If a request completes in a
-    later step, `_awaits` gives it a key, and `_answers` or `_outcomes` give the outcome for that key.
+    later step, `_awaits` gives it a key, and `_answers` or `_outcomes` give that key's outcome.
     """
 
     interface: ClassVar[Interface]
@@ -155,7 +155,7 @@ class BaseCore(Generic[E_co]):
     # For subclasses
 
     @property
-    def _opened(self) -> bool:
+    def _from_setup(self) -> bool:
         """True if the core came from `open`, so that its driver knows nothing of the protocol."""
         return self.__running is not None
 

@@ -85,6 +85,6 @@ _KINDS: dict[str, type[Record]] = {
     "checkpoint": CheckpointRecord,
     "voting": VotingRecord,
 }
-_CODEC = JsonCodec(_KINDS, key=lambda record: record.key)
-encode, decode = _CODEC.encode, _CODEC.decode
-persist, load = _CODEC.persist, _CODEC.load
+CODEC = JsonCodec(_KINDS, key=lambda record: record.key)
+encode, decode = CODEC.encode, CODEC.decode
+persist, load = CODEC.persist, CODEC.load

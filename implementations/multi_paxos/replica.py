@@ -2,13 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable, Sequence
 from enum import Enum
-from typing import assert_never
+from typing import Any, Self, assert_never
 
-from ..contract import LocalError, Persist, Received, Send, SetTimer, TimedOut, hand_over
+from ..contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    NotLeaderError,
+    Persist,
+    Received,
+    Send,
+    SetTimer,
+    Setup,
+    TimedOut,
+    UnknownOutcomeError,
+    hand_over,
+)
 from ..paxos.messages import Ballot, is_above
-from .effects import Effect, Repeated, Unavailable
+from .effects import Effect, Execute, Repeated, Unavailable
 from .events import Checkpoint, Event, Submit, TakeOver, Timer
 from .gate import Gate
 from .leadership import Leadership
@@ -30,7 +43,7 @@ from .messages import (
     Vote,
 )
 from .options import Options
-from .records import Record, VotingRecord
+from .records import CODEC, Record, VotingRecord
 
 
 class Role(Enum):
@@ -41,11 +54,21 @@ class Role(Enum):
     LEADING = "leading"
 
 
-class Replica:
+class Replica(BaseCore[Effect]):
     """A replica's core. `handle` either does the whole step or raises and does nothing.
 
     It has one timer: the one that its last `SetTimer` names.
+
+    A `Call` of `Submit` is answered with `Execute` or `Repeated`, on a follower too.
     """
+
+    interface = Interface(
+        messages=Message,
+        requests=Submit | TakeOver | Checkpoint,
+        timers=Timer,
+        durations={Timer.ELECTION: (100, 200), Timer.HEARTBEAT: (20, 20)},
+        journal=CODEC.journal,
+    )
 
     def __init__(
         self,
@@ -87,7 +110,7 @@ class Replica:
         *,
         acceptors: Iterable[str] | None = None,
         disk_lost: bool = False,
-    ) -> tuple[Replica, tuple[Effect, ...]]:
+    ) -> tuple[Self, tuple[Effect, ...]]:
         """Rebuild the core from its log; return it with the effects of recovery.
 
         `disk_lost` says that there was a log, and is no more. The replica then never votes again
@@ -140,8 +163,32 @@ class Replica:
         """The timer that runs."""
         return self._timer
 
-    def handle(self, event: Event) -> tuple[Effect, ...]:
-        """Take a step. Raises LocalError or RemoteError, with nothing changed."""
+    def report(self) -> dict[str, Any]:
+        """Role, leader and progress."""
+        return {
+            "role": self.role.value,
+            "leader": self._leader,
+            "executed": self._ledger.executed,
+            "voting": self._votes,
+        }
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls.recover(
+            setup.name,
+            setup.nodes,
+            records,
+            setup.fill(Options),
+            acceptors=setup.get("acceptors", tuple[str, ...], None),
+            disk_lost=setup.get("disk_lost", bool, False),
+        )
+
+    def _start(self) -> Sequence[object]:
+        return self._wait_for_leader() if self._timer is None else ()
+
+    def _handle(self, event: Event) -> tuple[Effect, ...]:
+        if self._from_setup and isinstance(event, TimedOut) and event.timer is not self._timer:
+            return ()  # The driver cannot know that one timer replaces the other.
         self._gate.check(event, self._ledger, self._timer)
         match event:
             case Submit(command):
@@ -156,6 +203,19 @@ class Replica:
                 return self._ledger.truncate(slot, state)
             case _:
                 assert_never(event)
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        if isinstance(request, Submit) and Unavailable(request.command) not in effects:
+            return request.command
+        return None
+
+    def _result(self, request: object, effects: Sequence[object]) -> object:
+        return NotLeaderError(None) if isinstance(request, Submit) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        if isinstance(effect, Unavailable):
+            return effect.command, UnknownOutcomeError("the leader has stepped down")
+        return (effect.command, effect) if isinstance(effect, Execute | Repeated) else None
 
     def _receive(self, sender: str, message: Message) -> tuple[Effect, ...]:
         match message:

@@ -32,6 +32,6 @@ _KINDS: dict[str, type[Record]] = {
     "ballot": BallotRecord,
     "acceptor": AcceptorRecord,
 }
-_CODEC = JsonCodec(_KINDS, key=lambda record: record.instance)
-encode, decode = _CODEC.encode, _CODEC.decode
-persist, load = _CODEC.persist, _CODEC.load
+CODEC = JsonCodec(_KINDS, key=lambda record: record.instance)
+encode, decode = CODEC.encode, CODEC.decode
+persist, load = CODEC.persist, CODEC.load

@@ -100,7 +100,7 @@ class Raft(BaseCore[Effect]):
         return cls.recover(setup.name, setup.nodes, records, setup.fill(Options), now=setup.now)
 
     def _start(self) -> tuple[Effect, ...]:
-        return () if self._opened or self.role is Role.LEADER else (SetTimer(Timer.ELECTION),)
+        return () if self._from_setup or self.role is Role.LEADER else (SetTimer(Timer.ELECTION),)
 
     def _handle(self, event: Event) -> tuple[Effect, ...]:
         return self._server.handle(event)

@@ -6,11 +6,11 @@ participant that is up has prepared (BHG 1987, section 7.5; Skeen 1981, figure 3
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, replace
-from typing import assert_never
+from typing import Any, Self, assert_never
 
-from ..contract import LocalError, Received, RemoteError, Send, TimedOut
+from ..contract import BaseCore, Interface, LocalError, Received, RemoteError, Send, Setup, TimedOut
 from .messages import (
     Acknowledge,
     Begin,
@@ -20,8 +20,6 @@ from .messages import (
     DecisionRequest,
     Effect,
     Entered,
-    Event,
-    GiveUp,
     Message,
     Notify,
     Persist,
@@ -33,10 +31,10 @@ from .messages import (
     StateRequest,
     TakeOver,
     Vote,
-    VoteCast,
     VoteRequest,
     check_flaws,
 )
+from .records import CODEC
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,12 +55,22 @@ class Coordination:
 _Step = tuple[Coordination, tuple[Effect, ...]]
 
 
-class Coordinator:
+class Coordinator(BaseCore[Effect]):
     """The coordinating side of a site. One event at a time goes in, the effects come out.
 
     `handle` raises LocalError or RemoteError for an impossible event, and leaves the state
     unchanged. Without `total_recovery`, a transaction blocks if all sites fail before one decides.
+
+    A `Call` of `Begin` is answered with `Notify`.
     """
+
+    interface = Interface(
+        messages=Message,
+        requests=Begin | SiteDown,
+        timers=str,
+        durations={str: (1000, 1000)},
+        journal=CODEC.journal,
+    )
 
     def __init__(
         self, site: str, *, flaws: Iterable[str] = (), total_recovery: bool = True
@@ -81,7 +89,7 @@ class Coordinator:
         *,
         flaws: Iterable[str] = (),
         total_recovery: bool = True,
-    ) -> tuple[Coordinator, tuple[Effect, ...]]:
+    ) -> tuple[Self, tuple[Effect, ...]]:
         """Rebuild the core from its log; return it with the effects of recovery.
 
         Without a record of PreCommit nobody can be committable, so the coordinator aborts (Skeen
@@ -101,8 +109,18 @@ class Coordinator:
         """The state of a transaction, or None if it is unknown here."""
         return self._transactions.get(transaction)
 
-    def handle(self, event: Event) -> tuple[Effect, ...]:
-        """Take one event; the effects are to be carried out in order."""
+    def report(self) -> dict[str, Any]:
+        """The role, and the number of known transactions."""
+        return {"role": "coordinator", "transactions": len(self._transactions)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Entered]) -> tuple[Self, Sequence[object]]:
+        total = setup.get("total_recovery", bool, True)
+        return cls.recover(setup.name, records, flaws=setup.flaws, total_recovery=total)
+
+    def _handle(
+        self, event: Begin | SiteDown | Received[Message] | TimedOut[str]
+    ) -> tuple[Effect, ...]:
         match event:
             case Begin(name, participants):
                 return self._enter(name, self._begin(name, participants))
@@ -129,10 +147,14 @@ class Coordinator:
                         name, self._presume_down(name, known, frozenset({site}))
                     )
                 )
-            case VoteCast() | GiveUp():
-                raise LocalError(f"a coordinator does not vote: {event}")
             case _:
                 assert_never(event)
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return request.transaction if isinstance(request, Begin) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.transaction, effect) if isinstance(effect, Notify) else None
 
     def _known(self, transaction: str, error: type[LocalError | RemoteError]) -> Coordination:
         known = self._transactions.get(transaction)

@@ -8,23 +8,31 @@ of a dead coordinator that are still on their way come too late.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import assert_never
+from typing import Any, Self, assert_never
 
-from ..contract import LocalError, Received, RemoteError, Send, TimedOut, hand_over
+from ..contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    TimedOut,
+    hand_over,
+)
 from .coordinator import decision_of, settled_state
 from .messages import (
     Acknowledge,
     AskVote,
-    Begin,
     CancelTimer,
     Decide,
     Decision,
     DecisionRequest,
     Effect,
     Entered,
-    Event,
     GiveUp,
     Message,
     Notify,
@@ -41,6 +49,7 @@ from .messages import (
     VoteRequest,
     check_flaws,
 )
+from .records import CODEC
 from .termination import Ruling, termination_rule
 
 
@@ -96,12 +105,20 @@ _UNKNOWN = Participation("", (), State.INITIAL, Following(""), False)
 """A transaction that the participant has not heard of. It may still abort it."""
 
 
-class Participant:
+class Participant(BaseCore[Effect]):
     """The participating side of a site. One event at a time goes in, the effects come out.
 
     `handle` raises LocalError or RemoteError for an impossible event, and leaves the state
     unchanged.
     """
+
+    interface = Interface(
+        messages=Message,
+        requests=VoteCast | GiveUp | SiteDown,
+        timers=str,
+        durations={str: (3000, 3000)},  # It outlasts both waits of the coordinator.
+        journal=CODEC.journal,
+    )
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
         self.site = site
@@ -112,7 +129,7 @@ class Participant:
     @classmethod
     def recover(
         cls, site: str, records: Iterable[Entered], *, flaws: Iterable[str] = ()
-    ) -> tuple[Participant, tuple[Effect, ...]]:
+    ) -> tuple[Self, tuple[Effect, ...]]:
         """Rebuild the core from its log; return it with the effects of recovery.
 
         A yes vote binds: in w and in p it must ask, for the others may have decided either way
@@ -137,8 +154,17 @@ class Participant:
         """The state of a transaction, or None if it is unknown here."""
         return self._transactions.get(transaction)
 
-    def handle(self, event: Event) -> tuple[Effect, ...]:
-        """Take one event; the effects are to be carried out in order."""
+    def report(self) -> dict[str, Any]:
+        """The role, and the number of known transactions."""
+        return {"role": "participant", "transactions": len(self._transactions)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Entered]) -> tuple[Self, Sequence[object]]:
+        return cls.recover(setup.name, records, flaws=setup.flaws)
+
+    def _handle(
+        self, event: VoteCast | GiveUp | SiteDown | Received[Message] | TimedOut[str]
+    ) -> tuple[Effect, ...]:
         match event:
             case Received(sender, message):
                 return self._enter(message.transaction, self._receive(sender, message))
@@ -160,8 +186,6 @@ class Participant:
                     if _waits(known)
                     for effect in self._enter(name, self._lost(name, known, site))
                 )
-            case Begin():
-                raise LocalError(f"a participant begins no transaction: {event}")
             case _:
                 assert_never(event)
 

@@ -14,11 +14,20 @@ undecided. One undisturbed election of a quorum ends the transaction for its mem
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import assert_never
+from typing import Any, Self, assert_never
 
-from ..contract import LocalError, Received, RemoteError, Send, hand_over
+from ..contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    hand_over,
+)
 from .messages import (
     AskVote,
     Decide,
@@ -31,6 +40,7 @@ from .messages import (
     check_flaws,
 )
 from .quorum_messages import (
+    CODEC,
     Accept,
     Attempt,
     Counter,
@@ -119,12 +129,18 @@ DECIDED = {
 }
 
 
-class QuorumSite:
+class QuorumSite(BaseCore[QuorumEffect]):
     """A site of E3PC. One event at a time goes in, the effects come out.
 
     `handle` raises LocalError or RemoteError for an impossible event, and leaves the state
     unchanged.
+
+    A `Call` of `QuorumBegin` is answered with `Notify`.
     """
+
+    interface = Interface(
+        messages=QuorumMessage, requests=QuorumBegin | VoteCast | Elected, journal=CODEC.journal
+    )
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
         hand_over(self, check_flaws(frozenset(flaws), QUORUM_FLAWS))
@@ -134,7 +150,7 @@ class QuorumSite:
     @classmethod
     def recover(
         cls, site: str, records: Iterable[QuorumEntered], *, flaws: Iterable[str] = ()
-    ) -> tuple[QuorumSite, tuple[QuorumEffect, ...]]:
+    ) -> tuple[Self, tuple[QuorumEffect, ...]]:
         """The core after a crash. It waits for the next election."""
         core = cls(site, flaws=flaws)
         for record in records:
@@ -156,8 +172,15 @@ class QuorumSite:
         """The state of a transaction, or None if it is unknown here."""
         return self._transactions.get(transaction)
 
-    def handle(self, event: QuorumEvent) -> tuple[QuorumEffect, ...]:
-        """Take one event; the effects are to be carried out in order."""
+    def report(self) -> dict[str, Any]:
+        """The role, and the number of known transactions."""
+        return {"role": "site", "transactions": len(self._transactions)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[QuorumEntered]) -> tuple[Self, Sequence[object]]:
+        return cls.recover(setup.name, records, flaws=setup.flaws)
+
+    def _handle(self, event: QuorumEvent) -> tuple[QuorumEffect, ...]:
         match event:
             case QuorumBegin(name, sites):
                 return self._enter(name, self._begin(name, sites))
@@ -176,6 +199,12 @@ class QuorumSite:
                 return self._enter(name, self._elected(name, members))
             case _:
                 assert_never(event)
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return request.transaction if isinstance(request, QuorumBegin) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.transaction, effect) if isinstance(effect, Notify) else None
 
     def _enter(self, name: str, step: _Step) -> tuple[QuorumEffect, ...]:
         after, effects = step

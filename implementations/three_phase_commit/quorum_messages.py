@@ -6,7 +6,7 @@ import json
 from dataclasses import dataclass
 from enum import Enum
 
-from ..contract import Codec, LocalError, Received, Send
+from ..contract import Codec, LocalError, Received, Send, storable
 from .messages import AskVote, Decide, Notify, Persist, Vote, VoteCast, VoteRequest
 
 
@@ -115,6 +115,7 @@ class _Codec(Codec[QuorumEntered]):
     """The transaction is the key. A foreign entry raises LocalError."""
 
     def to_entry(self, record: QuorumEntered) -> tuple[str, bytes]:
+        record = storable(record, QuorumEntered)
         fields = (list(record.sites), record.state.value, record.last_elected, record.last_attempt)
         return record.transaction, json.dumps(fields).encode()
 
@@ -128,4 +129,5 @@ class _Codec(Codec[QuorumEntered]):
             raise LocalError(f"not a record of quorum commit: {entry!r}") from error
 
 
-persist, load = _Codec().persist, _Codec().load
+CODEC = _Codec()
+persist, load = CODEC.persist, CODEC.load

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 
-from ..contract import Codec, LocalError
+from ..contract import Codec, LocalError, storable
 from .messages import Entered, State
 
 
@@ -18,6 +18,9 @@ class _Codec(Codec[Entered]):
     """The transaction is the key. A foreign entry raises LocalError."""
 
     def to_entry(self, record: Entered) -> tuple[str, bytes]:
+        record = storable(record, Entered)
+        if record.state is State.INITIAL:
+            raise LocalError(f"cannot store the initial state: {record}")
         fields = {
             "state": record.state.value,
             "coordinator": record.coordinator,
@@ -38,4 +41,5 @@ class _Codec(Codec[Entered]):
         return Entered(key, state, coordinator, participants)
 
 
-persist, load = _Codec().persist, _Codec().load
+CODEC = _Codec()
+persist, load = CODEC.persist, CODEC.load

@@ -7,12 +7,22 @@ participants abort if they have not voted. If all that it reaches are uncertain,
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from types import MappingProxyType
-from typing import assert_never
+from typing import Any, Self, assert_never
 
-from ..contract import LocalError, Received, RemoteError, Send, TimedOut, hand_over
+from ..contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    TimedOut,
+    hand_over,
+)
 from .effects import CancelTimer, Decided, Effect, Ended, SetTimer, Wait
 from .events import BackupEvent, Forget, TakeOver, transaction_of
 from .messages import (
@@ -40,8 +50,15 @@ class BackupTransaction:
 _Step = tuple[BackupTransaction | None, tuple[Effect, ...]]
 
 
-class BackupCoordinator:
-    """The backup's core. `handle` either does the whole step or raises and does nothing."""
+class BackupCoordinator(BaseCore[Effect]):
+    """The backup's core. `handle` either does the whole step or raises and does nothing.
+
+    A `Call` of `TakeOver` is answered with `Decided`.
+    """
+
+    interface = Interface(
+        messages=Message, requests=TakeOver | Forget, timers=str, durations={str: (1000, 1000)}
+    )
 
     def __init__(self, options: Options | None = None) -> None:
         self._options = options or Options()
@@ -53,8 +70,15 @@ class BackupCoordinator:
         """The transactions taken over and not yet forgotten."""
         return MappingProxyType(self._transactions)
 
-    def handle(self, event: BackupEvent) -> tuple[Effect, ...]:
-        """Take a step. Raises LocalError or RemoteError, with nothing changed."""
+    def report(self) -> dict[str, Any]:
+        """The role, and the number of transactions that are not forgotten."""
+        return {"role": "backup", "transactions": len(self._transactions)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(Options)), ()
+
+    def _handle(self, event: BackupEvent) -> tuple[Effect, ...]:
         transaction = transaction_of(event)
         state = self._transactions.get(transaction)
         after, effects = self._step(transaction, state, event)
@@ -63,6 +87,12 @@ class BackupCoordinator:
         else:
             self._transactions[transaction] = after
         return effects
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return request.transaction if isinstance(request, TakeOver) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.transaction, effect) if isinstance(effect, Decided) else None
 
     def _step(self, transaction: str, state: BackupTransaction | None, event: BackupEvent) -> _Step:
         match event:

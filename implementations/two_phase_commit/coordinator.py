@@ -2,13 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 from types import MappingProxyType
-from typing import assert_never
+from typing import Any, Self, assert_never
 
-from ..contract import LocalError, Persist, Received, RemoteError, Send, TimedOut, hand_over
+from ..contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    Persist,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    TimedOut,
+    hand_over,
+)
 from .effects import (
     CancelTimer,
     Decided,
@@ -32,7 +43,7 @@ from .messages import (
     VoteRequest,
 )
 from .options import Options, Termination
-from .records import DecisionRecord, EndRecord, Record, StartRecord, YesRecord
+from .records import CODEC, DecisionRecord, EndRecord, Record, StartRecord, YesRecord
 
 
 class CoordinatorPhase(Enum):
@@ -64,8 +75,19 @@ class CoordinatorTransaction:
 _Step = tuple[CoordinatorTransaction | None, tuple[Effect, ...]]
 
 
-class Coordinator:
-    """The coordinator's core. `handle` either does the whole step or raises and does nothing."""
+class Coordinator(BaseCore[Effect]):
+    """The coordinator's core. `handle` either does the whole step or raises and does nothing.
+
+    A `Call` of `Request` is answered with `Decided`.
+    """
+
+    interface = Interface(
+        messages=Message,
+        requests=Request | Decide | Proceed,
+        timers=str,
+        durations={str: (1000, 1000)},
+        journal=CODEC.journal,
+    )
 
     def __init__(self, options: Options | None = None) -> None:
         self._options = options or Options()
@@ -75,7 +97,7 @@ class Coordinator:
     @classmethod
     def recover(
         cls, records: Iterable[Record], options: Options | None = None
-    ) -> tuple[Coordinator, tuple[Effect, ...]]:
+    ) -> tuple[Self, tuple[Effect, ...]]:
         """Rebuild the core from its log; return it with the effects of recovery.
 
         A start record without a decision is aborted (BHG 7.4, recovery); a decision that
@@ -97,13 +119,26 @@ class Coordinator:
         """The transactions not yet forgotten."""
         return MappingProxyType(self._transactions)
 
-    def handle(self, event: CoordinatorEvent) -> tuple[Effect, ...]:
-        """Take a step. Raises LocalError or RemoteError, with nothing changed."""
+    def report(self) -> dict[str, Any]:
+        """The role, and the number of transactions that are not forgotten."""
+        return {"role": "coordinator", "transactions": len(self._transactions)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls.recover(records, setup.fill(Options))
+
+    def _handle(self, event: CoordinatorEvent) -> tuple[Effect, ...]:
         transaction = transaction_of(event)
         state = self._transactions.get(transaction)
         after, effects = self._step(transaction, state, event)
         self._store(transaction, after)
         return effects
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return request.transaction if isinstance(request, Request) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.transaction, effect) if isinstance(effect, Decided) else None
 
     def _store(self, transaction: str, state: CoordinatorTransaction | None) -> None:
         if state is None:

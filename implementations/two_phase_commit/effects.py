@@ -7,6 +7,7 @@ from enum import Enum
 from typing import TypeAlias
 
 from .. import contract
+from .events import Decide, Proceed
 from .messages import Decision, Message
 from .records import Record
 
@@ -44,17 +45,27 @@ class VoteRequested:
 
 
 @dataclass(frozen=True)
-class DecisionReady:
+class DecisionReady(contract.Continue):
     """The coordinator can decide; it does with `Decide`."""
 
     transaction: str
 
+    @property
+    def event(self) -> Decide:
+        """See `contract.Continue`."""
+        return Decide(self.transaction)
+
 
 @dataclass(frozen=True)
-class ProceedWhenSent:
+class ProceedWhenSent(contract.Continue):
     """Answer with `Proceed` once the sends before this are with the network."""
 
     transaction: str
+
+    @property
+    def event(self) -> Proceed:
+        """See `contract.Continue`."""
+        return Proceed(self.transaction)
 
 
 @dataclass(frozen=True)

@@ -2,13 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 from types import MappingProxyType
-from typing import assert_never
+from typing import Any, Self, assert_never
 
-from ..contract import LocalError, Persist, Received, RemoteError, Send, TimedOut, hand_over
+from ..contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    Persist,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    TimedOut,
+    hand_over,
+)
 from .effects import (
     CancelTimer,
     Decided,
@@ -32,7 +43,7 @@ from .messages import (
     VoteRequest,
 )
 from .options import Options, Termination
-from .records import DecisionRecord, EndRecord, Record, StartRecord, YesRecord
+from .records import CODEC, DecisionRecord, EndRecord, Record, StartRecord, YesRecord
 
 
 class ParticipantPhase(Enum):
@@ -68,8 +79,19 @@ class ParticipantTransaction:
 _Step = tuple[ParticipantTransaction | None, tuple[Effect, ...]]
 
 
-class Participant:
-    """A participant's core. `handle` either does the whole step or raises and does nothing."""
+class Participant(BaseCore[Effect]):
+    """A participant's core. `handle` either does the whole step or raises and does nothing.
+
+    A `Call` of `Enlist` is answered with `Decided`.
+    """
+
+    interface = Interface(
+        messages=Message,
+        requests=Enlist | CastVote | Proceed | Forget,
+        timers=str,
+        durations={str: (2000, 2000)},  # Forwarding needs it to outlast the coordinator's.
+        journal=CODEC.journal,
+    )
 
     def __init__(self, name: str, options: Options | None = None) -> None:
         self._name = name
@@ -86,7 +108,7 @@ class Participant:
         options: Options | None = None,
         *,
         unfinished: Iterable[tuple[str, str]] = (),
-    ) -> tuple[Participant, tuple[Effect, ...]]:
+    ) -> tuple[Self, tuple[Effect, ...]]:
         """Rebuild the core from its log; return it with the effects of recovery.
 
         `unfinished`: (transaction, coordinator) pairs that the application was working on when it
@@ -128,8 +150,16 @@ class Participant:
         """The outcomes of forgotten transactions whose messages may still arrive."""
         return MappingProxyType(self._forgotten)
 
-    def handle(self, event: ParticipantEvent) -> tuple[Effect, ...]:
-        """Take a step. Raises LocalError or RemoteError, with nothing changed."""
+    def report(self) -> dict[str, Any]:
+        """The role, and the number of transactions that are not forgotten."""
+        return {"role": "participant", "transactions": len(self._transactions)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        unfinished = setup.get("unfinished", tuple[tuple[str, str], ...], ())
+        return cls.recover(setup.name, records, setup.fill(Options), unfinished=unfinished)
+
+    def _handle(self, event: ParticipantEvent) -> tuple[Effect, ...]:
         transaction = transaction_of(event)
         table = self._forgotten if transaction in self._forgotten else self._transactions
         after, effects = self._step(transaction, table.get(transaction), event)
@@ -139,6 +169,12 @@ class Participant:
         if after is not None:
             table[transaction] = after
         return effects
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return request.transaction if isinstance(request, Enlist) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.transaction, effect) if isinstance(effect, Decided) else None
 
     def _step(
         self, transaction: str, state: ParticipantTransaction | None, event: ParticipantEvent

@@ -50,6 +50,6 @@ _KINDS: dict[str, type[Record]] = {
     "decision": DecisionRecord,
     "end": EndRecord,
 }
-_CODEC = JsonCodec(_KINDS, key=lambda record: record.transaction)
-encode, decode = _CODEC.encode, _CODEC.decode
-persist, load = _CODEC.persist, _CODEC.load
+CODEC = JsonCodec(_KINDS, key=lambda record: record.transaction)
+encode, decode = CODEC.encode, CODEC.decode
+persist, load = CODEC.persist, CODEC.load

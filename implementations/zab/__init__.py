@@ -25,7 +25,7 @@ from .events import (
 from .messages import Snapshot, Transaction, Zxid
 from .options import Flaw, Options
 from .replica import Phase, Replica
-from .server import Rejected, Server
+from .server import LogLost, Rejected, Server
 
 __all__ = [
     "Broadcast",
@@ -39,6 +39,7 @@ __all__ = [
     "Elected",
     "Election",
     "Flaw",
+    "LogLost",
     "Look",
     "Options",
     "Phase",

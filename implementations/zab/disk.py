@@ -55,7 +55,7 @@ def _slot(number: int) -> str:
     return f"checkpoint {number % 2}"
 
 
-_CODEC: JsonCodec[Record] = JsonCodec(
+CODEC: JsonCodec[Record] = JsonCodec(
     {
         "accepted-epoch": AcceptedEpoch,
         "current-epoch": CurrentEpoch,
@@ -66,7 +66,7 @@ _CODEC: JsonCodec[Record] = JsonCodec(
     },
     key=lambda record: _slot(record.number) if isinstance(record, Checkpoint) else _RECORDS,
 )
-persist, load = _CODEC.persist, _CODEC.load
+persist, load = CODEC.persist, CODEC.load
 
 
 def last_zxid(history: Sequence[Entry]) -> Zxid:

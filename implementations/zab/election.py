@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
+    Interface,
     LocalError,
     Received,
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
     hand_over,
 )
-from .events import Effects, Elected, Timer
+from .events import DURATIONS, Effects, Elected, Timer
 from .messages import Zxid
 from .options import Options
 
@@ -49,11 +54,15 @@ class Leading:
     """The answer of a server that is elected already."""
 
 
-class Election:
+class Election(BaseCore[object]):
     """One server's part. Nothing is durable, since Zab is safe with any outcome.
 
     Invariant: the timer runs exactly while there is a `vote`.
     """
+
+    interface = Interface(
+        messages=Notification | Leading, requests=Look, timers=Timer, durations=DURATIONS
+    )
 
     def __init__(self, name: str, options: Options) -> None:
         hand_over(self, options.flaws)
@@ -65,8 +74,15 @@ class Election:
         self.agreeing: set[str] = set()
         self.elected: str | None = None
 
-    def handle(self, event: object) -> Effects:
-        """Process an event and return its effects, or raise ProtocolError and change nothing."""
+    def report(self) -> dict[str, Any]:
+        """The round, and the leader once there is one."""
+        return {"round": self.round, "leader": self.elected}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.name, setup.fill(Options, members=setup.nodes)), ()
+
+    def _handle(self, event: object) -> Effects:
         if isinstance(event, Received):
             self.options.require_member(event.sender, RemoteError)
         match event:
@@ -84,6 +100,12 @@ class Election:
                     return [self._settle(self.vote.leader)]
                 return self._notify(self.vote)
         raise LocalError(f"the election at {self.name} refuses {event}")
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return Elected
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (Elected, effect) if isinstance(effect, Elected) else None
 
     def _hear(self, sender: str, message: Notification) -> Effects:
         if self.elected == self.name:

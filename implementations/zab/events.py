@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from ..contract import LocalError
+from .. import contract
 from .messages import Snapshot, Transaction
 
 
@@ -20,6 +20,9 @@ class Timer(Enum):
     """The interval of heartbeats and retransmissions: more than a round trip."""
 
 
+DURATIONS = {Timer.DISK: (0, 0), Timer.ELECTION: (20, 40), Timer.TICK: (25, 25)}
+
+
 @dataclass(frozen=True)
 class Broadcast:
     """Event: the application asks the primary to broadcast a value."""
@@ -27,7 +30,7 @@ class Broadcast:
     value: str
 
 
-class BusyError(LocalError):
+class BusyError(contract.BusyError):
     """The primary has `Options.max_outstanding` open proposals. Repeat the `Broadcast` later."""
 
 

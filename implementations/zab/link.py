@@ -25,6 +25,13 @@ class Frame:
     received: int
 
 
+@dataclass(frozen=True)
+class Outdated:
+    """A leader's answer to a frame that opens a connection before the sender's `latest`."""
+
+    latest: End
+
+
 @dataclass
 class Link:
     """One end of a connection. `unacked` holds the messages from number `acked` on."""

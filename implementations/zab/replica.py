@@ -3,23 +3,30 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Collection, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
+    Interface,
     LocalError,
+    NotLeaderError,
     Received,
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
+    UnknownOutcomeError,
     hand_over,
 )
 from . import events as e
 from . import messages as m
 from .disk import (
+    CODEC,
     AcceptedEpoch,
     CurrentEpoch,
     Disk,
@@ -77,7 +84,7 @@ class View:
         self.acked.pop(peer, None)
 
 
-class Replica:
+class Replica(BaseCore[object]):
     """A leader or follower. Step numbers are those of Junqueira, Reed, Serafini (2011).
 
     The driver supplies the election and ordered connections, and closes a connection on a
@@ -85,7 +92,17 @@ class Replica:
 
     Invariants: 1. `memory` is the disk's history after all `writes`. 2. The disk timer runs exactly
     while a write waits. 3. A follower's only peer is its leader.
+
+    A `Call` of `Broadcast` is answered with `Deliver`.
     """
+
+    interface = Interface(
+        messages=m.Message,
+        requests=e.Broadcast | e.Compact | e.Elected | e.Connected | e.Disconnected | e.StepDown,
+        timers=Timer,
+        durations=e.DURATIONS,
+        journal=CODEC.journal,
+    )
 
     def __init__(
         self, name: str, options: Options, records: Iterable[Record] = (), applied: m.Zxid = m.ZERO
@@ -129,13 +146,38 @@ class Replica:
         uncommitted = len(self.memory) - count_up_to(self.memory, self.applied)
         return most is None or max(uncommitted, self.unsaved) < most
 
-    def handle(self, event: object) -> Effects:
-        """Process an event and return its effects, or raise ProtocolError and change nothing."""
+    def report(self) -> dict[str, Any]:
+        """Role, leader, epoch and progress."""
+        role = "looking" if self.leader is None else "leader" if self.leads else "follower"
+        return {
+            "role": role,
+            "leader": self.leader,
+            "phase": self.phase.value,
+            "epoch": self.disk.current_epoch,
+            "delivered": [self.applied.epoch, self.applied.counter],
+        }
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        options = setup.fill(Options, members=setup.nodes)
+        return cls(setup.name, options, records, setup.get("applied", m.Zxid, m.ZERO)), ()
+
+    def _handle(self, event: object) -> Effects:
         running = bool(self.writes) and not isinstance(event, TimedOut)
         effects = self._dispatch(event)
         if running != bool(self.writes):
             effects.append(CancelTimer(Timer.DISK) if running else SetTimer(Timer.DISK))
         return effects
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return last_zxid(self.memory) if isinstance(request, e.Broadcast) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.transaction.zxid, effect) if isinstance(effect, e.Deliver) else None
+
+    def _outcomes(self, keys: Collection[Hashable]) -> Iterable[tuple[Hashable, object]]:
+        if not self.is_primary:
+            yield from ((key, UnknownOutcomeError("the primary has stepped down")) for key in keys)
 
     def _dispatch(self, event: object) -> Effects:
         match event:
@@ -145,9 +187,11 @@ class Replica:
                 write = self.writes.popleft()
                 effects = self.disk.save(write)
                 return effects if isinstance(write, m.Snapshot) else effects + self._saved(write)
-            case e.Compact(m.Snapshot(m.Zxid(), str()) as snapshot):
+            case e.Compact(snapshot):
                 return self._compact(snapshot)
-            case e.Broadcast(str(value)) if self.is_primary:
+            case e.Broadcast(value):
+                if not self.is_primary:
+                    raise NotLeaderError(None if self.leads else self.leader)
                 return self._broadcast(value)
             case e.Elected(leader) if self.leader is None:
                 return self._begin(leader)

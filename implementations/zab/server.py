@@ -2,15 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Hashable, Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
-from ..contract import LocalError, Received, RemoteError, Send, SetTimer, TimedOut
+from ..contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    SetTimer,
+    Setup,
+    TimedOut,
+)
 from . import events as e
-from .disk import Record, Started, last_zxid
+from .disk import CODEC, Record, Started, last_zxid
 from .election import Election, Leading, Look, Notification
 from .events import Effects, Timer
-from .link import End, Frame, Link
+from .link import End, Frame, Link, Outdated
 from .messages import ZERO, Zxid
 from .options import Options
 from .replica import Replica
@@ -24,19 +35,37 @@ class Rejected:
     reason: str
 
 
-class Server:
+@dataclass(frozen=True)
+class LogLost:
+    """Effect: a peer knows of a later run than this server's log does. Tell the operator.
+
+    The server joins again and gets the history. Until then, its earlier promises are void.
+    """
+
+    peer: str
+
+
+class Server(BaseCore[object]):
     """Takes `Broadcast`, `Compact`, `Received` and `TimedOut`, over an unreliable network.
 
     Invariant: there is a link for each peer of the replica, and the election has a vote exactly
     while the replica has no leader.
     """
 
+    interface = Interface(
+        messages=Frame | Outdated | Notification | Leading,
+        requests=e.Broadcast | e.Compact,
+        timers=Timer,
+        durations=e.DURATIONS,
+        journal=CODEC.journal,
+    )
+
     def __init__(self, replica: Replica) -> None:
         """Use `recover`."""
         self.replica = replica
         self.election = Election(replica.name, replica.options)
         self._links: dict[str, Link] = {}
-        self._opened = 0
+        self._connections = 0
         self._latest: dict[str, End] = {}
         """The last connection that each peer has opened."""
         self._alone = 0
@@ -45,14 +74,22 @@ class Server:
     @classmethod
     def recover(
         cls, name: str, options: Options, records: Iterable[Record] = (), applied: Zxid = ZERO
-    ) -> tuple[Server, Effects]:
+    ) -> tuple[Self, Effects]:
         """A server and its first effects. Deliveries continue after the zxid `applied`."""
         server = cls(Replica(name, options, records, applied))
         disk = server.replica.disk
         return server, [disk.write(Started(disk.starts + 1)), SetTimer(Timer.TICK), *server._look()]
 
-    def handle(self, event: object) -> Effects:
-        """Process an event and return its effects, or raise ProtocolError and change nothing."""
+    def report(self) -> dict[str, Any]:
+        """Role, leader, epoch and progress."""
+        return self.replica.report()
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        options = setup.fill(Options, members=setup.nodes)
+        return cls.recover(setup.name, options, records, setup.get("applied", Zxid, ZERO))
+
+    def _handle(self, event: object) -> Effects:
         match event:
             case e.Broadcast() | e.Compact() | TimedOut(Timer.DISK):
                 return self._replicate(event)
@@ -63,8 +100,20 @@ class Server:
             case Received(sender, Frame() as frame) if sender != self.replica.name:
                 self.replica.options.require_member(sender, RemoteError)
                 return self._accept(sender, frame) + self._receive(sender, frame)
+            case Received(sender, Outdated(latest)):
+                self.replica.options.require_member(sender, RemoteError)
+                return self._pass(sender, latest)
         error = RemoteError if isinstance(event, Received) else LocalError
         raise error(f"{self.replica.name} refuses {event}")
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return self.replica._awaits(request, effects)
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return self.replica._answers(effect)
+
+    def _outcomes(self, keys: Collection[Hashable]) -> Iterable[tuple[Hashable, object]]:
+        return self.replica._outcomes(keys)
 
     def _look(self) -> Effects:
         self._alone = 0
@@ -81,7 +130,7 @@ class Server:
         for effect in self.replica.handle(event):
             match effect:
                 case e.Connect(peer):
-                    self._open(peer, None)
+                    self._link(peer, None)
                 case e.Close(peer):
                     del self._links[peer]
                 case Send(to, message):
@@ -92,22 +141,32 @@ class Server:
             effects += self._look()
         return effects
 
-    def _open(self, peer: str, there: End | None) -> None:
-        self._opened += 1
-        self._links[peer] = Link((self.replica.disk.starts, self._opened), there)
+    def _link(self, peer: str, there: End | None) -> None:
+        self._connections += 1
+        self._links[peer] = Link((self.replica.disk.starts, self._connections), there)
 
     def _close(self, peer: str) -> Effects:
         return self._replicate(e.Disconnected(peer)) if self._links.pop(peer, None) else []
 
     def _accept(self, peer: str, frame: Frame) -> Effects:
         """Let a follower's new connection replace its old one."""
-        opens = frame.target is None and frame.source > self._latest.get(peer, (0, 0))
-        if not (opens and self.replica.leads):
+        if frame.target is not None or not self.replica.leads:
             return []
+        if frame.source <= (latest := self._latest.get(peer, (0, 0))):
+            # Either a late frame, or the peer has lost its log and counts from 1 again.
+            unsure = frame.source < latest and peer not in self._links
+            return [Send(peer, Outdated(latest))] if unsure else []
         effects = self._close(peer)
         self._latest[peer] = frame.source
-        self._open(peer, frame.source)
+        self._link(peer, frame.source)
         return effects + self._replicate(e.Connected(peer))
+
+    def _pass(self, leader: str, latest: End) -> Effects:
+        """Count on from a connection that this server has opened and forgotten, if it is one."""
+        disk = self.replica.disk
+        if latest <= (disk.starts, self._connections):
+            return []
+        return [disk.write(Started(latest[0] + 1)), LogLost(leader), *self._close(leader)]
 
     def _receive(self, peer: str, frame: Frame) -> Effects:
         effects: Effects = []
