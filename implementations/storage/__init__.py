@@ -1,7 +1,8 @@
-"""Durable logs for the protocol cores: in memory for tests and replay, SQLite for use."""
+"""Durable logs for the protocol cores: in memory for tests and replay, in a file for use."""
 
+from .file import FileLog
 from .log import Log, StorageError
 from .memory import MemoryLog
 from .sqlite import SqliteLog
 
-__all__ = ["Log", "MemoryLog", "SqliteLog", "StorageError"]
+__all__ = ["FileLog", "Log", "MemoryLog", "SqliteLog", "StorageError"]
