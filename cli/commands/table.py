@@ -23,6 +23,8 @@ _COMMANDS = {
     "replay": ("replay", "Replay traces on a spec and an implementation."),
     "validate": ("validate", "Validate an implementation's log against a spec."),
     "histories": ("histories", "Check that clients' histories are linearizable."),
+    "serve": ("serve", "Run one node of a protocol."),
+    "cluster": ("cluster", "Run a cluster of nodes on this machine."),
     "report": ("report", "Write an HTML report."),
     "bisect": ("bisect", "Find the package versions that have a bug."),
     "export": ("export", "Export a model to TLA+, or a trace to another format."),

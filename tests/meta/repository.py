@@ -42,6 +42,9 @@ LAYERS: dict[str, set[str] | None] = {
     # Sessions and simulation know the spec language, but neither models nor cores.
     "implementations.sessions": {"traces", "language", *SHARED},
     "implementations.simulation": {"traces", "language", "implementations.sessions", *SHARED},
+    # The runtime knows no protocol. A protocol's `serving.py` puts it there.
+    "implementations.runtime": SHARED,
+    "serving": {"implementations", "implementations.runtime", *SHARED},
     "adapters": {
         "traces",
         "models",
@@ -150,6 +153,8 @@ def layer_of(name: str) -> str:
     parts = name.split(".")
     if ".".join(parts[:2]) in LAYERS:
         return ".".join(parts[:2])
+    if parts[0] == "implementations" and parts[2:3] == ["serving"]:
+        return "serving"
     return "adapters" if parts[0] == "implementations" and ADAPTERS & {*parts[2:3]} else parts[0]
 
 
@@ -334,7 +339,12 @@ def dependencies(root: Path) -> list[str]:
         *(extras[name] for name in extras if name != "dev"),
     ]
     declared = {re.split(r"[^\w.-]", entry)[0] for entries in asked for entry in entries}
-    known = {"z3": "z3-solver", "rpds": "rpds-py"}
+    known = {
+        "z3": "z3-solver",
+        "rpds": "rpds-py",
+        "grpc": "grpcio",
+        "prometheus_client": "prometheus-client",
+    }
     used = set()
     for path in python_files(root):
         if module_name(root, path).split(".")[0] in NOT_SHIPPED:
@@ -428,6 +438,7 @@ def dead_modules(root: Path) -> list[str]:
                 used |= {prefix + word for prefix in prefixes}
             models = re.findall(r'\[model\]\nname = "(.*)"', path.read_text(encoding="utf-8"))
             used |= {f"implementations.{adapter_of(one)}".partition(":")[0] for one in models}
+    used |= {name for name in shipped if layer_of(name) == "serving"}  # found by name
     # These load extensions by name.
     for name in ("compiler.dispatch.hooks", "compiler.dispatch.registry", "syntax.rewrites"):
         if path := files.get(f"language.{name}"):

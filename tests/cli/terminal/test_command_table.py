@@ -8,6 +8,7 @@ from quorate.cli.commands import (
     bisect,
     check,
     ci,
+    cluster,
     conform,
     export,
     histories,
@@ -17,6 +18,7 @@ from quorate.cli.commands import (
     mutate,
     replay,
     report,
+    serve,
     validate,
 )
 from quorate.cli.commands.table import load_command
@@ -32,6 +34,8 @@ MODULES = (
     replay,
     validate,
     histories,
+    serve,
+    cluster,
     report,
     bisect,
     export,

@@ -1,0 +1,109 @@
+"""`quorate cluster`: runs all nodes of a protocol on this machine, and shows their states."""
+
+from __future__ import annotations
+
+import math
+import shlex
+import time
+from collections.abc import Sequence
+from contextlib import nullcontext, suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Annotated
+
+from ...implementations.runtime.cluster import LocalCluster, LocalNode
+from ...implementations.runtime.config import USUAL_TIMEOUT
+from ...language.base.failures import UsageError
+from ..running.serving import (
+    ProtocolArgument,
+    SettingOption,
+    TimeoutOption,
+    needing_the_runtime,
+)
+from ..terminal.options import FlawOption, int_option, path_option, seconds_option
+from ..terminal.status import Status, guarded, tell
+
+_HIDDEN = ("node", "ready", "peers", "connections", "open_requests", "log_bytes", "store_bytes")
+_PAUSE = 0.5  # seconds between looks at a cluster that has started
+
+
+@guarded()
+def command(
+    protocol: ProtocolArgument,
+    nodes: Annotated[int, int_option("Number of nodes.", most=32)] = 3,
+    data: Annotated[
+        Path | None, path_option("DIR", "Folder for the nodes' folders. Default: a temporary one.")
+    ] = None,
+    port: Annotated[
+        int | None, int_option("First of the ports for clients. Default: free ones.", 1, 65_000)
+    ] = None,
+    timeout: TimeoutOption = USUAL_TIMEOUT,
+    set_: SettingOption = None,
+    flaw: FlawOption = None,
+    time_limit: Annotated[float | None, seconds_option("Stop after this time.")] = None,
+) -> Status:
+    """Run a cluster on this machine and show what each node is doing, until Ctrl-C."""
+    began = time.monotonic()
+    options = [f"--timeout={timeout}", *(f"--set={one}" for one in set_ or ())]
+    options += [f"--flaw={one}" for one in flaw or ()]
+    with needing_the_runtime():
+        from ...implementations.runtime.service import find
+
+        roles = find(protocol).layout(nodes)
+    with nullcontext(data) if data else TemporaryDirectory(prefix="quorate-") as folder:
+        try:
+            with (
+                suppress(KeyboardInterrupt),
+                LocalCluster(protocol, roles, Path(folder), options, port) as cluster,
+            ):
+                _watch(cluster.nodes, began, began + (time_limit or math.inf))
+        except (FileExistsError, NotADirectoryError, PermissionError) as error:
+            raise UsageError(f"{error.filename}: {error.strerror}") from None
+    return Status.HOLDS
+
+
+def _watch(nodes: Sequence[LocalNode], began: float, end: float) -> None:
+    """Print a line whenever a node's state has changed."""
+    for node in nodes:
+        assert node.process is not None
+        tell(f"{node.name}  http://127.0.0.1:{node.port}  pid {node.process.pid}  {node.data}")
+    shown: dict[str, str] = {}
+    started = False
+    while time.monotonic() < end:
+        answers = [node.request("GET", "/health", timeout=_PAUSE) for node in nodes]
+        for node, (_, health) in zip(nodes, answers, strict=True):
+            if not health and not started:
+                _require_alive(node)
+            elif (state := _state(node, health)) != shown.get(node.name):
+                shown[node.name] = state
+                tell(f"{time.monotonic() - began:7.2f} s  {node.name}  {state}")
+        if not started and all(status == 200 for status, _ in answers):
+            started = True
+            tell(f"ready; for the routes: curl http://127.0.0.1:{nodes[0].port}/", bold=True)
+        time.sleep(_PAUSE if started else 0.05)
+
+
+def _require_alive(node: LocalNode) -> None:
+    if node.process is not None and node.process.poll() is not None:
+        raise UsageError(f"{node.name}: {_last_words(node)}")
+
+
+def _last_words(node: LocalNode) -> str:
+    lines = node.output.read_text(errors="replace").splitlines()
+    return lines[-1].removeprefix("error: ") if lines else "it has ended"
+
+
+def _state(node: LocalNode, health: dict[str, object] | None) -> str:
+    if health:
+        peers = health["peers"]
+        assert isinstance(peers, dict)
+        said = {**health, "unreachable": [name for name, up in peers.items() if not up] or None}
+        return " ".join(
+            f"{name}={','.join(map(str, value)) if isinstance(value, list) else value}"
+            for name, value in said.items()
+            if name not in _HIDDEN and value is not None
+        )
+    if node.process is None or (status := node.process.poll()) is None:
+        return "does not answer"
+    reason = f" ({_last_words(node)})" if status > 0 else ""
+    return f"is down{reason}; to restart it: quorate serve {shlex.join(node.arguments)}"

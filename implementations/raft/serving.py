@@ -1,0 +1,186 @@
+"""The key-value store on Raft, with changes of members while it runs."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass
+from itertools import count
+from time import monotonic
+from typing import Any
+
+from ..contract import SetTimer
+from ..runtime.config import Address, ConfigError
+from ..runtime.driver import Done
+from ..runtime.key_value import KeyValue
+from ..runtime.node import Node
+from ..runtime.request import HttpError, Request
+from ..runtime.service import route
+from ..runtime.store import Batch, Kind, Operation
+from .core import Raft
+from .effects import Apply, Restore
+from .events import AddServer, ClientRequest, Compact, ReadRequest, RemoveServer, TransferLeadership
+from .messages import Command
+
+_DEFAULTS = {
+    "reads": "read_index",
+    "pre_vote": True,
+    "check_quorum": True,
+    "conflict_hints": True,
+    "clock_drift": 50,
+    "max_batch": 16,  # Its commands must fit in max_message_bytes.
+    "snapshot_chunk": 1 << 20,
+}
+_FIXED = {
+    "election_timeout": 500,
+    "membership": "single",
+    "eager": True,
+    "lazy_apply": False,
+    "configuration_at_apply": False,
+}
+
+
+class _Raft(Raft):
+    def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
+        """A new cluster has no leader to wait for, and pre-votes disturb nobody."""
+        least, most = super().duration(timer)
+        is_new = self.current_term == 0 and self._server.options.pre_vote
+        return (least // 10, most // 5) if is_new else (least, most)
+
+
+@dataclass(frozen=True)
+class _Member:
+    node: str
+    address: str
+
+
+class RaftStore(KeyValue):
+    """Each batch of writes is one entry, and each batch of reads one ReadIndex."""
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        if fixed := sorted(_FIXED.keys() & node.options.keys()):
+            raise ConfigError(f"the store needs its own value of {fixed[0]}")
+        if node.options.get("reads") == "none":
+            raise ConfigError("the store needs reads=read_index or reads=lease")
+        self.hosted = node.host(_Raft, options={**_DEFAULTS, **node.options, **_FIXED})
+        self.hosted.on_effect = self._on_effect
+        self.core = self.hosted.core
+        self._numbers = count(1)
+        self._saved: Compact | None = None
+        self._changing = asyncio.Lock()
+        # After a restart, committing these entries again may need the nodes that they name.
+        commands = (one.payload for one in self.core.log if isinstance(one.payload, Command))
+        self._logged_addresses = {
+            one.key: one.value.decode()
+            for command in commands
+            for one in Batch.decode(command.data).operations
+            if one.kind is Kind.SET_ADDRESS
+        }
+
+    @property
+    def leader(self) -> str | None:
+        """See `KeyValue`."""
+        return self.core.leader
+
+    def propose(self, command: bytes, done: Done) -> None:
+        """See `KeyValue`."""
+        self.hosted.call(ClientRequest(command), done)
+
+    def confirm(self, done: Done) -> None:
+        """See `KeyValue`."""
+        self.hosted.call(ReadRequest(next(self._numbers)), done)
+
+    def _on_effect(self, effect: object) -> None:
+        if isinstance(effect, Apply):
+            self.apply(effect.command.data)
+            if (data := self.snapshot_if_due()) is not None:
+                self._compact(waits=False)
+                self._saved = Compact(effect.index, data)
+            self._compact(waits=True)
+        elif isinstance(effect, Restore):
+            self.restore(effect.snapshot.data)
+
+    def _compact(self, *, waits: bool) -> None:
+        """Discard what the last snapshot covers; if it `waits`, not while a follower lacks that."""
+        saved = self._saved
+        if saved is None or (
+            waits and any(n < saved.index for n in self.core.match_index.values())
+        ):
+            return
+        self._saved = None
+        if saved.index > self.core.history.base_index:
+            self.hosted.handle(saved)
+
+    def tick(self) -> None:
+        """Dial the members that were added, and no longer those that were removed."""
+        addresses = self._logged_addresses | self.store.addresses
+        for name in self.core.configuration.members & addresses.keys() - {self.node.name}:
+            try:
+                self.node.dial(name, Address.parse(addresses[name]))
+            except ConfigError as error:
+                self.node.warn(str(error))
+        for name in self.core.removed:
+            self.node.dial(name, None)
+
+    async def stop(self) -> None:
+        """Hand leadership over, so that the others need not wait for a timeout."""
+        known = self.core.match_index
+        if successor := max(
+            filter(self.node.peers.is_up, known), key=known.__getitem__, default=""
+        ):
+            self.hosted.call(TransferLeadership(successor), lambda _: None)
+            deadline = monotonic() + self.node.config.timeout
+            while self.leader in (None, self.node.name) and monotonic() < deadline:
+                await asyncio.sleep(0.01)
+
+    # Members
+
+    @route("GET", "/members")
+    async def members(self, _: Request) -> object:
+        """List the voters."""
+        await self.hosted.ask(ReadRequest(next(self._numbers)))
+        return self._members()
+
+    @route("POST", "/members")
+    async def add_member(self, request: Request) -> object:
+        """Add the `node` that listens for peers at `address`."""
+        new = request.read(_Member)
+        async with self._changing:
+            await self.hosted.ask(ReadRequest(next(self._numbers)))
+            if new.node in self.core.configuration.members or new.node in self.core.removed:
+                raise HttpError(409, f"{new.node} is or was a member, and names are not reused")
+            try:
+                await self._reach(new)
+                address = Operation(Kind.SET_ADDRESS, new.node, new.address.encode())
+                await self.hosted.ask(ClientRequest(self.batch([address]).encode()))
+                await self.hosted.ask(AddServer(new.node))
+            finally:
+                if new.node not in {*self.core.configuration.members, *self.node.config.peers}:
+                    self.node.dial(new.node, None)
+        return self._members()
+
+    @route("DELETE", "/members/{}")
+    async def remove_member(self, _: Request, name: str) -> object:
+        """Remove a node, which can then be stopped."""
+        async with self._changing:
+            await self.hosted.ask(ReadRequest(next(self._numbers)))
+            await self.hosted.ask(RemoveServer(name))
+        return self._members()
+
+    async def _reach(self, new: _Member) -> None:
+        """Wait for a stream to the node: an absent voter can cost the cluster its majority."""
+        try:
+            self.node.dial(new.node, Address.parse(new.address))
+        except ConfigError as error:
+            raise HttpError(400, str(error)) from None
+        deadline = monotonic() + self.settings.request_seconds / 2
+        while not self.node.peers.is_up(new.node):
+            if monotonic() > deadline:
+                raise HttpError(503, f"cannot reach {new.node}: start it with --set join=true")
+            await asyncio.sleep(0.02)
+
+    def _members(self) -> object:
+        return {"voters": self.core.configuration.voters, "removed": self.core.removed}
+
+
+service = RaftStore

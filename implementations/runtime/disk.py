@@ -1,0 +1,73 @@
+"""A node's data folder: one log for all its cores, so that they share each write."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from ..storage import FileLog, SqliteLog
+from ..storage.file import sync_folder
+from .config import ConfigError
+
+_APART = "\x1f"  # between the name of a core and its key
+_IDENTITY = f"{_APART}identity"
+
+
+class Disk:
+    """The log, and the identity that it was created with. Raises StorageError and ConfigError."""
+
+    def __init__(
+        self, folder: Path, identity: Mapping[str, str | None], founders: tuple[str, ...]
+    ) -> None:
+        """The `founders` count only at the first start: a majority must always mean the same."""
+        folder.mkdir(parents=True, exist_ok=True)
+        if not (folder / "log").exists() and (folder / "events.ndjson").exists():
+            raise ConfigError(f"{folder / 'log'} is missing, but a node has run in this folder")
+        self.log = FileLog(folder / "log")
+        self.must_force = False
+        stored = [entry for key, entry in self.log.entries() if key == _IDENTITY]
+        found: Any = json.loads(stored[0]) if stored else {**identity, "founders": founders}
+        self.founders: tuple[str, ...] = tuple(found["founders"])
+        for name, value in identity.items():
+            if found[name] != value:
+                self.log.close()
+                raise ConfigError(f"{folder} belongs to the {name} {found[name]}, not {value}")
+        if not stored:
+            sync_folder(folder.resolve().parent)
+            self._adopt(folder / "log.sqlite")
+            self.log.append(_IDENTITY, json.dumps(found).encode(), forced=False)
+            self.must_force = True
+
+    def _adopt(self, path: Path) -> None:
+        if path.exists():
+            with SqliteLog(path) as old:
+                for key, entry in old.entries():
+                    self.log.append(f"{_APART * 2}{key}", entry, forced=False)
+
+
+class Share:
+    """One core's part of the log, as a `RecordLog`. The node forces it before anything leaves."""
+
+    def __init__(self, disk: Disk, core: str) -> None:
+        self._disk = disk
+        self._prefix = f"{_APART}{core}{_APART}"
+
+    def append(self, key: str, entry: bytes, *, forced: bool) -> None:
+        """Add an entry."""
+        self._disk.log.append(self._prefix + key, entry, forced=False)
+        self._disk.must_force |= forced
+
+    def force(self) -> None:
+        """Ask for the force."""
+        self._disk.must_force = True
+
+    def entries(self) -> tuple[tuple[str, bytes], ...]:
+        """The core's entries, oldest first."""
+        entries, prefix = self._disk.log.entries(), self._prefix
+        return tuple((key[len(prefix) :], one) for key, one in entries if key.startswith(prefix))
+
+    def discard(self, key: str) -> None:
+        """Drop all entries of a key."""
+        self._disk.log.discard(self._prefix + key)

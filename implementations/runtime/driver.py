@@ -1,0 +1,248 @@
+"""Drives the cores of a node: events in, and effects out once their records are durable."""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from collections.abc import Callable, Coroutine, Hashable, Iterable, Mapping, Sequence
+from itertools import count
+from random import Random
+from time import monotonic
+from typing import Any, Generic, TypeVar
+
+from ..contract import (
+    BaseCore,
+    Call,
+    Cancel,
+    CancelTimer,
+    Clock,
+    Continue,
+    Discard,
+    LocalError,
+    Persist,
+    ProtocolError,
+    Reason,
+    Received,
+    Refusal,
+    Reply,
+    Send,
+    SetTimer,
+    Setup,
+    TimedOut,
+)
+from .config import USUAL_TIMEOUT, Config, ConfigError
+from .disk import Disk, Share
+from .events import Events
+from .metrics import Metrics
+from .request import Elsewhere, HttpError
+
+C = TypeVar("C", bound=BaseCore[Any])
+Done = Callable[[Reply | Refusal], None]
+"""Takes the answer to a call."""
+Line = dict[str, Any]
+
+_STATUS = {Reason.INVALID: 409, Reason.BUSY: 503, Reason.UNKNOWN: 504}
+
+
+class Driver:
+    """Group commit: the events of one turn of the loop share a write, and their effects wait.
+
+    The write blocks the loop. Whatever arrives meanwhile forms the next group.
+    """
+
+    def __init__(
+        self,
+        config: Config,
+        disk: Disk,
+        events: Events,
+        metrics: Metrics,
+        send: Callable[[str, str, bytes], None],
+    ) -> None:
+        """`send` takes the name of the sending core, the receiver, and the encoded message."""
+        self.loop = asyncio.get_running_loop()
+        self.disk, self.events, self.send = disk, events, send
+        self.random = Random(None if config.seed is None else f"{config.seed} {config.name}")
+        self.tick = config.timeout / USUAL_TIMEOUT / 1000
+        """The seconds in one millisecond of the cores."""
+        self.ended: asyncio.Future[BaseException | None] = self.loop.create_future()
+        self._metrics = metrics
+        self._waiting: list[tuple[Hosted[Any], Sequence[Any]]] = []
+        self._tasks: set[asyncio.Task[Any]] = set()
+
+    def end(self, error: BaseException | None) -> None:
+        """Stop for good: after an error, a core's state may be ahead of its records."""
+        if not self.ended.done():
+            self.ended.set_result(error)
+            for task in self._tasks:
+                task.cancel()
+
+    def guarded(self, function: Callable[..., object], *arguments: Any) -> None:
+        """Call a function, and stop the node if it raises."""
+        try:
+            if not self.ended.done():
+                function(*arguments)
+        except Exception as error:  # noqa: BLE001 - the node's main task raises it
+            self.end(error)
+
+    def spawn(self, work: Coroutine[Any, Any, object]) -> asyncio.Task[Any]:
+        """Run outside work, and stop the node if it raises."""
+        task = self.loop.create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+        task.add_done_callback(lambda _: None if task.cancelled() else self.guarded(task.result))
+        return task
+
+    def defer(self, hosted: Hosted[Any], effects: Sequence[Any]) -> None:
+        """Add the effects of an event to the group."""
+        if not self._waiting:
+            self.loop.call_soon(self.guarded, self.commit)
+        self._waiting.append((hosted, effects))
+
+    def commit(self) -> None:
+        """Write the group's lines and records, then carry out its other effects."""
+        group, self._waiting = self._waiting, []
+        for hosted, effects in group:
+            if records := [one for one in effects if isinstance(one, Persist | Discard)]:
+                hosted.journal.write(records)
+        log = self.disk.log
+        forces, self.disk.must_force = self.disk.must_force and log.unforced > 0, False
+        self.events.write(log.writes + forces)
+        if forces:
+            began = monotonic()
+            log.force()
+            self._metrics.syncs.observe(monotonic() - began)
+        for hosted, effects in group:
+            for effect in effects:
+                hosted.carry_out(effect)
+
+
+class Hosted(Generic[C]):
+    """A core that runs on this node. `Node.host` creates one."""
+
+    def __init__(
+        self,
+        driver: Driver,
+        kind: type[C],
+        name: str,
+        nodes: tuple[str, ...],
+        options: Mapping[str, object],
+        flaws: Iterable[str],
+    ) -> None:
+        self.name = name
+        """The node's name, or NODE/PART for a further core of the node."""
+        self.on_effect: Callable[[Any], Coroutine[Any, Any, object] | None] = lambda _: None
+        """Takes the protocol's own effects, in order and after the write. A coroutine that it
+        returns runs as a task."""
+        self.describe: Callable[[Any, Sequence[Any]], Iterable[Line]] = self._describe
+        """Gives the event log's lines for an event and its effects, right after the step."""
+        self._driver, self._part = driver, name.partition("/")[2]
+        self._timers: dict[Hashable, asyncio.TimerHandle] = {}
+        self._calls: dict[Hashable, Done] = {}
+        self._ids = count()
+        self._now = int(monotonic() / driver.tick)
+        self.journal = kind.interface.journal(Share(driver.disk, self._part))
+        setup = Setup(name, nodes, options, frozenset(flaws), self._now, secrets.randbits(63))
+        try:
+            self.core = kind.open(setup, self.journal.load())
+        except LocalError as error:
+            raise ConfigError(str(error)) from None
+
+    def handle(self, event: object) -> None:
+        """Give the core an event. Raises the core's ProtocolError."""
+        driver = self._driver
+        if self.core.interface.clock and (now := int(monotonic() / driver.tick)) > self._now:
+            self._now = now
+            self.step(Clock(now))
+        self.step(event)
+
+    def step(self, event: object) -> None:
+        """Give the core an event without telling it the time."""
+        driver = self._driver
+        try:
+            effects = tuple(self.core.handle(event))
+        except Exception as error:
+            if not isinstance(error, ProtocolError):
+                driver.end(error)
+            raise
+        if effects or type(event) is not Clock:
+            driver.guarded(self._note, event, effects)
+
+    def call(self, request: object, done: Done) -> Hashable:
+        """Make a request. `done` gets the answer after the write. Returns the call's id."""
+        self._calls[number := next(self._ids)] = done
+        self.handle(Call(number, request))
+        return number
+
+    async def ask(self, request: object) -> Any:
+        """Make a request and return its result. Raises the HttpError that fits a refusal."""
+        answered: asyncio.Future[Reply | Refusal] = self._driver.loop.create_future()
+        number = self.call(
+            request, lambda one: None if answered.done() else answered.set_result(one)
+        )
+        try:
+            answer = await answered
+        finally:
+            if self._calls.pop(number, None):
+                self._driver.guarded(self.handle, Cancel(number))
+        if isinstance(answer, Refusal):
+            raise error_for(answer)
+        return answer.result
+
+    def receive(self, sender: str, data: bytes) -> None:
+        """Give the core an encoded message. Raises a ProtocolError."""
+        self.handle(Received(sender, self.core.interface.codec.decode(data)))
+
+    def carry_out(self, effect: Any) -> None:
+        """Carry out an effect whose records are durable."""
+        if isinstance(effect, Send):
+            data = self.core.interface.codec.encode(effect.message)
+            self._driver.send(self._part, effect.to, data)
+        elif isinstance(effect, Reply | Refusal):
+            if done := self._calls.pop(effect.id, None):
+                done(effect)
+        elif isinstance(effect, Continue):
+            self.handle(effect.event)
+        elif isinstance(effect, Persist | Discard | SetTimer | CancelTimer):
+            return
+        elif work := self.on_effect(effect):
+            self._driver.spawn(work)
+
+    def _note(self, event: object, effects: Sequence[Any]) -> None:
+        driver = self._driver
+        for line in self.describe(event, effects):
+            driver.events.add(line)
+        # Timers do not wait for the write: a cancelled one must not expire meanwhile.
+        for effect in effects:
+            if isinstance(effect, SetTimer | CancelTimer):
+                if running := self._timers.pop(effect.timer, None):
+                    running.cancel()
+                if isinstance(effect, SetTimer):
+                    seconds = driver.random.uniform(*self.core.duration(effect)) * driver.tick
+                    timer = driver.loop.call_later(seconds, driver.guarded, self._expire, effect)
+                    self._timers[effect.timer] = timer
+        driver.defer(self, effects)
+
+    def _expire(self, effect: SetTimer[Any]) -> None:
+        del self._timers[effect.timer]
+        self.handle(TimedOut(effect.timer))
+
+    def _describe(self, event: Any, effects: Sequence[Any]) -> Iterable[Line]:
+        line: Line = {"core": self._part} if self._part else {}
+        if isinstance(event, Received):
+            line["sender"] = event.sender
+            line["message"] = event = event.message
+        else:
+            line["parameters"] = event = event.request if isinstance(event, Call) else event
+        line["sent"] = [
+            {"to": one.to, "type": type(one.message).__name__, "message": one.message}
+            for one in effects
+            if isinstance(one, Send)
+        ]
+        return [{"event": type(event).__name__, **line, "state": self.core.report()}]
+
+
+def error_for(refusal: Refusal) -> HttpError:
+    """The error that tells a client of a core's refusal."""
+    if refusal.reason is Reason.NOT_LEADER:
+        return Elsewhere(refusal.leader)
+    return HttpError(_STATUS[refusal.reason], refusal.message)

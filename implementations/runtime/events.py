@@ -1,0 +1,120 @@
+"""A node's event log: bounded in size, and in step with the durable log across kills.
+
+Validation starts from the spec's initial state, so `events.ndjson` keeps the beginning of a node's
+life. When it is full it ends with the event `Cut`, and two files of recent events take turns.
+
+Lines are written before the records of the same events, and carry the number of that `write`. So
+after a kill, the lines whose write never happened can be taken back: nothing of them left the node.
+"""
+
+from __future__ import annotations
+
+import mmap
+import os
+from contextlib import suppress
+from pathlib import Path
+from time import time_ns
+from typing import Any
+
+import msgspec
+
+CUT = "Cut"
+"""The event after whose `time` a node's events are missing."""
+
+_ENCODER = msgspec.json.Encoder(enc_hook=repr)
+
+
+class Events:
+    """Collects a node's lines, and stamps them with a time that respects causality."""
+
+    def __init__(self, folder: Path, node: str, writes: int, most: int) -> None:
+        """`writes` is the durable log's count, and `most` the bytes that all files may have."""
+        self.time = 0
+        """A hybrid logical clock in microseconds: it runs ahead of every message received."""
+        self._folder, self._node, self._most = folder, node, most
+        self._lines: list[dict[str, Any]] = []
+        self._file = open(folder / "events.ndjson", "a+b", buffering=0)  # noqa: SIM115
+        self._room = most // 2
+        self._is_cut = False
+        last = self._take_back(writes)
+        self.time = last.get("time", 0)
+        if last.get("event") == CUT:
+            self._turn(keep=True)
+        elif self._has_lost_power() or last.get("write", 0) != writes:
+            self._cut(writes)
+        (folder / "running").write_bytes(_boot())
+
+    def add(self, line: dict[str, Any]) -> None:
+        """Note an event."""
+        self.time = line["time"] = max(self.time + 1, time_ns() // 1000)
+        line["node"] = self._node
+        self._lines.append(line)
+
+    def write(self, writes: int) -> None:
+        """Write the noted lines, which hold only if the durable log reaches this count."""
+        if not self._lines:
+            return
+        for line in self._lines:
+            line["write"] = writes
+        if self._room <= 0 and self._is_cut:
+            self._turn(keep=False)
+        elif self._room <= 0:
+            self._cut(0, self._lines[0]["time"] - 1)
+        self._put(_ENCODER.encode_lines(self._lines))
+        self._lines = []
+
+    def close(self) -> None:
+        """Make the lines durable."""
+        with self._file:
+            os.fsync(self._file.fileno())
+        (self._folder / "running").unlink(missing_ok=True)
+
+    def _put(self, data: bytes) -> None:
+        self._room -= len(data)
+        while data:
+            data = data[self._file.write(data) :]
+
+    def _take_back(self, writes: int) -> dict[str, Any]:
+        """Remove incomplete lines and those of a lost write, and return the last that stays."""
+        end, last = self._file.seek(0, os.SEEK_END), {}
+        if end:
+            with mmap.mmap(self._file.fileno(), 0) as data:
+                end = data.rfind(b"\n") + 1
+                while end:
+                    start = data.rfind(b"\n", 0, end - 1) + 1
+                    with suppress(ValueError, KeyError, TypeError):
+                        if (line := msgspec.json.decode(data[start:end]))["write"] <= writes:
+                            last = line
+                            break
+                    end = start
+        self._file.truncate(end)
+        self._room -= end
+        return last
+
+    def _has_lost_power(self) -> bool:
+        """True if the machine stopped while the node ran: lines are not synced, and may be lost."""
+        mark = self._folder / "running"
+        return mark.exists() and mark.read_bytes() != _boot()
+
+    def _cut(self, writes: int, time: int | None = None) -> None:
+        line = {"event": CUT, "time": time or self.time, "node": self._node, "write": writes}
+        self._put(_ENCODER.encode_lines([line]))
+        self._turn(keep=True)
+
+    def _turn(self, *, keep: bool) -> None:
+        self._file.close()
+        recent = self._folder / "recent.ndjson"
+        if not keep:
+            with suppress(FileNotFoundError):
+                recent.replace(self._folder / "recent.1.ndjson")
+        self._file = open(recent, "a+b", buffering=0)  # noqa: SIM115
+        self._room, self._is_cut = self._most // 4, True
+        self._take_back(1 << 63)
+
+
+def _boot() -> bytes:
+    """A name for this run of the machine, where the system has one."""
+    try:
+        return Path("/proc/sys/kernel/random/boot_id").read_bytes()
+    except OSError:
+        return b""

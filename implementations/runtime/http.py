@@ -1,0 +1,295 @@
+"""HTTP/1.1 for clients, with limits. httptools parses; ASGI would cost more than a whole write."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import ssl
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from http import HTTPStatus
+from time import monotonic
+from typing import cast
+
+import httptools
+
+from .config import Address, ConfigError, Settings, Tls
+from .metrics import Metrics
+from .request import HttpError, Request, error_body
+
+_MAX_HEAD = 16 << 10
+_MAX_PIPELINED = 128
+_STEP = 4 << 10  # bytes parsed at a time, so that limits are noticed before much is stored
+_LINGER = 1.0  # seconds for a refused client to stop sending; a reset would destroy the answer
+_HEADS = {one.value: f"HTTP/1.1 {one.value} {one.phrase}\r\n".encode() for one in HTTPStatus}
+_JSON = b"Content-Type: application/json\r\n"
+_TEXT = b"Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"
+
+
+class HttpServer:
+    """Accepts connections, and passes each whole request to `dispatch`."""
+
+    def __init__(
+        self, settings: Settings, metrics: Metrics, dispatch: Callable[[Request], None]
+    ) -> None:
+        self.settings = settings
+        self.metrics = metrics
+        self.dispatch = dispatch
+        self.connections: set[_Connection] = set()
+        self._loop = asyncio.get_running_loop()
+        self._socket: socket.socket | None = None
+        self._context: ssl.SSLContext | None = None
+
+    def bind(self, address: Address, tls: Tls | None) -> None:
+        """Take the address. Raises ConfigError."""
+        self._context = tls and _context(tls)
+        self._socket = bound(address)
+        self._socket.setblocking(False)
+
+    def start(self) -> Address:
+        """Accept connections, and return the address with the actual port."""
+        assert self._socket is not None
+        self._loop.add_reader(self._socket, self._accept, self._socket)
+        return Address(*self._socket.getsockname()[:2])
+
+    def stop_listening(self) -> None:
+        """Accept no more connections."""
+        if self._socket is not None:
+            self._loop.remove_reader(self._socket)
+            self._socket.close()
+            self._socket = None
+
+    async def close(self) -> None:
+        """Close all connections, after a moment for the last answers to leave."""
+        self.stop_listening()
+        for connection in list(self.connections):
+            connection.close()
+        deadline = monotonic() + _LINGER
+        while self.connections and monotonic() < deadline:
+            await asyncio.sleep(0.01)
+
+    def expire(self, now: float) -> None:
+        """End the connections whose clients are too slow."""
+        for connection in [one for one in self.connections if one.deadline < now]:
+            connection.expire()
+
+    def _accept(self, listening: socket.socket) -> None:
+        # Accepting here, not in asyncio, counts a connection before its TLS handshake.
+        try:
+            accepted, _ = listening.accept()
+        except OSError as error:
+            if not isinstance(error, BlockingIOError | ConnectionError):  # out of descriptors
+                self._evict()
+            return
+        if len(self.connections) >= self.settings.max_connections and not self._evict():
+            with accepted, suppress(OSError):
+                if self._context is None:
+                    accepted.send(_response(503, error_body("too many connections"), True))
+            return
+        self.connections.add(_Connection(self, accepted, self._context))
+
+    def _evict(self) -> bool:
+        """Make room by dropping a connection that awaits no answer, the least useful first."""
+        waiting = [one for one in self.connections if one.request is None]
+        if waiting:
+            min(waiting, key=lambda one: (one.is_proven, one.deadline)).abort()
+        return bool(waiting)
+
+
+class _Connection(asyncio.Protocol):
+    """One client. Its requests are served one at a time, in order."""
+
+    def __init__(
+        self, server: HttpServer, accepted: socket.socket, context: ssl.SSLContext | None
+    ) -> None:
+        self.request: Request | None = None
+        self.deadline = monotonic() + server.settings.request_seconds
+        self._server = server
+        self._transport: asyncio.Transport | None = None
+        self._parser = httptools.HttpRequestParser(self)
+        self._queue: deque[tuple[Request, bool] | HttpError] = deque()
+        self._url, self._body, self._head = b"", bytearray(), 0
+        self._receiving = self._served = self._last = self._refused = False
+        self._blocked = self._paused = self._serving = False
+        self._opening = asyncio.ensure_future(self._open(accepted, context))
+        self._opening.add_done_callback(lambda _: None if self._transport else accepted.close())
+
+    async def _open(self, accepted: socket.socket, context: ssl.SSLContext | None) -> None:
+        try:
+            loop = asyncio.get_running_loop()
+            await loop.connect_accepted_socket(lambda: self, accepted, ssl=context)
+        except OSError:
+            self._server.connections.discard(self)
+
+    @property
+    def is_proven(self) -> bool:
+        """True if the client has sent whole requests, and nothing else."""
+        return self._served and not (self._receiving or self._refused or self._blocked)
+
+    def expire(self) -> None:
+        """End the connection, unless it is the node that is slow."""
+        if self.request is None and self._receiving and not (self._refused or self._blocked):
+            self._refuse(HttpError(408, "the request did not arrive in time"))
+        elif self.request is None:
+            self.abort()
+
+    def close(self) -> None:
+        """End the connection once its answers are written."""
+        if self._transport is None:
+            self.abort()
+        else:
+            self._transport.close()
+
+    def abort(self) -> None:
+        """End the connection now."""
+        self._server.connections.discard(self)
+        self._opening.cancel()
+        if self._transport is not None:
+            self._transport.abort()
+
+    # Called by the transport
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast(asyncio.Transport, transport)
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self._server.connections.discard(self)
+        self._queue.clear()
+        del self._parser  # it refers back to this object
+
+    def eof_received(self) -> bool:
+        waits = self.request is not None and not self._queue
+        self._last = self._last or waits
+        return waits and self._transport is not None and self._transport.can_write_eof()
+
+    def pause_writing(self) -> None:
+        self._blocked = True
+
+    def resume_writing(self) -> None:
+        self._blocked = False
+        self._serve()
+
+    def data_received(self, data: bytes) -> None:
+        try:
+            for at in range(0, 0 if self._refused else len(data), _STEP):
+                part = data[at : at + _STEP]
+                self._head += len(part)
+                self._parser.feed_data(part)
+                if self._head > _MAX_HEAD:
+                    raise HttpError(431, f"the headers have more than {_MAX_HEAD} bytes")
+        except HttpError as error:
+            self._refuse(error)
+        except (httptools.HttpParserError, httptools.HttpParserUpgrade) as error:
+            cause = error.__context__
+            self._refuse(cause if isinstance(cause, HttpError) else HttpError(400, "not HTTP/1.1"))
+        self._serve()
+
+    # Called by the parser
+
+    def on_message_begin(self) -> None:
+        self._receiving = True
+        self.deadline = monotonic() + self._server.settings.request_seconds
+
+    def on_url(self, url: bytes) -> None:
+        self._url += url
+
+    def on_header(self, name: bytes, value: bytes) -> None:
+        name = name.lower()
+        if name == b"content-length":
+            self._check_size(int(value))
+        elif name == b"origin":  # Any page that a browser shows could write to loopback.
+            raise HttpError(403, "requests from web pages are not served")
+        elif name == b"expect" and self._transport and not (self.request or self._queue):
+            self._transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
+
+    def on_body(self, body: bytes) -> None:
+        self._head = 0
+        self._body += body
+        self._check_size(len(self._body))
+
+    def on_message_complete(self) -> None:
+        if self._parser.should_upgrade():  # The parser has skipped the body.
+            raise HttpError(400, "only HTTP/1.1 is served")
+        if len(self._queue) >= _MAX_PIPELINED:
+            raise HttpError(429, f"more than {_MAX_PIPELINED} requests in a pipeline")
+        method, path = self._parser.get_method().decode(), self._url.decode("ascii")
+        request = Request(method, path, bytes(self._body), self._respond)
+        self._queue.append((request, not self._parser.should_keep_alive()))
+        self._url, self._head, self._receiving = b"", 0, False
+        self._body.clear()
+
+    def _check_size(self, size: int) -> None:
+        if size > (most := self._server.settings.max_request_bytes):
+            raise HttpError(413, f"the body has more than {most} bytes")
+
+    # Answers
+
+    def _refuse(self, error: HttpError) -> None:
+        """Answer after the requests before, and ignore whatever else arrives."""
+        self._refused = True
+        self._queue.append(error)
+        self._serve()
+
+    def _serve(self) -> None:
+        transport = self._transport
+        if self._serving or transport is None:
+            return
+        self._serving = True
+        while self._queue and not (self.request or self._blocked or transport.is_closing()):
+            head = self._queue.popleft()
+            if isinstance(head, HttpError):
+                self._server.metrics.answered(head.status, 0)
+                transport.write(_response(head.status, error_body(str(head)), True))
+                self.deadline = monotonic() + _LINGER
+                if transport.can_write_eof():
+                    transport.write_eof()
+            else:
+                self.request, self._last = head
+                self._server.dispatch(head[0])
+        self._serving = False
+        if self._paused != bool(self._queue) and not transport.is_closing():
+            self._paused = not self._paused
+            (transport.pause_reading if self._paused else transport.resume_reading)()
+
+    def _respond(self, request: Request, status: int, body: bytes) -> None:
+        now, settings = monotonic(), self._server.settings
+        self._server.metrics.answered(status, now - request.began)
+        self.request, self._served = None, True
+        if self._transport is None or self._transport.is_closing():
+            return
+        response = _response(status, body, self._last)
+        self._transport.write(response[: -len(body)] if request.method == "HEAD" else response)
+        hurried = self._receiving or self._blocked or self._last
+        self.deadline = now + (settings.request_seconds if hurried else settings.idle_seconds)
+        if self._last:
+            self._transport.close()
+        elif self._queue:
+            asyncio.get_running_loop().call_soon(self._serve)
+
+
+def _response(status: int, body: bytes, last: bool) -> bytes:
+    kind = _TEXT if body.startswith(b"#") else _JSON  # Metrics begin with a comment.
+    end = b"Connection: close\r\n" if last else b""
+    return b"%b%b%bContent-Length: %d\r\n\r\n%b" % (_HEADS[status], kind, end, len(body), body)
+
+
+def bound(address: Address) -> socket.socket:
+    """A socket that listens at the address. Raises ConfigError."""
+    family = socket.AF_INET6 if ":" in address.host else socket.AF_INET
+    try:
+        return socket.create_server(address, family=family, backlog=1024)
+    except OSError as error:
+        reason = str(error.strerror).partition(" (")[0]
+        raise ConfigError(f"cannot listen on {address}: {reason}") from None
+
+
+def _context(tls: Tls) -> ssl.SSLContext:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.verify_mode = ssl.CERT_REQUIRED
+    try:
+        context.load_verify_locations(tls.authority)
+        context.load_cert_chain(tls.certificate, tls.key, password=b"")
+    except OSError as error:
+        raise ConfigError(f"cannot load {', '.join(map(str, tls))}: {error.strerror}") from None
+    return context

@@ -1,0 +1,223 @@
+"""The key-value interface, for any protocol that orders commands."""
+
+from __future__ import annotations
+
+import secrets
+from collections import deque
+from collections.abc import Callable
+from dataclasses import dataclass
+from itertools import count
+from typing import Annotated, Any, Generic, TypeVar
+
+import msgspec
+
+from ..contract import Refusal, Reply
+from .config import Settings
+from .driver import Done, error_for
+from .flaws import store_with
+from .node import Node
+from .request import Elsewhere, HttpError, Request
+from .service import Service, route
+from .store import NULL, Batch, Kind, Operation
+
+T = TypeVar("T")
+
+_BATCH_BYTES = 256 << 10
+_SNAPSHOT_BYTES = 4 << 20  # of commands, after which a snapshot is due however few they are
+_CANONICAL = msgspec.json.Encoder(order="sorted")
+_Number = Annotated[int, msgspec.Meta(ge=1, le=(1 << 63) - 1)]
+
+
+@dataclass(frozen=True)
+class StoreSettings(Settings):
+    """The settings of a key-value node."""
+
+    snapshot_every: int = 2000  # commands, each a batch of writes
+    max_sessions: int = 10_000
+    max_store_bytes: int = 64 << 20
+
+
+class _Put(msgspec.Struct, forbid_unknown_fields=True, kw_only=True):
+    value: Any
+    session: _Number | None = None
+    sequence: _Number | None = None
+
+
+class _CompareAndSet(_Put, kw_only=True):
+    expect: Any
+
+
+class KeyValue(Service):
+    """Routes, batching and the state machine. A subclass connects them to its core.
+
+    It defines `leader` and `propose`, passes each committed command to `apply`, and keeps its log
+    short with `snapshot_if_due` and `restore`.
+    """
+
+    settings_type = StoreSettings
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        assert isinstance(node.settings, StoreSettings)
+        self.settings = node.settings
+        self.store = store_with(node.config.flaws)
+        self._writes = _Batcher[Operation](node, self._propose_writes)
+        self._reads = _Batcher[str](node, self._confirm_reads)
+        self._ids = count(secrets.randbits(62) + 1)
+        self._proposed: tuple[int, list[Request]] = -1, []
+        self._commands = self._bytes = self._snapshot_bytes = 0
+
+    # For subclasses to define
+
+    @property
+    def leader(self) -> str | None:
+        """The node that takes commands, as far as this one knows."""
+        raise NotImplementedError
+
+    def propose(self, command: bytes, done: Done) -> None:
+        """Have a command committed. A reply must come after the command has gone to `apply`."""
+        raise NotImplementedError
+
+    def confirm(self, done: Done) -> None:
+        """Reply once all that was committed before now is applied; by default, through the log."""
+        self.propose(self.batch([]).encode(), done)
+
+    # For subclasses to call
+
+    def batch(self, operations: list[Operation]) -> Batch:
+        """A new command."""
+        limits = self.settings.max_sessions, self.settings.max_store_bytes
+        return Batch(next(self._ids), *limits, operations)
+
+    def apply(self, command: bytes) -> None:
+        """Execute the next committed command, and answer its clients if they wait here."""
+        batch = Batch.decode(command)
+        results = self.store.apply(batch)
+        self._commands += 1
+        self._bytes += len(command)
+        if batch.id == self._proposed[0]:
+            for request, result in zip(self._proposed[1], results, strict=True):
+                request.finish(*result)
+
+    def snapshot_if_due(self) -> bytes | None:
+        """The state, if the commands since the last snapshot are worth the cost of another."""
+        enough = self._commands >= self.settings.snapshot_every or self._bytes >= _SNAPSHOT_BYTES
+        if not enough or 4 * self._bytes < self._snapshot_bytes:
+            return None
+        data = self.store.snapshot()
+        self._commands, self._bytes, self._snapshot_bytes = 0, 0, len(data)
+        return data
+
+    def restore(self, data: bytes) -> None:
+        """Replace the state by a snapshot."""
+        self.store.restore(data)
+        self._commands, self._bytes, self._snapshot_bytes = 0, 0, len(data)
+
+    def require_leading(self) -> None:
+        """Send the request on, unless this node leads."""
+        if (leader := self.leader) != self.node.name:
+            raise Elsewhere(leader)
+
+    def is_ready(self) -> bool:
+        """True if the leader is known and within reach."""
+        leader = self.leader
+        return leader == self.node.name or (leader is not None and self.node.peers.is_up(leader))
+
+    def status(self) -> dict[str, Any]:
+        """The core's report, and the size of the store."""
+        store = self.store
+        sizes = {"keys": len(store.values), "sessions": len(store.sessions)}
+        return {**super().status(), **sizes, "store_bytes": store.size}
+
+    # Routes
+
+    @route("GET", "/kv/{}")
+    def get(self, request: Request, key: str) -> None:
+        """Read a key, linearizably."""
+        self.require_leading()
+        self._reads.add(request, key)
+
+    @route("PUT", "/kv/{}")
+    def put(self, request: Request, key: str) -> None:
+        """Set a key to `value`; null deletes it."""
+        self._write(request, Kind.PUT, key, request.read(_Put), None)
+
+    @route("POST", "/kv/{}/cas")
+    def compare_and_set(self, request: Request, key: str) -> None:
+        """Set a key to `value` if it has the value `expect`."""
+        body = request.read(_CompareAndSet)
+        self._write(request, Kind.COMPARE_AND_SET, key, body, body.expect)
+
+    @route("POST", "/sessions")
+    def open_session(self, request: Request) -> None:
+        """Open a session: a write with `session` and `sequence` is executed once."""
+        self.require_leading()
+        self._writes.add(request, Operation(Kind.OPEN_SESSION))
+
+    def _write(self, request: Request, kind: Kind, key: str, body: _Put, expect: object) -> None:
+        if (body.session is None) != (body.sequence is None):
+            raise HttpError(400, "bad body: `session` and `sequence` go together")
+        self.require_leading()
+        value, old = _CANONICAL.encode(body.value), _CANONICAL.encode(expect)
+        operation = Operation(kind, key, value, old, body.session or 0, body.sequence or 0)
+        self._writes.add(request, operation)
+
+    def _propose_writes(self, requests: list[Request], items: list[Operation], done: Done) -> None:
+        batch = self.batch(items)
+        self._proposed = batch.id, requests
+        self.propose(batch.encode(), done)
+
+    def _confirm_reads(self, requests: list[Request], keys: list[str], done: Done) -> None:
+        def confirmed(answer: Reply | Refusal) -> None:
+            if isinstance(answer, Reply):
+                for request, key in zip(requests, keys, strict=True):
+                    request.finish(200, b'{"value":%b}\n' % self.store.values.get(key, NULL))
+            done(answer)
+
+        self.confirm(confirmed)
+
+
+class _Batcher(Generic[T]):
+    """Keeps one call to the core open, and gathers the requests that arrive meanwhile.
+
+    The cost of consensus is for each call, so throughput grows with the load. A leader that is cut
+    off adds nothing more to its log.
+    """
+
+    def __init__(self, node: Node, begin: Callable[[list[Request], list[T], Done], None]) -> None:
+        self._node = node
+        self._begin = begin
+        self._waiting: deque[tuple[Request, T]] = deque()
+        self._open: list[Request] = []
+        self._busy = False
+
+    def add(self, request: Request, item: T) -> None:
+        while self._waiting and self._waiting[0][0].done:
+            self._waiting.popleft()
+        self._waiting.append((request, item))
+        if not self._busy:
+            self._go_on()
+
+    def _go_on(self) -> None:
+        self._busy = True
+        self._node.driver.loop.call_soon(self._node.driver.guarded, self._next)
+
+    def _next(self) -> None:
+        self._open, items, room = [], [], _BATCH_BYTES
+        while self._waiting and room > 0:
+            request, item = self._waiting.popleft()
+            if not request.done:
+                self._open.append(request)
+                items.append(item)
+                room -= len(request.path) + len(request.body)
+        self._busy = bool(items)
+        if items:
+            self._begin(self._open, items, self._done)
+
+    def _done(self, answer: Reply | Refusal) -> None:
+        if isinstance(answer, Refusal):
+            for request in self._open:
+                self._node.refuse(request, error_for(answer))
+        self._busy = False
+        if self._waiting:
+            self._go_on()

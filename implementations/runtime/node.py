@@ -1,0 +1,230 @@
+"""One node: its cores, its streams to peers, and the requests that it owes an answer."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import secrets
+import sys
+import traceback
+from collections.abc import Callable, Coroutine, Iterable, Mapping
+from itertools import count
+from time import monotonic
+from typing import Any
+from urllib.parse import unquote
+
+import msgspec
+
+from ..contract import ProtocolError
+from .config import Address, Config, Settings
+from .disk import Disk
+from .driver import C, Driver, Hosted
+from .events import Events
+from .metrics import Metrics
+from .peers import Item, Peers
+from .request import Elsewhere, HttpError, Request
+
+_FORWARDED, _ANSWERED = "/request", "/answer"  # in place of a core, whose name has no slash
+_REQUEST = msgspec.msgpack.Decoder(tuple[int, str, str, bytes])
+_ANSWER = msgspec.msgpack.Decoder(tuple[int, int, bytes])
+_QUIET = 10.0  # seconds before a warning is repeated
+
+Handler = Callable[..., Any]
+
+
+class Node:
+    """The runtime as a service sees it. Raises ConfigError, StorageError and OSError."""
+
+    def __init__(self, config: Config, settings: Settings, options: Mapping[str, object]) -> None:
+        self.config = config
+        self.name = config.name
+        self.settings = settings
+        self.options = options
+        """The values of `--set` that are no settings."""
+        self.cores: dict[str, Hosted[Any]] = {}
+        self.metrics = Metrics()
+        self.on_connection: Callable[[str, bool], None] = lambda peer, up: None
+        self.draining = False
+        protocol = config.protocol.rpartition(":")[2]
+        self.peers = Peers(config, settings, self.metrics, self, f"{protocol} {settings.cluster}")
+        founders = () if settings.join else tuple(sorted([self.name, *config.peers]))
+        identity = {"protocol": protocol, "node": self.name, "role": config.role}
+        disk = Disk(config.data, identity, founders)
+        self.founders = disk.founders
+        """The nodes that the cluster began with, in order; none if this one joined later."""
+        events = Events(config.data, self.name, disk.log.writes, settings.max_event_bytes)
+        self.driver = Driver(config, disk, events, self.metrics, self._send)
+        self.open_requests: dict[Request, asyncio.Task[Any] | None] = {}
+        self._routes: list[tuple[str, re.Pattern[str], Handler]] = []
+        self._forwarded: dict[int, tuple[str, Request]] = {}
+        self._ids = count(secrets.randbits(62))  # An answer may be for a request before a restart.
+        self._warned: dict[str, float] = {}
+
+    # For services
+
+    def host(
+        self,
+        kind: type[C],
+        *,
+        part: str = "",
+        nodes: Iterable[str] | None = None,
+        options: Mapping[str, object] | None = None,
+        flaws: Iterable[str] | None = None,
+    ) -> Hosted[C]:
+        """Recover a core, by default with the founders and the user's options and flaws.
+
+        A node's further cores each need a `part`, and are known to all cores as NODE/PART.
+        """
+        suffix = part and f"/{part}"
+        self.cores[part] = hosted = Hosted(
+            self.driver,
+            kind,
+            self.name + suffix,
+            tuple((one + suffix for one in self.founders) if nodes is None else nodes),
+            self.options if options is None else options,
+            self.config.flaws if flaws is None else flaws,
+        )
+        return hosted
+
+    def route(self, method: str, path: str, handler: Handler) -> None:
+        """Add a route; see `service.route`."""
+        pattern = re.escape(path).replace(r"\{\}", "([^/]+)").replace(r"\{\*\}", "(.+)")
+        self._routes.append((method, re.compile(pattern), handler))
+
+    def dial(self, peer: str, address: Address | None) -> None:
+        """Connect to a peer, at its `--peer` address if it has one; with None, disconnect.
+
+        Raises ConfigError for an address that needs TLS.
+        """
+        if address is not None:
+            self.config.check_peer(peer, address := self.config.peers.get(peer, address))
+        self.peers.dial(peer, address)
+
+    def refuse(self, request: Request, error: HttpError) -> None:
+        """Answer with an error, or forward the request if the error names a node."""
+        to = error.node if isinstance(error, Elsewhere) else None
+        if request.done or to is None or request.forwarded or not self.peers.is_up(to):
+            request.fail(error.status, str(error))
+            return
+        self._forwarded[number := next(self._ids)] = to, request
+        data = msgspec.msgpack.encode((number, request.method, request.path, request.body))
+        self.peers.send(to, ("", _FORWARDED, data))
+
+    def warn(self, text: str) -> None:
+        """Tell the operator, but not the same thing again and again."""
+        now = monotonic()
+        self._warned = {one: at for one, at in self._warned.items() if now < at + _QUIET}
+        if text not in self._warned and len(self._warned) < 20:
+            self._warned[text] = now
+            sys.stderr.write(f"{self.name}: {ascii(text[:500])[1:-1]}\n")
+
+    # Requests
+
+    def dispatch(self, request: Request) -> None:
+        """Run the route of a request."""
+        try:
+            handler, arguments = self._find(request)
+            if self.draining:
+                raise HttpError(503, "the node is shutting down")
+            if len(self.open_requests) >= self.settings.max_requests:
+                raise HttpError(503, "too many requests are waiting")
+            outcome = handler(request, *arguments)
+        except Exception as error:  # noqa: BLE001 - one request's failure is not the node's
+            self._failed(request, error)
+            outcome = None
+        task = None
+        if isinstance(outcome, Coroutine):
+            task = self.driver.spawn(self._finish(request, outcome))
+        elif outcome is not None:
+            request.answer(outcome)
+        if not request.done:
+            request.waiting_in = self.open_requests
+            self.open_requests[request] = task
+
+    def expire(self, now: float) -> None:
+        """Give up the requests that have waited for too long."""
+        oldest = now - self.settings.request_seconds
+        for request, task in list(self.open_requests.items()):
+            if request.began < oldest:
+                request.fail(504, "no answer in time: the request may still take effect")
+                if task is not None:
+                    task.cancel()
+        self._forwarded = {
+            number: one for number, one in self._forwarded.items() if not one[1].done
+        }
+
+    def _find(self, request: Request) -> tuple[Handler, list[str]]:
+        path = request.path.partition("?")[0]
+        for method, pattern, handler in self._routes:
+            if method == request.method and (found := pattern.fullmatch(path)):
+                try:
+                    return handler, [unquote(one, errors="strict") for one in found.groups()]
+                except UnicodeError:
+                    raise HttpError(400, "the path is not UTF-8") from None
+        if methods := [method for method, pattern, _ in self._routes if pattern.fullmatch(path)]:
+            raise HttpError(405, f"use {' or '.join(methods)} here")
+        raise HttpError(404, "no such route; GET / lists them")
+
+    async def _finish(self, request: Request, work: Coroutine[Any, Any, object]) -> None:
+        try:
+            request.answer(await work)
+        except Exception as error:  # noqa: BLE001 - as in `dispatch`
+            self._failed(request, error)
+
+    def _failed(self, request: Request, error: Exception) -> None:
+        if not isinstance(error, HttpError):
+            place = traceback.extract_tb(error.__traceback__)[-1]
+            self.warn(f"a route failed at {place.filename}:{place.lineno}: {error!r}")
+            error = HttpError(500, "the route failed: the request may have taken effect")
+        self.refuse(request, error)
+
+    # Peers
+
+    @property
+    def time(self) -> int:
+        """The time of the latest event, which travels with each frame."""
+        return self.driver.events.time
+
+    def connected(self, peer: str, up: bool) -> None:
+        """See `Receiver`."""
+        for to, request in [] if up else list(self._forwarded.values()):
+            if to == peer:
+                request.fail(504, f"lost {peer}: the request may still take effect")
+        self.driver.loop.call_soon(self.driver.guarded, self.on_connection, peer, up)
+
+    def receive(self, sender: str, time: int, items: list[Item]) -> None:
+        """See `Receiver`."""
+        self.driver.events.time = max(self.time, time)
+        for item in items:
+            self.driver.guarded(self._receive, sender, *item)
+
+    def _receive(self, sender: str, source: str, part: str, data: bytes) -> None:
+        try:
+            if part in self.cores:
+                self.cores[part].receive(f"{sender}/{source}" if source else sender, data)
+            elif part == _FORWARDED:
+                self._take_request(sender, *_REQUEST.decode(data))
+            elif part == _ANSWERED:
+                number, status, body = _ANSWER.decode(data)
+                if number in self._forwarded:
+                    self._forwarded.pop(number)[1].finish(status, body)
+            else:
+                raise ProtocolError(f"no core {part!r} runs here")
+        except (ProtocolError, msgspec.DecodeError) as error:
+            self.metrics.refused.inc()
+            self.warn(f"refused a message of {sender}: {error}")
+
+    def _take_request(self, sender: str, number: int, method: str, path: str, body: bytes) -> None:
+        def respond(_: Request, status: int, body: bytes) -> None:
+            self.peers.send(sender, ("", _ANSWERED, msgspec.msgpack.encode((number, status, body))))
+
+        request = Request(method, path, body, respond)
+        request.forwarded = True
+        self.dispatch(request)
+
+    def _send(self, source: str, to: str, data: bytes) -> None:
+        node, _, part = to.partition("/")
+        if node == self.name:
+            self.driver.loop.call_soon(self.receive, node, 0, [(source, part, data)])
+        else:
+            self.peers.send(node, (source, part, data))

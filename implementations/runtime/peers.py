@@ -1,0 +1,311 @@
+"""Streams between nodes: gRPC, with all waiting messages in one frame.
+
+A node writes to a peer on the stream that it dialled. Only if it has no address, as for a member
+that joined while it was down, does it answer on the peer's stream. A stream delivers in order,
+without gaps or copies. Messages are dropped while there is none, and a full queue ends it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections import deque
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from typing import Any, Protocol
+
+import grpc
+import msgspec
+
+from .config import Address, Config, ConfigError, Settings
+from .http import bound
+from .metrics import Metrics
+
+_SERVICE, _METHOD = "quorate.v1.Peer", "Exchange"
+_ANSWERS_HERE = b"here"  # the greeting of a node that cannot dial back
+_MAX_STREAMS = 256
+_OVERHEAD = 64  # bytes allowed for the framing of a message
+
+Item = tuple[str, str, bytes]
+"""A message in a frame: the names of the sending and the receiving core, and its encoding."""
+_FRAME = msgspec.msgpack.Decoder(tuple[int, list[Item]])
+
+
+class Receiver(Protocol):
+    """The node, as its streams see it."""
+
+    @property
+    def time(self) -> int:
+        """The time of its latest event."""
+
+    def receive(self, sender: str, time: int, items: list[Item]) -> None:
+        """Take the messages of a frame that left at the sender's `time`."""
+
+    def connected(self, peer: str, up: bool) -> None:
+        """Learn that messages can now travel both ways, or that some may have been lost."""
+
+    def warn(self, text: str) -> None:
+        """Tell the operator."""
+
+
+class _Link:
+    """The state of the streams to and from one peer."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+        self.address: Address | None = None
+        self.queue: deque[Item] = deque()
+        self.queued = 0
+        self.waiting = asyncio.Event()
+        self.dialler: asyncio.Task[None] | None = None
+        self.writer: asyncio.Task[None] | None = None
+        self.reader: asyncio.Task[None] | None = None
+        self.answered = False  # on the stream that this node dialled
+        self.fresh = True  # Before its first stream, a peer is probably still starting.
+        self.up = False
+
+
+class Peers:
+    """All streams of a node."""
+
+    def __init__(
+        self, config: Config, settings: Settings, metrics: Metrics, node: Receiver, group: str
+    ) -> None:
+        """Only nodes of the same `group` are accepted."""
+        os.environ.setdefault("GRPC_VERBOSITY", "NONE")  # or each broken stream is news
+        self._config = config
+        self._settings = settings
+        self._metrics = metrics
+        self._node = node
+        self._group = group.encode()
+        self._links: dict[str, _Link] = {}
+        self._server: grpc.aio.Server | None = None
+        self._pem = [file.read_bytes() for file in config.tls or ()]
+        patience = int(max(config.timeout * 4, 2) * 1000)
+        self._options: list[tuple[str, Any]] = [
+            ("grpc.max_receive_message_length", settings.max_message_bytes + 2 * _OVERHEAD),
+            ("grpc.keepalive_time_ms", patience),
+            ("grpc.keepalive_timeout_ms", patience),
+            ("grpc.http2.ping_timeout_ms", patience),
+            ("grpc.http2.max_pings_without_data", 0),
+            ("grpc.http2.max_ping_strikes", 0),
+            ("grpc.http2.bdp_probe", 0),
+            ("grpc.http2.lookahead_bytes", 1 << 20),
+            ("grpc.server_handshake_timeout_ms", patience),
+            ("grpc.min_reconnect_backoff_ms", patience),  # despite its name, the time to connect
+            ("grpc.max_connection_idle_ms", patience),
+            ("grpc.max_allowed_incoming_connections", _MAX_STREAMS),
+            ("grpc.so_reuseport", 0),
+            ("grpc.enable_http_proxy", 0),
+            ("grpc.enable_retries", 0),
+            ("grpc.service_config_disable_resolution", 1),
+            ("grpc.use_local_subchannel_pool", 1),
+        ]
+
+    def bind(self) -> Address:
+        """Take the address, and return it with the actual port. Raises ConfigError."""
+        address = self._config.listen
+        bound(address).close()  # gRPC would not say why it fails
+        server = grpc.aio.server(options=self._options, maximum_concurrent_rpcs=_MAX_STREAMS)
+        methods = {_METHOD: grpc.stream_stream_rpc_method_handler(self._accept)}
+        server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler(_SERVICE, methods)])
+        try:
+            if self._pem:
+                authority, certificate, key = self._pem
+                credentials = grpc.ssl_server_credentials([(key, certificate)], authority, True)
+                port = server.add_secure_port(str(address), credentials)
+            else:
+                port = server.add_insecure_port(str(address))
+        except RuntimeError:
+            raise ConfigError(f"cannot listen on {address}") from None
+        self._server = server
+        return Address(address.host, port)
+
+    async def start(self) -> None:
+        """Accept streams."""
+        assert self._server is not None
+        await self._server.start()
+
+    def dial(self, name: str, address: Address | None) -> None:
+        """Keep a stream open to the peer at this address; with None, stop."""
+        link = self._links.get(name) or _Link(name)
+        if link.address != address:
+            self._links[name] = link
+            link.address = address
+            for task in filter(None, (link.dialler, link.writer)):
+                task.cancel()
+            link.dialler = address and asyncio.create_task(self._keep_dialling(link, address))
+
+    def is_up(self, name: str) -> bool:
+        """True if messages can travel both ways."""
+        return name in self._links and self._links[name].up
+
+    def states(self) -> dict[str, bool]:
+        """`is_up` for each peer that is dialled or connected."""
+        return {name: one.up for name, one in self._links.items() if one.address or one.up}
+
+    def send(self, to: str, item: Item) -> None:
+        """Queue a message, or drop it. Never waits."""
+        link, size = self._links.get(to), len(item[2]) + _OVERHEAD
+        if link is None or (link.writer is None and not link.fresh):
+            self._metrics.dropped.inc()
+        elif size > self._settings.max_message_bytes:
+            self._node.warn(f"a message for {to} is larger than max_message_bytes")
+            self._reset(link)
+        elif link.queued > self._settings.max_queue_bytes:
+            self._node.warn(f"{to} is too slow: more than max_queue_bytes are waiting")
+            self._reset(link)
+        else:
+            link.queue.append(item)
+            link.queued += size
+            link.waiting.set()
+
+    async def close(self) -> None:
+        """End all streams."""
+        links = list(self._links.values())
+        tasks = [task for one in links for task in (one.dialler, one.writer, one.reader) if task]
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+        if self._server is not None:
+            await self._server.stop(None)
+
+    # Dialling
+
+    async def _keep_dialling(self, link: _Link, address: Address) -> None:
+        pause = 0.01
+        while True:
+            # A new channel for each attempt, or gRPC's own backoff would add to ours.
+            async with self._channel(link.name, address) as channel:
+                if await self._use(link, channel):
+                    pause = 0.01
+            await asyncio.sleep(pause)
+            pause = min(pause * 1.5, self._config.timeout / 2)
+
+    def _channel(self, name: str, address: Address) -> grpc.aio.Channel:
+        if not self._pem:
+            return grpc.aio.insecure_channel(f"dns:///{address}", self._options)
+        authority, certificate, key = self._pem
+        credentials = grpc.ssl_channel_credentials(authority, key, certificate)
+        options = [*self._options, ("grpc.ssl_target_name_override", name)]
+        return grpc.aio.secure_channel(f"dns:///{address}", credentials, options)
+
+    async def _use(self, link: _Link, channel: grpc.aio.Channel) -> bool:
+        """Open a stream, and write to it until it ends. Return True if the peer accepted it."""
+        names = ("from", self._config.name), ("to", link.name), ("group-bin", self._group)
+        call: Any = channel.stream_stream(f"/{_SERVICE}/{_METHOD}")(metadata=names)
+        try:
+            if (greeting := await call.read()) is grpc.aio.EOF:
+                return False
+        except grpc.aio.AioRpcError as error:
+            if error.code() is grpc.StatusCode.PERMISSION_DENIED:
+                self._node.warn(f"{link.name} refuses this node: {error.details()}")
+            return False
+        link.answered = greeting == _ANSWERS_HERE
+        await _first_of(self._start_writing(link, call.write), self._read(link, call.read))
+        return True
+
+    # Accepting
+
+    async def _accept(self, _: object, context: Any) -> None:
+        said = dict(context.invocation_metadata())
+        name = said.get("from", "")
+        if reason := self._objection(name, said, context):
+            await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason)
+        link = self._links.setdefault(name, _Link(name))
+        if link.reader is not None:  # The peer has given the old stream up.
+            link.reader.cancel()
+            link.reader = None
+            self._note(link)
+        link.reader = reader = self._read(link, context.read)
+        self._note(link)
+        try:
+            here = link.address is None
+            await context.write(_ANSWERS_HERE if here else b"")
+            if not here:
+                await _first_of(reader)
+            elif link.address is None:
+                await _first_of(reader, self._start_writing(link, context.write))
+        finally:
+            reader.cancel()
+            if link.reader is reader:
+                link.reader = None
+                self._note(link)
+                if link.address is None and self._links.get(name) is link:
+                    del self._links[name]
+
+    def _objection(self, name: str, said: dict[str, Any], context: Any) -> str | None:
+        if said.get("to") != self._config.name or name in ("", self._config.name):
+            return f"this is {self._config.name}"
+        if said.get("group-bin") != self._group:
+            return "its protocol or its setting `cluster` differs"
+        if self._pem and name.encode() not in (context.peer_identities() or ()):
+            return "the certificate is not for that node"
+        return None
+
+    # Both directions
+
+    def _read(self, link: _Link, read: Callable[[], Awaitable[Any]]) -> asyncio.Task[None]:
+        async def run() -> None:
+            while isinstance(frame := await read(), bytes):
+                try:
+                    time, items = _FRAME.decode(frame)
+                except ValueError:
+                    self._metrics.refused.inc()
+                    return
+                self._node.receive(link.name, time, items)
+
+        return asyncio.create_task(run())
+
+    def _start_writing(
+        self, link: _Link, write: Callable[[bytes], Awaitable[None]]
+    ) -> asyncio.Task[None]:
+        async def run() -> None:
+            while True:
+                while not link.queue:
+                    link.waiting.clear()
+                    await link.waiting.wait()
+                await write(self._next_frame(link))
+
+        if not link.fresh:
+            self._reset(link)
+        link.fresh = False
+        link.writer = writer = asyncio.create_task(run())
+        writer.add_done_callback(lambda _: self._reset(link) if link.writer is writer else None)
+        self._note(link)
+        return writer
+
+    def _next_frame(self, link: _Link) -> bytes:
+        items, room = [], self._settings.max_message_bytes
+        while link.queue and (size := len(link.queue[0][2]) + _OVERHEAD) <= room:
+            items.append(link.queue.popleft())
+            link.queued -= size
+            room -= size
+        self._metrics.sent.inc(len(items))
+        self._metrics.frames.inc()
+        return msgspec.msgpack.encode((self._node.time, items))
+
+    def _reset(self, link: _Link) -> None:
+        if link.writer is not None:
+            link.writer.cancel()
+        self._metrics.dropped.inc(len(link.queue))
+        link.queue.clear()
+        link.writer, link.queued, link.fresh = None, 0, False
+        self._note(link)
+
+    def _note(self, link: _Link) -> None:
+        up = link.writer is not None and (link.reader is not None or link.answered)
+        if up != link.up:
+            link.up = up
+            self._node.connected(link.name, up)
+
+
+async def _first_of(*tasks: asyncio.Task[None]) -> None:
+    """Wait until one task ends, for whatever reason, and end the others."""
+    try:
+        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        for task in tasks:
+            if not task.cancel():
+                with suppress(asyncio.CancelledError):
+                    task.exception()  # A broken stream is normal.

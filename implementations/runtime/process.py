@@ -1,0 +1,156 @@
+"""The life of a node's process, from its options to a graceful end."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import os
+import signal
+import sys
+from contextlib import suppress
+from time import monotonic
+from typing import Any
+
+import uvloop
+
+from ..contract import DamagedRecordError, Start
+from ..storage import StorageError
+from .config import Config, ConfigError, split_settings
+from .http import HttpServer
+from .node import Node
+from .request import Request
+from .service import Service, find
+
+
+def serve(config: Config, *, tied: bool = False) -> None:
+    """Run a node until SIGTERM or SIGINT; if `tied`, also until standard input ends.
+
+    Raises ConfigError for wrong options, and for a data folder that is damaged or fails.
+    """
+    kind = find(config.protocol)
+    if config.role not in (kind.roles or (None,)):
+        roles = f"one of {', '.join(kind.roles)}" if kind.roles else "none"
+        raise ConfigError(f"--role: {config.protocol} takes {roles}")
+    try:
+        uvloop.run(_run(kind, config, tied))
+    except (StorageError, DamagedRecordError) as error:
+        raise ConfigError(f"{error}") from None
+    except OSError as error:
+        raise ConfigError(f"{error.filename or config.data}: {error.strerror or error}") from None
+
+
+async def _run(kind: type[Service], config: Config, tied: bool) -> None:
+    asked = _asked_to_stop(tied)
+    process = _Process(kind, config)
+    driver = process.node.driver
+    try:
+        await process.start()
+        await asyncio.wait([asked, driver.ended], return_when=asyncio.FIRST_COMPLETED)
+        if not driver.ended.done():
+            await process.drain()
+    finally:
+        driver.end(None)
+        await asyncio.gather(process.http.close(), process.node.peers.close())
+    if error := driver.ended.result():
+        raise error
+    driver.events.close()
+    driver.disk.log.close()
+
+
+def _asked_to_stop(tied: bool) -> asyncio.Future[Any]:
+    loop, asked = asyncio.get_running_loop(), asyncio.Event()
+    for number in (signal.SIGTERM, signal.SIGINT):
+        loop.add_signal_handler(number, asked.set)
+
+    def read() -> None:
+        if not os.read(0, 4096):
+            loop.remove_reader(0)
+            asked.set()
+
+    if tied:
+        loop.add_reader(0, read)
+    return loop.create_task(asked.wait())
+
+
+class _Process:
+    """Wires a service to its node and the HTTP server."""
+
+    def __init__(self, kind: type[Service], config: Config) -> None:
+        self.node = node = Node(config, *split_settings(kind.settings_type, config.settings))
+        self.http = HttpServer(node.settings, node.metrics, node.dispatch)
+        self.service = service = kind(node)
+        node.on_connection = service.connected
+        node.metrics.status = self._status
+        self._routes = [
+            ("GET", "/", self._index),
+            ("GET", "/health", self._health),
+            ("GET", "/metrics", self._metrics),
+            *service.routes(),
+        ]
+        for one in self._routes:
+            node.route(*one)
+
+    async def start(self) -> None:
+        node, config = self.node, self.node.config
+        await self.service.start()
+        self.http.bind(config.http, config.tls)
+        peers = node.peers.bind()
+        for name, address in config.peers.items():
+            node.dial(name, address)
+        for hosted in node.cores.values():
+            hosted.step(Start())
+        node.driver.commit()
+        await node.peers.start()
+        clients = self.http.start()
+        node.driver.spawn(self._keep_house())
+        gc.freeze()  # Collections need not look at the modules again.
+        scheme = "https" if config.tls else "http"
+        with suppress(OSError):
+            sys.stdout.write(f"{node.name} ready: {scheme}://{clients}, peers at {peers}\n")
+            sys.stdout.flush()
+
+    async def drain(self) -> None:
+        """Take no new requests, answer the open ones, and let the service hand over."""
+        node, driver = self.node, self.node.driver
+        node.draining = True
+        self.http.stop_listening()
+        while node.open_requests and not driver.ended.done():
+            await asyncio.sleep(0.01)
+        with suppress(TimeoutError):
+            await asyncio.wait_for(self.service.stop(), node.settings.request_seconds)
+        driver.events.add({"event": "Stop"})
+        driver.disk.must_force = True
+        driver.guarded(driver.commit)
+
+    async def _keep_house(self) -> None:
+        while True:
+            self.service.tick()
+            await asyncio.sleep(min(0.25, self.node.settings.request_seconds / 4))
+            self.node.expire(now := monotonic())
+            self.http.expire(now)
+
+    def _status(self) -> dict[str, Any]:
+        node = self.node
+        node.driver.guarded(node.driver.commit)  # The cores' state may not be durable yet.
+        return {
+            "node": node.name,
+            "ready": self.service.is_ready(),
+            **self.service.status(),
+            "peers": node.peers.states(),
+            "connections": len(self.http.connections),
+            "open_requests": len(node.open_requests),
+            "log_bytes": node.driver.disk.log.size,
+        }
+
+    def _index(self, _: Request) -> object:
+        """List the routes."""
+        return {f"{method} {path}": handler.__doc__ for method, path, handler in self._routes}
+
+    def _health(self, request: Request) -> None:
+        """Show the node's state, with status 503 if it is not ready."""
+        status = self._status()
+        request.answer(status, 200 if status["ready"] else 503)
+
+    def _metrics(self, request: Request) -> None:
+        """Show the metrics for Prometheus."""
+        request.finish(200, self.node.metrics.text())
