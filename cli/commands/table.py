@@ -18,6 +18,7 @@ _COMMANDS = {
     "check": ("check", "Check the properties of a model."),
     "infer": ("infer", "Find invariants that make a property inductive."),
     "conform": ("conform", "Test an implementation against a model's state graph."),
+    "interleave": ("interleave", "Find races in asyncio code by trying many schedules."),
     "mutate": ("mutate", "Run mutation tests on a spec or an implementation."),
     "ci": ("ci", "Check everything in a project's manifests."),
     "replay": ("replay", "Replay traces on a spec and an implementation."),

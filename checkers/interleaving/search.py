@@ -1,0 +1,384 @@
+"""The search: batches of seeds in forked workers, until one fails in a way that repeats.
+
+The caller's process never runs the program. It forks one that intercepts the standard library, and
+that one forks a process for each batch. So a run in a new process starts from the state on import.
+"""
+
+from __future__ import annotations
+
+import gc
+import logging
+import math
+import multiprocessing
+import os
+import sys
+import time
+import warnings
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import count
+from typing import Any, TypeVar
+
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+from ...traces.scheduling.intercepting import intercepting
+from ...traces.scheduling.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
+from ...traces.scheduling.scheduler import Chooser, Ending, Kind
+from ..memory import usable_cores
+from ..processes import Overdue, Pool, ProcessDied
+from .addresses import hash_by_number
+from .result import Interleaving, Saved
+from .running import Program, Run, run
+from .shrinking import shrunk
+from .strategies import strategy
+
+T = TypeVar("T")
+
+TIME_LIMIT, MAX_DELAY = 10.0, 120.0
+_PATIENT = 1.0
+"""Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
+_BATCH = 0.25  # seconds
+_GRACE = 5.0  # seconds that a process gets beyond its runs' own limits
+_FAILURES = Kind.RAISED, Kind.STUCK, Kind.ENDLESS
+
+
+def interleave(
+    program: Program,
+    *,
+    time_limit: float = TIME_LIMIT,
+    schedules: int | None = None,
+    seed: int = 0,
+    faults: Sequence[str] = (),
+    max_delay: float | None = None,
+    workers: int | None = None,
+    saved: Saved | None = None,
+    progress: Callable[[str], None] = lambda _: None,
+) -> Interleaving:
+    """Run an async function without arguments under many schedules, or under a `saved` one.
+
+    The search ends at a failure, after `time_limit` seconds, or after that many `schedules`.
+    `faults` are `KIND` or `KIND=FUNCTION`. `max_delay` bounds the seconds of a run's delays.
+    Raises UsageError.
+    """
+    _require(faults, time_limit=time_limit, schedules=schedules, max_delay=max_delay)
+    plain = Schedule(seed=seed << 32, faults=tuple(faults))
+    shared = multiprocessing.RawArray("q", 2)  # the runs so far; 1 after Ctrl-C
+    cores = workers or usable_cores()
+    search = _Search(program, plain, time_limit, schedules or math.inf, max_delay, cores, shared)
+
+    def searching(_: None) -> Interleaving:
+        with intercepting():
+            hash_by_number()
+            gc.disable()  # `run` collects at fixed points
+            gc.freeze()
+            return search.result() if saved is None else search.repeated(saved)
+
+    def stop() -> None:
+        shared[1] = 1
+
+    pool = Pool(on_wait=lambda: progress(counted(shared[0], "run")), on_interrupt=stop)
+    (finished,) = pool.run(searching, [None])
+    return finished.result()
+
+
+def _require(faults: Sequence[str], **numbers: float | None) -> None:
+    for name, value in numbers.items():
+        if value is not None and not (isinstance(value, int | float) and 0 < value < math.inf):
+            raise UsageError(f"{name} is {value!r}; it has to be a number above 0")
+    for fault in faults:
+        kind, equals, function = str(fault).partition("=")
+        if kind not in FAULTS:
+            raise UsageError(f"unknown fault {kind!r}; allowed: {', '.join(FAULTS)}")
+        if equals and kind not in (CANCEL, PARTITION, CRASH):
+            raise UsageError(f"the fault {kind} takes no function")
+        if (equals or kind == CRASH) and not all(map(str.isidentifier, function.split("."))):
+            raise UsageError(f"write {kind}=FUNCTION, with an async function that runs as a task")
+
+
+@dataclass
+class _Tally:
+    """The outcome of some runs. The last of them is `failed`, if one is."""
+
+    runs: int = 0
+    digests: set[int] = field(default_factory=set)
+    faults: Counter[str] = field(default_factory=Counter)
+    notes: Counter[str] = field(default_factory=Counter)
+    functions: set[str] = field(default_factory=set)
+    failed: Run | None = None
+
+    def add(self, other: _Tally) -> None:
+        self.runs += other.runs
+        self.digests |= other.digests
+        self.faults += other.faults
+        self.notes.update(other.notes)  # it keeps the notes without a count
+        self.functions |= other.functions
+
+
+@dataclass
+class _Search:
+    program: Program
+    plain: Schedule
+    time_limit: float
+    most: float
+    max_delay: float | None
+    workers: int
+    shared: Any
+    patience: float = math.inf
+    isolated: bool = False
+    """True if each run needs a new process."""
+
+    def __post_init__(self) -> None:
+        self.began, self.limit, self.tally = time.monotonic(), self.time_limit, _Tally()
+        self.deadline = self.began + self.time_limit
+        self.first = Run(self.plain)
+
+    # -- runs --------------------------------------------------------------------------------------
+
+    def _run(self, chooser: Chooser, *, traced: bool = False) -> Run:
+        limit = 10 * self.limit + 30 if traced else self.limit
+        found = run(self.program, chooser, patience=self.patience, limit=limit, traced=traced)
+        gc.collect(0)
+        return found
+
+    def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
+        """Do work in a new process. Raises ProcessDied, Overdue, KeyboardInterrupt."""
+        pool = Pool(time_limit=lambda _: seconds + _GRACE, on_wait=self._require_wanted)
+        (finished,) = pool.run(partial(_quietly, lambda _: work(), loud=loud), [None])
+        return finished.result()
+
+    def _require_wanted(self) -> None:
+        if self.shared[1]:
+            raise KeyboardInterrupt
+
+    def _fresh(self, schedule: Schedule, *, traced: bool = False, loud: bool = False) -> Run:
+        work = partial(self._run, Chooser(schedule), traced=traced)
+        try:
+            return self._apart(work, 10 * self.limit + 30 if traced else self.limit, loud=loud)
+        except (ProcessDied, Overdue) as error:
+            return Run(schedule, _lost(error))
+
+    def _fails(self, found: Run) -> bool:
+        return (
+            found.ending is not None and found.ending.kind in _FAILURES and not self._gave_up(found)
+        )
+
+    def _gave_up(self, found: Run) -> bool:
+        timed_out = found.ending is not None and found.ending.timed_out
+        return timed_out and self.max_delay is None and found.schedule.delay > _PATIENT
+
+    def _count(self, tally: _Tally, found: Run) -> None:
+        tally.runs += 1
+        tally.digests.add(found.digest)
+        tally.faults.update(one.kind for one in found.schedule.decisions if one.kind in FAULTS)
+        tally.functions |= found.functions
+        for line in found.threads:
+            tally.notes[f"a thread starts at {line}; it gives way only where it blocks"] = 0
+        if self._fails(found):
+            tally.failed = found
+        elif self._gave_up(found):
+            text = f"ended at a time-out of the program, after over {duration(_PATIENT)} of delays"
+            tally.notes[f"{text}; with --max-delay, that is a failure"] += 1
+        elif found.ending is not None:
+            cut = "were cut off" if found.ending.kind is Kind.OUT_OF_TIME else "escaped the loop"
+            tally.notes[f"{cut}: {found.ending.text}"] += 1
+        elif found.is_cut_short:
+            tally.notes["ended early, as a cancellation reached the main task"] += 1
+
+    def _batch(self, numbers: range) -> _Tally:
+        tally, budget = _Tally(), self.max_delay or MAX_DELAY
+        for number in numbers:
+            schedule = replace(self.plain, seed=self.plain.seed + number)
+            found = self._run(strategy(schedule, self.first.shape, budget))
+            self._count(tally, found)
+            if tally.failed or self.shared[1] or time.monotonic() > self.deadline:
+                break
+            if found.ending is not None and found.ending.kind is Kind.OUT_OF_TIME:
+                break  # a thread may still be running
+        return tally
+
+    def _batches(self, start: int) -> Iterator[range]:
+        most = 1 if self.isolated else max(1, min(500, int(_BATCH / self.first.seconds)))
+        for doubled in count(4):
+            size = min(most, 1 << min(doubled, 10), self.most - start)
+            if size <= 0 or time.monotonic() > self.deadline:
+                return
+            yield range(start, start := start + int(size))
+
+    # -- the search --------------------------------------------------------------------------------
+
+    def result(self) -> Interleaving:
+        """Search, and describe the outcome."""
+        try:
+            return self._searched()
+        except KeyboardInterrupt:
+            self.tally.notes["interrupted"] = 0
+            return self._ended()
+
+    def _searched(self) -> Interleaving:
+        first = self.first = self._fresh(self.plain)
+        self._count(self.tally, first)
+        self.patience = 5000 + 20 * first.shape.turns
+        if first.ending is not None:
+            return self._at_once(first, first.ending)
+        self.limit = max(2, 50 * first.seconds)
+        self._try_reuse()
+        start = 1
+        while (failed := self._next_failure(start)) is not None:
+            if self._fresh(self.plain).ending is not None:
+                text = "a run changes something outside its process, such as a file, so the next"
+                return self._ended(
+                    obstacle=Ending(Kind.ESCAPED, f"{text} one fails: {_text(failed)}")
+                )
+            if (confirmed := self._confirmed(self._shrunk(failed))) is not None:
+                return self._ended(confirmed)
+            start = failed.schedule.seed - self.plain.seed + 1
+        return self._ended()
+
+    def _at_once(self, first: Run, ending: Ending) -> Interleaving:
+        """The result if even the plain run fails, or cannot be scheduled."""
+        self.tally.notes.clear()
+        if ending.kind not in _FAILURES:
+            return self._ended(obstacle=ending)
+        if first.refused:
+            text = f"it needs a real socket: nothing in the program listens on {first.refused[0]}"
+            return self._ended(obstacle=Ending(Kind.ESCAPED, f"{text}, and {ending.text}"))
+        self.isolated, self.workers = True, 1
+        if (confirmed := self._confirmed(first)) is not None:
+            return self._ended(confirmed)
+        self.tally.notes.clear()
+        return self._ended(obstacle=Ending(Kind.ESCAPED, f"this did not repeat: {ending.text}"))
+
+    def _try_reuse(self) -> None:
+        """See if a process can make several runs: a second plain one must be like the first."""
+
+        def second() -> Run:
+            return [self._run(Chooser(self.plain)) for _ in range(2)][-1]
+
+        try:
+            again = self._apart(second, 2 * self.limit)
+        except (ProcessDied, Overdue):
+            again = Run(self.plain)
+        self.isolated = again.course != self.first.course
+        self.first = self.first if self.isolated else again  # its time is without imports
+
+    def _next_failure(self, start: int) -> Run | None:
+        shape = self.first.shape
+        pool = Pool(
+            self.workers,
+            ordered=True,
+            deadline=self.deadline + self.limit + 1,
+            on_wait=self._require_wanted,
+        )
+        if not (shape.events or shape.durations or shape.timers or self.plain.faults):
+            self.most = min(self.most, 200)  # only `random` and the clock can differ
+        with closing(pool.run(partial(_quietly, self._batch), self._batches(start))) as batches:
+            for one in batches:
+                if isinstance(one.error, ProcessDied | Overdue):
+                    self.tally.notes[f"were lost: {_lost(one.error).text}"] += 1
+                    continue
+                self.tally.add(tally := one.result())
+                self.shared[0] = self.tally.runs
+                if tally.failed is not None:
+                    return tally.failed
+        return None
+
+    def _shrunk(self, failed: Run) -> Run:
+        deadline = time.monotonic() + max(TIME_LIMIT, self.time_limit)
+        signature = failed.course[0]
+
+        def fails(schedule: Schedule) -> Schedule | None:
+            if time.monotonic() > deadline:
+                return None
+            found = self._fresh(schedule) if self.isolated else self._run(Chooser(schedule))
+            return found.schedule if self._fails(found) and found.course[0] == signature else None
+
+        work = partial(shrunk, failed.schedule, fails)
+        try:
+            seconds = deadline - time.monotonic() + self.limit
+            schedule = work() if self.isolated else self._apart(work, seconds)
+        except (ProcessDied, Overdue):
+            return failed
+        if time.monotonic() > deadline:
+            self.tally.notes["there was no time to shrink the failure fully"] = 0
+        return replace(failed, schedule=schedule)
+
+    def _confirmed(self, failed: Run) -> Run | None:
+        """Run a failure twice in new processes. If it does not repeat, take more care from now."""
+        once = self._fresh(failed.schedule, traced=True)
+        if self._fails(once) and self._fresh(failed.schedule, traced=True).course == once.course:
+            return once
+        if failed.ending is not None and failed.ending.kind is Kind.ENDLESS and not once.ending:
+            self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
+        elif not self.isolated:
+            self.isolated = True
+        elif self.workers > 1:
+            self.workers = 1
+        else:
+            self.tally.notes[f"failed in a way that did not repeat: {_text(failed)}"] += 1
+        if self.isolated and time.monotonic() > self.deadline:
+            self.tally.notes[f"failed in a way that did not repeat: {_text(failed)}"] = 1
+        return None
+
+    def repeated(self, saved: Saved) -> Interleaving:
+        """Run a saved schedule, once with the program's output."""
+        self.patience = saved.patience
+        once = self._fresh(saved.schedule, traced=True, loud=True)
+        if once.ending is not None and once.ending.kind not in _FAILURES:
+            return Interleaving(obstacle=once.ending)
+        if once.ending is None:
+            wanted, taken = saved.schedule.decisions, once.schedule.decisions
+            note = f"{len(taken)} of its {counted(len(wanted), 'decision')} took effect"
+            return Interleaving(schedules=1, different=1, seconds=once.seconds, notes=(note,))
+        if self._fresh(saved.schedule, traced=True).course != once.course:
+            return Interleaving(
+                obstacle=Ending(Kind.ESCAPED, f"this did not repeat: {_text(once)}")
+            )
+        return Interleaving(once, saved)
+
+    def _ended(self, failure: Run | None = None, obstacle: Ending | None = None) -> Interleaving:
+        tally, plain = self.tally, self.plain
+        notes = [f"{n:,} of the runs {text}" if n else text for text, n in tally.notes.items()][:12]
+        kinds = {one.partition("=")[0]: tally.faults[one.partition("=")[0]] for one in plain.faults}
+        if failure is None and obstacle is None:
+            named = {one.partition("=")[2] for one in plain.faults} - {"", *tally.functions}
+            notes += [f"{one} was never started as a task, so no fault struck it" for one in named]
+            if self.isolated:
+                notes.append("runs differ within one process, so each had its own, which is slower")
+        elif failure is not None:
+            notes = [text for text, number in tally.notes.items() if not number]
+        return Interleaving(
+            failure,
+            None if failure is None else Saved(failure.schedule, int(self.patience)),
+            obstacle,
+            tally.runs,
+            len(tally.digests),
+            time.monotonic() - self.began,
+            self.max_delay or MAX_DELAY,
+            kinds,
+            tuple(notes),
+        )
+
+
+def _text(found: Run) -> str:
+    return found.ending.text if found.ending else ""
+
+
+def _lost(error: Exception) -> Ending:
+    if isinstance(error, Overdue):
+        return Ending(Kind.OUT_OF_TIME, "it blocks in native code")
+    return Ending(Kind.ESCAPED, f"its process ended with {error}")
+
+
+def _quietly(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> T:
+    """Do work in a worker, without input. Its output is dropped, or with `loud` goes to stderr."""
+    null = os.open(os.devnull, os.O_RDWR)
+    for number, target in enumerate((null, 2, 2) if loud else (null, null, null)):
+        os.dup2(target, number)
+    sys.stdout = sys.stderr = open(2, "w", buffering=1 if loud else -1, closefd=False)  # noqa: SIM115
+    sys.unraisablehook = lambda _: None  # of tasks that a failed run leaves behind
+    warnings.simplefilter("ignore")
+    logging.getLogger("concurrent.futures").disabled = True
+    return work(task)

@@ -1,0 +1,150 @@
+"""`quorate interleave`: runs an async function under many schedules."""
+
+from __future__ import annotations
+
+import inspect
+import json as json_text
+import os
+import re
+import shlex
+import shutil
+import sys
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from ...checkers.interleaving import Interleaving, interleave
+from ...checkers.interleaving.result import Saved
+from ...checkers.interleaving.running import Program
+from ...checkers.interleaving.search import TIME_LIMIT
+from ...language.base.failures import UsageError
+from ...language.base.files import write_whole
+from ..catalog.loading import load_module, member, split
+from ..catalog.packages import installed
+from ..terminal.interrupts import ours
+from ..terminal.options import (
+    JsonOption,
+    TraceDirOption,
+    int_option,
+    path_option,
+    seconds_option,
+    text_option,
+)
+from ..terminal.outputs import DEFAULT_TRACE_DIR, JsonOutput, require_trace_dir
+from ..terminal.progress import Progress
+from ..terminal.status import Status, guarded, say, tell, unread
+
+EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it cannot be scheduled."
+
+_PROGRAM = "An async function without arguments, as path/to/file.py:name or package.module:name."
+_FAULT = "Also inject cancel[=FUNCTION], reset, partition[=FUNCTION], crash=FUNCTION or loss."
+_WITH = "Install this release of a library in a separate folder, and run on it."
+_DELAY = "The most that a run is delayed in all. The program's time-outs must then survive it."
+
+
+def _on_interrupt(program: str, json: str | None = None, **_: Any) -> None:
+    found = Interleaving(notes=("interrupted",))
+    JsonOutput(json).write({"program": program, **found.document(), "saved": None})
+
+
+@guarded(interrupted=_on_interrupt, doing="trying schedules")
+def command(
+    program: Annotated[str, typer.Argument(metavar="FILE.py:FUNCTION", help=_PROGRAM)],
+    fault: Annotated[list[str] | None, text_option("KIND", _FAULT)] = None,
+    max_delay: Annotated[float | None, seconds_option(_DELAY)] = None,
+    time_limit: Annotated[float, seconds_option("Stop after this time.")] = TIME_LIMIT,
+    schedules: Annotated[int | None, int_option("Stop after N runs.")] = None,
+    seed: Annotated[int, int_option("Seed of the search.", 0, (1 << 31) - 1)] = 0,
+    workers: Annotated[int | None, int_option("Default: all cores.", most=64)] = None,
+    schedule: Annotated[Path | None, path_option("FILE", "Repeat a saved schedule.")] = None,
+    with_: Annotated[list[str] | None, text_option("NAME==VERSION", _WITH, "--with")] = None,
+    trace_dir: TraceDirOption = None,
+    json: JsonOption = None,
+) -> Status:
+    """Run an async function under many schedules, and shrink the first that fails."""
+    output = JsonOutput(json)
+    require_trace_dir(trace_dir)
+    if schedule is not None and (fault or max_delay or schedules or seed):
+        raise UsageError("--schedule repeats a run: it takes no option of the search")
+    saved = None if schedule is None else Saved.read(schedule)
+    _with_hash_seed(saved.hash_seed if saved else os.environ.get("PYTHONHASHSEED", ""), seed)
+    sys.path[:0] = map(_release, with_ or ())
+    function = _program(program)
+    with Progress(quiet=output.on_stdout) as progress:
+        found = interleave(
+            function,
+            time_limit=time_limit,
+            schedules=schedules,
+            seed=seed,
+            faults=fault or (),
+            max_delay=max_delay,
+            workers=workers,
+            saved=saved,
+            progress=progress.say,
+        )
+    path = schedule or _save(found, program, trace_dir or DEFAULT_TRACE_DIR)
+    if not output.on_stdout:
+        with unread():
+            _print(found, [program, *(f"--with={one}" for one in with_ or ())], path)
+    kept = str(path) if path and found.failure else None
+    output.write({"program": program, **found.document(), "saved": kept})
+    return Status.VIOLATED if found.failure else Status.INCONCLUSIVE
+
+
+def _with_hash_seed(wanted: str, seed: int) -> None:
+    """Start again with a known PYTHONHASHSEED: the order of a set of strings is part of a run."""
+    wanted = wanted if re.fullmatch(r"[0-9]{1,10}", wanted) and int(wanted) < 1 << 32 else str(seed)
+    if ours() and os.environ.get("PYTHONHASHSEED") != wanted:
+        os.execve(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": wanted})
+
+
+def _release(wanted: str) -> str:
+    found = re.fullmatch(r"([A-Za-z0-9][\w.-]*(?:\[[\w,-]+\])?)==(.+)", wanted)
+    if found is None:
+        raise UsageError(f"--with takes NAME==VERSION, not {wanted!r}")
+    return str(installed(found[1], found[2]))
+
+
+def _program(target: str) -> Program:
+    try:
+        place, name = split(target)
+    except UsageError:
+        raise UsageError(f"{target!r} is not FILE.py:FUNCTION or MODULE:FUNCTION") from None
+    function: Program = member(load_module(place), name, "function")
+    if not (inspect.iscoroutinefunction(function) or _wraps_one(function)):
+        raise UsageError(f"{name} in {place} is not an `async def`")
+    try:
+        inspect.signature(function, follow_wrapped=False).bind()
+    except TypeError as error:
+        raise UsageError(f"{name} in {place} must run without arguments: {error}") from None
+    return function
+
+
+def _wraps_one(function: Any) -> bool:
+    return callable(function) and inspect.iscoroutinefunction(inspect.unwrap(function))
+
+
+def _save(found: Interleaving, program: str, folder: Path) -> Path | None:
+    if found.saved is None:
+        return None
+    place, name = split(program)
+    path = folder / f"{Path(place).name.removesuffix('.py')}.{name}.schedule.json"
+    about = {"program": program, "failure": found.reason, **found.saved.document()}
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        write_whole(path, json_text.dumps(about, indent=2) + "\n")
+    except OSError as error:
+        say(f"error: the schedule was not saved in {folder}: {error.strerror}")
+        return None
+    return path
+
+
+def _print(found: Interleaving, words: list[str], path: Path | None) -> None:
+    tell(" ".join(words))
+    tell(found.verdict, fg="red" if found.failure else "yellow", bold=True, nl=False)
+    tell(f": {found.reason}")
+    for line in found.lines(shutil.get_terminal_size().columns if sys.stdout.isatty() else 120):
+        tell(line)
+    if found.failure is not None and path is not None:
+        tell(f"again: {shlex.join(['quorate', 'interleave', *words, '--schedule', str(path)])}")

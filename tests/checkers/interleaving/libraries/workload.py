@@ -1,0 +1,45 @@
+"""Four clients with three requests each, half of which they give up on."""
+
+import asyncio
+import contextlib
+import random
+
+
+async def impatient_clients(request):
+    async def client(number):
+        for turn in range(3):
+            patience = random.choice((0.01, 0.02)) if random.random() < 0.5 else None
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(patience):
+                    await request(f"c{number}r{turn}")
+
+    await asyncio.gather(*map(client, range(4)))
+    await request("last")  # whatever was cancelled before, this one is served
+
+
+@contextlib.asynccontextmanager
+async def serving(answer):
+    """A server on a free port, which calls `answer` with a reader until it gives nothing."""
+
+    async def connection(reader, writer):
+        with contextlib.suppress(ConnectionError, EOFError), contextlib.closing(writer):
+            while reply := await answer(reader):
+                writer.write(reply)
+                await writer.drain()
+
+    server = await asyncio.start_server(connection, "127.0.0.1", 0)
+    with contextlib.closing(server):
+        yield server.sockets[0].getsockname()[1]
+
+
+async def http(reader):
+    """Answer a GET with its path."""
+    path = (await reader.readuntil(b"\r\n\r\n")).split()[1][1:]
+    return b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(path), path)
+
+
+async def resp(reader):
+    """Answer a command of Redis with its last word."""
+    words = int((await reader.readuntil(b"\n"))[1:])
+    last = [await reader.readuntil(b"\n") for _ in range(2 * words)][-1]
+    return b"+" + last

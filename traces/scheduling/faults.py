@@ -1,0 +1,152 @@
+"""Faults on the event loop: cancellations, resets, partitions, and hosts that die."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import inspect
+from collections.abc import Callable, Coroutine
+from contextvars import Context, copy_context
+from functools import partial
+from types import CoroutineType, FunctionType
+from typing import Any
+
+from .frames import awaiting, is_own, where
+from .schedule import CANCEL, CRASH, PARTITION, RESET, Decision
+from .scheduler import PARTY, Party
+from .sockets import Network
+
+Call = Callable[[], Coroutine[Any, Any, Any]]
+
+
+class Faults:
+    """The possible targets of a run's faults. A host is a task of a named function, with all
+    that it starts.
+    """
+
+    def __init__(self, network: Network, loop: Any) -> None:
+        self._network, self._loop, self._scheduler = network, loop, network.scheduler
+        self._asked = [one.partition("=")[::2] for one in self._scheduler.chooser.schedule.faults]
+        self._hosts: dict[str, Callable[[float], None]] = {}  # kills each one that is up
+        self._parties: dict[asyncio.Task[Any], Party] = {}
+        self._cancelled: set[str] = set()
+        self._starting = False
+        self.met: set[str] = set()
+        """The named functions that were started as tasks."""
+
+    def _names(self, coroutine: Any, *kinds: str) -> bool:
+        """True if one of these faults was asked for the function of a coroutine."""
+        name = f".{getattr(coroutine, '__qualname__', '')}"
+        found = {f for kind, f in self._asked if kind in kinds and f and name.endswith(f".{f}")}
+        self.met |= found
+        return bool(found)
+
+    def hosted(self, coroutine: Any, name: str) -> Any:
+        """The coroutine for a new task: that of a host is supervised."""
+        if not self._asked or self._starting:
+            return coroutine
+        self._names(coroutine, CANCEL)
+        if not self._names(coroutine, CRASH, PARTITION):
+            return coroutine
+        call = _call_of(coroutine)
+        coroutine.close()
+        return self._supervise(call, name)
+
+    async def _supervise(self, call: Call, name: str) -> Any:
+        """Run a host, and start it again with the same arguments whenever it has died."""
+        while True:
+            party, context, died = Party(name), copy_context(), self._loop.create_future()
+            context.run(PARTY.set, party)
+            self._starting = True
+            life = self._loop.create_task(call(), context=context)
+            self._starting, life.label = False, name
+            self._hosts[name] = partial(self._kill, party, died)
+            try:
+                await asyncio.wait([life, died], return_when=asyncio.FIRST_COMPLETED)
+            except asyncio.CancelledError:
+                if party.dead:
+                    raise
+                life.cancel()
+            finally:
+                self._hosts.pop(name, None)
+            if not party.dead or life.done():
+                return await life
+            await asyncio.sleep(died.result())
+
+    def _kill(self, party: Party, died: asyncio.Future[float], seconds: float) -> None:
+        """Stop a host as `kill -9` does: no `finally` runs, and its sockets are closed."""
+        loop, party.dead = self._loop, True
+        loop.parked = loop.parked or []
+        for timer in loop._scheduled:
+            if timer._context.get(PARTY) is party:
+                timer.cancel()
+        for one in [one for one in self._network.open.values() if one.party is party]:
+            loop._remove_reader(one.fileno())
+            loop._remove_writer(one.fileno())
+            Context().run(one._real_close)
+        for thread in loop.threads.alive.values():
+            if thread.party is party and thread.name == thread.actor:  # a job is a request sent
+                thread.party = Party(party.name, held=True)
+        died.set_result(seconds)
+
+    def started(self, task: asyncio.Task[Any], context: Context | None) -> None:
+        """Note the party of a new task."""
+        if (party := PARTY.get() if context is None else context.get(PARTY)) is not None:
+            self._parties[task] = party
+
+    def lives(self, task: asyncio.Task[Any]) -> bool:
+        """False for a task of a host that has died."""
+        return task not in self._parties or not self._parties[task].dead
+
+    def targets(self, kind: str) -> dict[str, Any]:
+        """The tasks, connections or hosts that a fault can strike now, by name."""
+        sockets = self._network.open.values()
+        if kind == CANCEL:
+            return {task.label: task for task in self._loop.tasks if self._cancellable(task)}
+        if kind == RESET:
+            return {one.name.removesuffix(" peer"): one for one in sockets if one.peer is not None}
+        if kind == PARTITION and not self._hosts:
+            return {one.home: one for one in sockets if one.home}
+        return self._hosts
+
+    def _cancellable(self, task: Any) -> bool:
+        coroutine = task.get_coro()
+        if task.done() or task.number == 1 or task.label in self._cancelled or not self.lives(task):
+            return False
+        if not getattr(coroutine, "cr_suspended", False):
+            return False
+        by_default = (CANCEL, "") in self._asked and is_own(coroutine.cr_code.co_filename)
+        return by_default or self._names(coroutine, CANCEL)
+
+    def strike(self, decision: Decision) -> None:
+        """Inject a fault, if its target is there."""
+        name, scheduler = decision.target, self._scheduler
+        if (target := self.targets(decision.kind).get(name)) is None:
+            return
+        if decision.kind == CANCEL:
+            text = f"{name} is cancelled ({where(awaiting(target.get_coro()))})"
+            self._cancelled.add(name)
+            target.cancel()
+        elif decision.kind == RESET:
+            text = f"the connection of {name} is reset"
+            target.reset()
+            target.peer.reset()
+        elif decision.kind == PARTITION:
+            text = f"{name} is cut off"
+            scheduler.cuts[name] = scheduler.now + decision.seconds
+        else:
+            text = f"{name} dies, and is down"
+            self._hosts.pop(name)(decision.seconds)
+        scheduler.take(decision, text)
+
+
+def _call_of(coroutine: CoroutineType[Any, Any, Any]) -> Call:
+    """The call that made a coroutine which has not begun."""
+    assert coroutine.cr_frame is not None
+    values = coroutine.cr_frame.f_locals
+    held = gc.get_referents(coroutine)
+    function = next(f for f in held if type(f) is FunctionType and f.__code__ is coroutine.cr_code)
+    signature = inspect.signature(function, follow_wrapped=False)
+    bound = signature.bind_partial()
+    bound.arguments.update({name: values[name] for name in signature.parameters})
+    return partial(function, *bound.args, **bound.kwargs)

@@ -1,0 +1,66 @@
+"""Finds the program's own lines among those of libraries."""
+
+from __future__ import annotations
+
+import sys
+import traceback
+from collections.abc import Iterable
+from functools import cache
+from pathlib import Path
+from types import FrameType
+from typing import Any
+
+from ..exceptions import is_users, place
+
+Line = tuple[FrameType, int]
+_OURS = Path(__file__).parents[2]
+_INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}-{sys.platform}"}
+"""Folders of libraries. The last has the releases that Quorate itself installs."""
+
+
+@cache
+def is_own(file: str) -> bool:
+    """True for a file of the program itself: not Python's, an installed library's, or ours."""
+    path = Path(file)
+    ours = any(path.is_relative_to(_OURS / one) for one in ("checkers", "cli", "traces"))
+    installed = not _INSTALLED.isdisjoint(path.parts)
+    return is_users(file) and not (ours or installed or file.startswith("<"))
+
+
+def awaiting(coroutine: Any) -> list[Line]:
+    """The lines at which a suspended coroutine waits, outermost first."""
+    found = []
+    while (
+        frame := getattr(coroutine, "cr_frame", getattr(coroutine, "gi_frame", None))
+    ) is not None:
+        found.append((frame, frame.f_lineno))
+        coroutine = getattr(coroutine, "cr_await", getattr(coroutine, "gi_yieldfrom", None))
+    return found
+
+
+def stack(frame: FrameType | None) -> list[Line]:
+    """The lines of a thread, outermost first."""
+    return [] if frame is None else list(traceback.walk_stack(frame))[::-1]
+
+
+def own(lines: Iterable[Line]) -> list[Line]:
+    """The lines of the program itself."""
+    return [one for one in lines if is_own(one[0].f_code.co_filename)]
+
+
+def where(lines: list[Line]) -> str:
+    """The innermost line of the program, or else of a library."""
+    found = own(lines) or [one for one in lines if is_users(one[0].f_code.co_filename)]
+    return place(found[-1][0].f_code.co_filename, found[-1][1]) if found else "in Python's library"
+
+
+def caller() -> str:
+    """The program's line that led to this call."""
+    lines = stack(sys._getframe())
+    entered = [at for at, (frame, _) in enumerate(lines) if frame.f_code.co_name == "_run_once"]
+    return where(lines[entered[-1] if entered else 0 :])
+
+
+def function_name(qualified: str) -> str:
+    """A function's name without the functions that it is defined in."""
+    return qualified.rpartition("<locals>.")[2]

@@ -1,0 +1,302 @@
+"""Routes clocks, randomness, sockets and threads to the scheduler, in the threads of a run only.
+
+Functions are replaced wherever they are referred to, so `from time import monotonic` and
+`clock=time.time` get the virtual clock as well.
+"""
+
+from __future__ import annotations
+
+import _thread
+import asyncio
+import ctypes
+import gc
+import os
+import queue
+import random
+import select
+import socket
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager, suppress
+from datetime import UTC, datetime
+from functools import partial, wraps
+from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
+from typing import Any
+
+from . import threads
+from .frames import is_own
+from .scheduler import Scheduler, here
+from .sockets import FIRST_FD, Socket, is_local
+
+_MISSING = object()
+_getaddrinfo, _seed, _as_completed = socket.getaddrinfo, random.Random.seed, asyncio.as_completed
+_users = 0
+_undo = ExitStack()
+
+
+@contextmanager
+def intercepting() -> Iterator[None]:
+    """Intercept until the outermost of these contexts ends. Entering that takes some 50 ms."""
+    global _users
+    if not _users:
+        _install()
+    _users += 1
+    try:
+        yield
+    finally:
+        _users -= 1
+        if not _users:
+            _undo.close()
+
+
+def _routed(real: Any, virtual: Callable[..., Any]) -> Any:
+    """A function that passes the scheduler to `virtual` within a run, and is `real` elsewhere."""
+
+    @wraps(real)
+    def routed(*args: Any, **options: Any) -> Any:
+        if (scheduler := here.scheduler) is None:
+            return real(*args, **options)
+        return virtual(scheduler, *args, **options)
+
+    return routed
+
+
+def _escapes(what: str) -> Callable[..., None]:
+    return lambda scheduler, *_, **__: scheduler.escape(what)
+
+
+def _install() -> None:
+    program, real_socket = _escapes("it starts a subprocess"), _escapes("it uses a real socket")
+    methods: list[tuple[Any, str, Callable[..., Any]]] = [
+        (threading.Thread, "start", threads.start),
+        (threading.Thread, "join", threads.join),
+        (ThreadPoolExecutor, "submit", threads.submit),
+        (random.Random, "seed", _seeded),
+        (subprocess.Popen, "__init__", program),
+        (asyncio.BaseEventLoop, "__init__", _escapes("it makes a second event loop")),
+        *((socket.socket, one, real_socket) for one in ("connect", "send", "sendall", "sendto")),
+        *((socket.socket, one, real_socket) for one in ("accept", "recv", "recv_into", "recvfrom")),
+    ]
+    for owner, name, virtual in methods:
+        _set(owner, name, _routed(getattr(owner, name), virtual))
+    _set(random, "seed", vars(random)["_inst"].seed)
+    _set(socket.socket, "__new__", _new_socket)
+    _set(threading, "Lock", threads.Lock)
+    _set(threading, "_allocate_lock", threads.Lock)
+    _set(threading, "_CRLock", None)
+    _set(queue, "SimpleQueue", vars(queue)["_PySimpleQueue"])
+    functions: dict[Any, Callable[..., Any]] = {
+        **_clocks(),
+        os.urandom: lambda scheduler, size: scheduler.entropy.randbytes(size),
+        **dict.fromkeys((os.system, os.fork, os.posix_spawn), program),
+        socket.getaddrinfo: _resolved,
+        socket.gethostbyname: lambda s, host: _resolved(s, host, 0, socket.AF_INET)[0][4][0],
+        socket.gethostbyaddr: lambda s, host: ("localhost", [], [_resolved(s, host, 0)[0][4][0]]),
+        socket.socketpair: lambda scheduler, *args: scheduler.network.pair(*args[:2]),
+        select.select: _select,
+        select.poll: _Poll,
+        asyncio.as_completed: _in_order,
+    }
+    _replace({id(real): _unbound(real, virtual) for real, virtual in functions.items()}, functions)
+    _replace_locks()
+    _replace_now()
+    _undo.callback(_forget_methods)
+    _forget_methods()
+
+
+def _unbound(real: Any, virtual: Callable[..., Any]) -> Any:
+    return _routed(real, virtual) if isinstance(real, FunctionType) else _Builtin(real, virtual)
+
+
+class _Builtin:
+    """A routed built-in function. Like that, it does not become a method in a class."""
+
+    def __init__(self, real: Any, virtual: Callable[..., Any]) -> None:
+        self._real, self._virtual, self.__name__ = partial(real), virtual, real.__name__
+
+    def __call__(self, *args: Any, **options: Any) -> Any:
+        if (scheduler := here.scheduler) is None:
+            return self._real(*args, **options)
+        return self._virtual(scheduler, *args, **options)
+
+
+def _set(owner: Any, name: str, value: Any) -> None:
+    before = vars(owner).get(name, _MISSING)
+    setattr(owner, name, value)
+    if before is _MISSING:
+        _undo.callback(delattr, owner, name)
+    else:
+        _undo.callback(setattr, owner, name, before)
+
+
+def _put(holder: dict[Any, Any], key: Any, value: Any) -> None:
+    _undo.callback(holder.__setitem__, key, holder[key])
+    holder[key] = value
+
+
+def _replace(new: dict[int, Any], old: Iterable[Any]) -> None:
+    """Replace objects in all variables, attributes, closures and default arguments."""
+    ours = {id(globals()), id(vars(threads))}
+    ours |= {id(cell) for one in new.values() for cell in getattr(one, "__closure__", None) or ()}
+    ours |= {id(vars(one)) for one in new.values()}
+    holders = [one for one in gc.get_referrers(*old) if id(one) not in ours]
+    tuples = [one for one in holders if type(one) is tuple]
+    for holder in (*holders, *gc.get_referrers(*tuples)):
+        kind = type(holder)
+        if kind is CellType and id(holder.cell_contents) in new:
+            _undo.callback(setattr, holder, "cell_contents", holder.cell_contents)
+            holder.cell_contents = new[id(holder.cell_contents)]
+        elif kind is FunctionType and any(id(one) in new for one in holder.__defaults__ or ()):
+            _undo.callback(setattr, holder, "__defaults__", holder.__defaults__)
+            holder.__defaults__ = tuple(new.get(id(one), one) for one in holder.__defaults__)
+        elif kind is dict or (kind.__dictoffset__ and not isinstance(holder, type)):
+            values = holder if kind is dict else object.__getattribute__(holder, "__dict__")
+            for key in [key for key, value in [*values.items()] if id(value) in new]:
+                _put(values, key, new[id(values[key])])
+
+
+def _forget_methods() -> None:
+    """Have the interpreter notice what was changed in the dictionaries of classes."""
+    ctypes.pythonapi.PyType_Modified(ctypes.py_object(object))
+
+
+def _replace_locks() -> None:
+    """Wrap the locks that the program made on import, in its modules and their objects."""
+    wrapped: dict[int, Any] = {id(_thread.allocate_lock): threads.Lock}
+    modules = [one for one in [*sys.modules.values()] if type(one) is ModuleType]
+    spaces = [vars(one) for one in modules if is_own(vars(one).get("__file__") or "<")]
+    names = {space.get("__name__") for space in spaces}
+    inner = (one for space in spaces for one in space.values())
+    inner = (one for one in inner if (one if type(one) is type else type(one)).__module__ in names)
+    for space in (*spaces, *(_dictionary(one) for one in [*inner])):
+        for key, value in [*space.items()]:
+            if type(value) is _thread.LockType:
+                wrapped.setdefault(id(value), threads.Lock(value))
+            elif type(value) is _thread.RLock:
+                wrapped.setdefault(id(value), threading.RLock())
+            if id(value) in wrapped:
+                _put(space, key, wrapped[id(value)])
+
+
+def _dictionary(owner: Any) -> dict[str, Any]:
+    """The attributes of an object or a class, for writing."""
+    found = getattr(owner, "__dict__", {})
+    return found if type(found) is dict else gc.get_referents(found)[0]
+
+
+def _wall(scheduler: Scheduler) -> float:
+    return scheduler.chooser.schedule.wall + (scheduler.time() - scheduler.began)
+
+
+def _clocks() -> dict[Any, Callable[..., Any]]:
+    gmtime, localtime = partial(time.gmtime), partial(time.localtime)
+    return {
+        time.time: _wall,
+        time.time_ns: lambda scheduler: round(_wall(scheduler) * 1e6) * 1000,
+        **dict.fromkeys((time.monotonic, time.perf_counter), Scheduler.time),
+        **dict.fromkeys((time.monotonic_ns, time.perf_counter_ns), lambda s: int(s.time() * 1e9)),
+        time.gmtime: lambda s, when=None: gmtime(_wall(s) if when is None else when),
+        time.localtime: lambda s, when=None: localtime(_wall(s) if when is None else when),
+        time.sleep: _sleep,
+    }
+
+
+def _sleep(scheduler: Scheduler, seconds: float) -> None:
+    if threads.local.thread is not None and not seconds:
+        threads.local.thread.pause("goes on")
+    threads.wait(scheduler, lambda: False, seconds)
+
+
+def _replace_now() -> None:
+    """`datetime.now` reads the clock in C, and its class cannot be assigned to."""
+
+    def now(scheduler: Scheduler, cls: Any, tz: Any = None) -> Any:
+        return cls.fromtimestamp(_wall(scheduler), tz)
+
+    def utcnow(scheduler: Scheduler, cls: Any) -> Any:
+        return now(scheduler, cls, UTC).replace(tzinfo=None)
+
+    held = [one for one in gc.get_referrers(datetime) if type(one) is BuiltinFunctionType]
+    held = [one for one in held if one.__name__ in ("now", "utcnow")]
+    methods = _dictionary(datetime)
+    for name, virtual in (("now", now), ("utcnow", utcnow)):
+        _put(methods, name, classmethod(_routed(methods[name], virtual)))
+    if held:
+        _replace({id(one): partial(methods[one.__name__].__func__, datetime) for one in held}, held)
+
+
+def _seeded(scheduler: Scheduler, chance: random.Random, a: Any = None, version: int = 2) -> None:
+    _seed(chance, scheduler.entropy.getrandbits(64) if a is None else a, version)
+
+
+def _in_order(_: Scheduler, fs: Any, **options: Any) -> Any:
+    """`as_completed` starts coroutines in the order of their addresses, which no run repeats."""
+    return _as_completed([asyncio.ensure_future(one) for one in dict.fromkeys(fs)], **options)
+
+
+def _new_socket(cls: Any, family: int = -1, type: int = -1, *args: Any, **options: Any) -> Any:  # noqa: A002
+    if (scheduler := here.scheduler) is None or cls is Socket:
+        return super(socket.socket, cls).__new__(cls)
+    if cls is not socket.socket or options.get("fileno", (*args, None, None)[1]) is not None:
+        scheduler.escape("it uses a real socket")
+    family = socket.AF_INET if family == -1 else family
+    return Socket.on(scheduler.network, family, socket.SOCK_STREAM if type == -1 else type)
+
+
+def _resolved(scheduler: Scheduler, host: Any, port: Any, *args: Any, **options: Any) -> Any:
+    """`getaddrinfo`, which never asks a name server."""
+    given = dict(zip(("family", "type", "proto", "flags"), args, strict=False)) | options
+    host = os.fsdecode(host) if host else None
+    if host is not None and not is_local(host):
+        scheduler.escape(f"it needs a real socket, for {host}")
+    if host == "localhost":
+        host = "::1" if given.get("family") == socket.AF_INET6 else "127.0.0.1"
+    given["flags"] = (given.get("flags", 0) | socket.AI_NUMERICHOST) & ~socket.AI_ADDRCONFIG
+    return _getaddrinfo(host, port, **given)
+
+
+class _Poll:
+    """`select.poll`, by which libraries ask if an idle connection was closed."""
+
+    def __init__(self, scheduler: Scheduler) -> None:
+        self._scheduler = scheduler
+        self.wanted: dict[int, int] = {}
+
+    def register(self, fd: Any, eventmask: int = select.POLLIN | select.POLLOUT) -> None:
+        if _number(fd) < FIRST_FD:
+            self._scheduler.escape("it waits for a real socket, pipe or file")
+        self.wanted[_number(fd)] = eventmask
+
+    modify = register
+
+    def unregister(self, fd: Any) -> None:
+        del self.wanted[_number(fd)]
+
+    def poll(self, timeout: float | None = None) -> list[tuple[int, int]]:
+        seconds = None if timeout is None or timeout < 0 else timeout / 1000
+        threads.wait(self._scheduler, self._ready, seconds)
+        return self._ready()
+
+    def _ready(self) -> list[tuple[int, int]]:
+        known = self._scheduler.network.open
+        flags = {fd: known[fd].readiness() & m for fd, m in self.wanted.items() if fd in known}
+        return [(fd, found) for fd in self.wanted if (found := flags.get(fd, select.POLLNVAL))]
+
+
+def _number(fd: Any) -> int:
+    with suppress(AttributeError):
+        fd = fd.fileno()
+    return int(fd)
+
+
+def _select(scheduler: Scheduler, read: Any, write: Any, _: Any, timeout: Any = None) -> Any:
+    poll, lists = _Poll(scheduler), ((read, select.POLLIN), (write, select.POLLOUT))
+    for files, flag in lists:
+        for one in files:
+            poll.register(one, poll.wanted.get(_number(one), 0) | flag)
+    ready = dict(poll.poll(timeout and timeout * 1000))
+    return (*([one for one in files if ready.get(_number(one), 0) & f] for files, f in lists), [])

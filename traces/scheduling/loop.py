@@ -1,0 +1,301 @@
+"""The event loop: asyncio's own, with a selector that asks the scheduler."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import selectors
+import traceback
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import contextmanager
+from select import POLLIN, POLLOUT
+from typing import Any
+
+from ..exceptions import place
+from . import threads
+from .faults import Faults
+from .frames import awaiting, function_name, is_own, own, where
+from .schedule import STALL
+from .scheduler import NEVER, PARTY, Chooser, Ending, Kind, Over, Scheduler, Stuck, here
+from .sockets import FIRST_FD, Network
+
+_TURN = 10e-6
+"""The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
+
+
+class Task(asyncio.Task[Any]):
+    """A task with a name and a hash that are the same in every run."""
+
+    label: str
+    number: int
+
+    def __hash__(self) -> int:
+        return self.number
+
+
+class _Selector(selectors.SelectSelector):
+    def __init__(self, loop: Loop) -> None:
+        super().__init__()
+        self._loop, self._network = loop, loop.network
+        self._keys: dict[int, selectors.SelectorKey] = vars(self)["_fd_to_key"]
+
+    def register(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
+        key = super().register(fileobj, events, data)
+        if key.fd < FIRST_FD:
+            self.unregister(fileobj)
+            self._loop.scheduler.escape("it waits for a real socket, pipe or file")
+        if key.fd in self._network.open:
+            self._network.stirred[key.fd] = self._network.open[key.fd]
+        return key
+
+    def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
+        return self._loop.poll(self._ready)
+
+    def _ready(self) -> list[tuple[selectors.SelectorKey, int]]:
+        found, stirred = [], self._network.stirred
+        for fd, one in tuple(stirred.items()):
+            key, flags = self._keys.get(fd), one.readiness()
+            read, write = flags & POLLIN and selectors.EVENT_READ, flags & POLLOUT
+            if key and (events := key.events & (read | (write and selectors.EVENT_WRITE))):
+                found.append((key, events))
+            else:
+                del stirred[fd]
+        return found
+
+
+class Loop(asyncio.SelectorEventLoop):
+    """One run's loop. It must run within `entered`, while `intercepting`."""
+
+    _ready: Any
+    _scheduled: list[asyncio.TimerHandle]
+    _stopping: bool
+
+    def __init__(self, chooser: Chooser) -> None:
+        self.scheduler = Scheduler(chooser)
+        self.network = self.scheduler.network = Network(self.scheduler)
+        self.threads = threads.Threads(self.scheduler, self.raised)
+        self.faults = Faults(self.network, self)
+        self.tasks: dict[Task, None] = {}
+        """The tasks that are not done, or have raised."""
+        self.turns = self.timers = self._made = self._restless = 0
+        self.durations: dict[float, None] = {}
+        """The times for which timers were set."""
+        self.before_turn: Callable[[], None] | None = None
+        self.rest_until = math.inf
+        """The loop stops rather than let the clock pass this time."""
+        self.parked: list[asyncio.Handle] | None = None
+        """The callbacks of dead and held parties; None while there can be none."""
+        self._timer_keys: dict[int, str] = {}
+        super().__init__(_Selector(self))
+        self.set_debug(False)  # it would read the clock, and so change the run
+
+    @contextmanager
+    def entered(self) -> Iterator[None]:
+        """Route this thread's calls of the standard library to this run."""
+        here.scheduler, threads.local.threads = self.scheduler, self.threads
+        try:
+            yield
+        finally:
+            here.scheduler = None
+
+    # -- between two turns -------------------------------------------------------------------------
+
+    def poll(self, ready: Callable[[], list[Any]]) -> list[Any]:
+        """Decide what has happened since the last turn, and let time pass if nothing has."""
+        scheduler = self.scheduler
+        self.turns += 1
+        self._restless += 1
+        scheduler.since += 1
+        if not self._restless % 100:
+            scheduler.now += 100 * _TURN
+        if self.before_turn is not None:
+            self.before_turn()
+        self._decide(f"{scheduler.last} +{scheduler.since}", timer=False)
+        while True:
+            scheduler.complete()
+            timer = self._scheduled[0] if self._scheduled else None
+            fires = timer is not None and timer.when() <= scheduler.now
+            if fires:
+                self.timers += 1
+                scheduler.happened(self._timer_keys[id(timer)])
+                self._decide(scheduler.last, timer=True)
+            if self.parked is not None:
+                self._park(self.parked)
+            found = ready() if self.network.stirred else []
+            if found or fires or self._ready or self._stopping:
+                return found
+            deadline = math.inf if timer is None else timer.when()
+            if min(deadline, scheduler.wake_at) > max(self.rest_until, scheduler.now):
+                self.stop()
+                return []
+            self._restless *= scheduler.wake_at <= scheduler.now
+            scheduler.advance(deadline)
+
+    def _decide(self, key: str, *, timer: bool) -> None:
+        scheduler = self.scheduler
+        if (decision := scheduler.chooser.turn(key, timer)) is None:
+            return
+        if decision.kind != STALL:
+            self.faults.strike(decision)
+            return
+        scheduler.take(decision, f"{key} fires" if timer else "the loop goes on")
+        scheduler.now += decision.seconds
+
+    def _park(self, parked: list[asyncio.Handle]) -> None:
+        for handle in [*self._ready]:
+            party = handle._context.get(PARTY)
+            steps = isinstance(getattr(handle._callback, "__self__", None), asyncio.Task)
+            if party is not None and (party.dead or (party.held and steps)):
+                self._ready.remove(handle)
+                parked.append(handle)
+
+    def deadlines(self) -> list[float]:
+        """The times at which timers fire."""
+        last = self.scheduler.now + NEVER
+        return [one.when() for one in self._scheduled if not one.cancelled() and one.when() < last]
+
+    # -- asyncio's interface -----------------------------------------------------------------------
+
+    def time(self) -> float:
+        """The virtual time."""
+        return self.scheduler.time()
+
+    def call_at(self, when: float, callback: Any, *args: Any, **options: Any) -> Any:  # type: ignore[override]
+        """Set a timer."""
+        timer = super().call_at(when, callback, *args, **options)
+        self._timer_keys[id(timer)] = self.scheduler.numbered(f"{threads.actor()} timer ")
+        self.durations[round(when - self.scheduler.now, 4)] = None
+        return timer
+
+    def call_soon_threadsafe(self, callback: Any, *args: Any, **options: Any) -> Any:  # type: ignore[override]
+        """Schedule a callback from a thread, which may be late."""
+        if here.scheduler is not self.scheduler:
+            if self.is_running():
+                self.scheduler.escape("a thread that began before the run calls the loop")
+        elif threads.local.thread is not None:
+            threads.local.thread.pause("calls the loop")
+        return super().call_soon_threadsafe(callback, *args, **options)
+
+    def create_task(self, coro: Any, **options: Any) -> Any:
+        """Start a task. It is known by its name, or by its function and a number."""
+        if self.get_task_factory() is not None or not asyncio.iscoroutine(coro):
+            return super().create_task(coro, **options)
+        task = Task.__new__(Task)
+        function = function_name(getattr(coro, "__qualname__", "task"))
+        task.number = self._made = self._made + 1
+        task.label = self.scheduler.numbered(f"{function}#")
+        options["name"] = options.get("name") or f"Task-{task.number}"
+        Task.__init__(task, self.faults.hosted(coro, task.label), loop=self, **options)
+        if not task.number % 1000:
+            self.tasks = {one: None for one in self.tasks if not one.done() or _failed(one)}
+        self.tasks[task] = None
+        self.faults.started(task, options.get("context"))
+        return task
+
+    def default_exception_handler(self, context: dict[str, Any]) -> None:
+        """End the run for an exception that asyncio would log."""
+        error, task = context.get("exception"), context.get("future") or context.get("task")
+        if error is not None and not isinstance(error, asyncio.CancelledError):
+            kind = "a future" if asyncio.isfuture(task) else "a callback"
+            self.raised(label(task) if isinstance(task, asyncio.Task) else kind, error)
+
+    def add_signal_handler(self, *_: Any) -> None:  # type: ignore[override]
+        """Do nothing: no signal arrives in a run."""
+
+    async def _sock_sendfile_native(self, *_: Any) -> None:
+        raise asyncio.SendfileNotAvailableError
+
+    def _make_self_pipe(self) -> None:
+        """Do nothing: the loop never sleeps."""
+
+    _close_self_pipe = _write_to_self = _make_self_pipe
+
+    # -- endings -----------------------------------------------------------------------------------
+
+    def raised(self, who: str, error: BaseException, *, handled: bool = False) -> None:
+        """End the run for an exception. Unless it is `handled`, nobody has retrieved it."""
+        while isinstance(error, BaseExceptionGroup):
+            error = error.exceptions[0]
+        if isinstance(error, Stuck):
+            self.stuck(list(traceback.walk_tb(error.__traceback__)), who)
+        elif not isinstance(error, Over):
+            self.scheduler.end(_described(who, error, handled=handled))
+
+    def stuck(self, blocked: list[Any] | None = None, who: str = "") -> None:
+        """End a run in which everything waits. An exception is the likelier cause."""
+        self.find_unretrieved()
+        first = [f"{who} blocks the loop ({where(blocked)})"] if blocked else []
+        waiting = (*first, *self.waiting())
+        self.scheduler.end(Ending(Kind.STUCK, "it waits for ever", "waits", waiting))
+
+    def find_unretrieved(self) -> None:
+        """End the run for a task whose exception nobody read, or whose assertion was dropped."""
+        for task in filter(_failed, tuple(self.tasks)):
+            unread, error = getattr(task, "_log_traceback", False), task.exception()
+            assert error is not None
+            if unread:
+                self.call_exception_handler({"message": "", "exception": error, "future": task})
+            elif isinstance(error, AssertionError) and not _was_raised_again(task, error):
+                self.raised(label(task), error, handled=True)
+
+    def waiting(self) -> list[str]:
+        """Describe the unfinished tasks and threads, with the program's line of each."""
+        alive = (one for one in self.tasks if not one.done() and self.faults.lives(one))
+        lines = {label(one): awaiting(one.get_coro()) for one in alive}
+        mine = {name: found for name, found in lines.items() if own(found)} or lines
+        tasks = [f"{name} ({where(found)})" for name, found in mine.items()]
+        return [*tasks, *self.threads.waiting()]
+
+    def cancel_all(self) -> Coroutine[Any, Any, Any]:
+        """Wind up as `asyncio.run` does."""
+        left = [one for one in self.tasks if not one.done() and self.faults.lives(one)]
+        for task in left:
+            task.cancel()
+        return self._wound_up(left)
+
+    async def _wound_up(self, cancelled: list[Task]) -> None:
+        if cancelled:
+            await asyncio.wait(cancelled)
+        await self.shutdown_asyncgens()
+        if jobs := [asyncio.wrap_future(one) for one in self.threads.jobs if not one.done()]:
+            await asyncio.gather(*jobs, return_exceptions=True)
+
+    def close(self) -> None:
+        """End the threads, too."""
+        self.threads.end()
+        super().close()
+
+
+def label(task: asyncio.Task[Any]) -> str:
+    """The name by which a task is shown."""
+    name = task.get_name()
+    return getattr(task, "label", "a task") if name.startswith("Task-") else name
+
+
+def _failed(task: Any) -> bool:
+    return task.done() and task._exception is not None  # `exception()` would count as reading it
+
+
+def _was_raised_again(task: Any, error: BaseException) -> bool:
+    first = error.__traceback__
+    return first is not None and first.tb_frame.f_code is not getattr(task.get_coro(), "cr_code", 0)
+
+
+def _described(who: str, error: BaseException, *, handled: bool) -> Ending:
+    lines, kind = list(traceback.walk_tb(error.__traceback__)), type(error).__name__
+    causes: list[BaseException] = [error]
+    while (cause := causes[-1].__cause__ or causes[-1].__context__) and cause not in causes:
+        causes.append(cause)
+    try:
+        first, *more = str(error).strip().splitlines() or [""]
+    except Exception:  # noqa: BLE001 - it is the program's method
+        first, more = "", []
+    last = lines[-1] if lines else None
+    inner = last and not is_own(last[0].f_code.co_filename) and own(lines)
+    library = [f"raised in {place(last[0].f_code.co_filename, last[1])}"] if last and inner else []
+    text = f"{who} raised {kind}{f': {first[:500]}' if first else ''}"
+    text += f" ({where(lines)})" if lines else ""
+    text += "" if handled else ", and nobody retrieved it"
+    details = (*(line[:200] for line in more[:12]), *library)
+    timed_out = any(isinstance(one, TimeoutError) for one in causes)
+    return Ending(Kind.RAISED, text, f"{kind} {where(lines)}", details, timed_out)

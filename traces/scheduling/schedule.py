@@ -1,0 +1,79 @@
+"""A schedule: the delays and faults by which a run departs from the plain order."""
+
+from __future__ import annotations
+
+import math
+import time
+from dataclasses import asdict, dataclass, field
+from typing import Any, Self
+
+LATE, STALL = "late", "stall"
+CANCEL, RESET, PARTITION, CRASH, LOSS = FAULTS = "cancel", "reset", "partition", "crash", "loss"
+
+
+@dataclass(frozen=True)
+class Decision:
+    """One delay or fault.
+
+    1. `at` names an event, or a turn of the loop by the last event before it. An event is named by
+       its task or connection and a count, so the name survives changes elsewhere in the run.
+    2. A LATE event completes `seconds` and then `turns` later. In a STALL the loop loses `seconds`.
+    3. A fault strikes `target`. A partition or a crash lasts `seconds`.
+    """
+
+    at: str
+    kind: str
+    seconds: float = 0.0
+    turns: int = 0
+    target: str = ""
+
+
+@dataclass(frozen=True)
+class Schedule:
+    """All that decides a run. Without decisions, everything completes as early as it can.
+
+    `seed` is for `random`. `wall` and `monotonic` are the clocks at the start. `faults` are those
+    that were asked for, as `KIND` or `KIND=FUNCTION`; they say which tasks are hosts.
+    """
+
+    decisions: tuple[Decision, ...] = ()
+    seed: int = 0
+    faults: tuple[str, ...] = ()
+    wall: int = field(default_factory=lambda: math.ceil(time.time()))
+    monotonic: int = field(default_factory=lambda: math.ceil(time.monotonic()))
+
+    @property
+    def delay(self) -> float:
+        """The seconds of all decisions together."""
+        return sum(one.seconds for one in self.decisions)
+
+    def document(self) -> dict[str, Any]:
+        """The schedule as JSON."""
+        decisions = [{k: v for k, v in asdict(one).items() if v} for one in self.decisions]
+        return {**asdict(self), "faults": list(self.faults), "decisions": decisions}
+
+    @classmethod
+    def read(cls, document: Any) -> Self:
+        """The inverse of `document`. Raises ValueError."""
+        try:
+            decisions = tuple(Decision(**one) for one in document["decisions"])
+            made = cls(**{**document, "decisions": decisions, "faults": (*document["faults"],)})
+        except (KeyError, TypeError) as error:
+            raise ValueError(f"a field is missing or unknown ({error})") from None
+        texts = [*made.faults, *(text for one in decisions for text in (one.at, one.target))]
+        whole = [made.seed, made.wall, made.monotonic, *(one.turns for one in decisions)]
+        if not all(type(one) is str for one in texts):
+            raise ValueError("`at`, `target` and `faults` must be strings")
+        if not all(type(one) is int and 0 <= one < 1 << 63 for one in whole):
+            raise ValueError("`seed`, the clocks and `turns` must be whole numbers from 0")
+        for one in decisions:
+            if one.kind not in (LATE, STALL, *FAULTS):
+                raise ValueError(f"unknown kind of decision {one.kind!r}")
+            if type(one.seconds) not in (int, float) or not 0 <= one.seconds < 1e9:
+                raise ValueError(f"{one.seconds!r} is not a number of seconds")
+        return made
+
+
+def duration(seconds: float) -> str:
+    """A time for people."""
+    return f"{seconds * 1000:.3g} ms" if seconds < 0.9995 else f"{float(f'{seconds:.4g}'):,g} s"

@@ -1,0 +1,233 @@
+"""The virtual clock, and the events that complete outside the event loop."""
+
+from __future__ import annotations
+
+import math
+import threading
+from collections import Counter
+from collections.abc import Callable, Hashable
+from contextvars import ContextVar
+from dataclasses import dataclass
+from enum import Enum
+from operator import attrgetter
+from random import Random
+from typing import Any, NoReturn
+
+from .frames import caller
+from .schedule import LOSS, Decision, Schedule
+
+TICK = 1e-6
+"""The time that a reading of the clock takes, so that no two readings are equal."""
+SLACK = 100.5 * TICK
+"""The time that the loop takes to wake. What completes meanwhile falls into the same turn."""
+NEVER = 1e9
+"""A timer that is this many seconds away does not fire."""
+
+
+class Kind(Enum):
+    """The ways in which a run ends before its program does."""
+
+    RAISED = "raised"
+    STUCK = "stuck"  # nothing can wake it
+    ENDLESS = "endless"  # it keeps running
+    ESCAPED = "escaped"
+    OUT_OF_TIME = "out_of_time"
+
+
+@dataclass(frozen=True)
+class Ending:
+    """The reason why a run was ended. Two with the same `signature` show the same mistake."""
+
+    kind: Kind
+    text: str
+    signature: str = ""
+    details: tuple[str, ...] = ()
+    timed_out: bool = False
+    """True if a time-out of the program caused the exception."""
+
+
+class Over(BaseException):
+    """Unwinds a run that has an `Ending`. It is raised again if the program swallows it."""
+
+
+class Stuck(BaseException):
+    """Everything waits, and no timer or event is pending."""
+
+
+@dataclass(eq=False)
+class Party:
+    """The tasks of a host or of a spec's process.
+
+    1. The callbacks of a `dead` one never run. What it has sent still arrives.
+    2. The tasks and the events of a `held` one wait until it is let go.
+    """
+
+    name: str
+    dead: bool = False
+    held: bool = False
+
+
+PARTY: ContextVar[Party | None] = ContextVar("party", default=None)
+
+
+@dataclass(eq=False, slots=True)
+class Event:
+    """Something that completes outside the loop: data arrives, or a thread goes on.
+
+    Events of one `lane` keep their order. `actor` is the task or connection that priorities go
+    by, and `ends` are the two sides of a transfer.
+    """
+
+    key: str
+    actor: str
+    text: str
+    action: Callable[[], object]
+    lane: Hashable = None
+    party: Party | None = None
+    ends: tuple[str, ...] = ()
+    is_datagram: bool = False
+    due: float = 0.0
+    turns: int = 0
+
+
+class Chooser:
+    """Takes the decisions of a run: here, those that its schedule lists."""
+
+    def __init__(self, schedule: Schedule) -> None:
+        self.schedule = schedule
+        self._listed = {one.at: one for one in schedule.decisions}
+
+    def event(self, event: Event, /) -> Decision | None:
+        """The delay or loss of an event."""
+        return self._listed.get(event.key)
+
+    def turn(self, key: str, timer: bool, /) -> Decision | None:
+        """The stall or fault before a turn of the loop. With `timer`, one is about to fire."""
+        return self._listed.get(key)
+
+
+class _Local(threading.local):
+    scheduler: Scheduler | None = None
+
+
+here = _Local()
+"""`here.scheduler` is set in the threads of a run. Elsewhere, all intercepted calls are real."""
+
+
+class Scheduler:
+    """One run's clock and pending events. Only one thread uses it at a time."""
+
+    network: Any
+    """The sockets, which are built on the scheduler."""
+
+    def __init__(self, chooser: Chooser) -> None:
+        self.chooser = chooser
+        self.now = self.began = float(chooser.schedule.monotonic)
+        self.entropy = Random(chooser.schedule.seed)
+        self.ending: Ending | None = None
+        self.taken: list[tuple[Decision, str]] = []
+        """The decisions so far, each with a description."""
+        self.pending: list[Event] = []
+        self.events = self.digest = 0
+        """The number of events, and a hash of their order and turns."""
+        self.last, self.since = "start", 0
+        """The key of the last event or timer, and the turns since."""
+        self.cuts: dict[str, float] = {}
+        """The hosts that are cut off, and until when."""
+        self.watches: dict[Callable[[], float], None] = {}
+        """Called in every pass, for the threads that wait. Each gives its deadline."""
+        self.note: Callable[[Decision, str], None] = lambda decision, text: None
+        """Is told of each decision at once."""
+        self.wake_at = math.inf
+        """The time at which the next event completes, as of the last pass."""
+        self._fresh: list[Event] = []
+        self._counts: Counter[str] = Counter()
+
+    def time(self) -> float:
+        """Read the monotonic clock."""
+        self.now += TICK
+        return self.now
+
+    def numbered(self, name: str) -> str:
+        """The name with the number of times that it was asked for."""
+        self._counts[name] += 1
+        return f"{name}{self._counts[name]}"
+
+    def issue(self, event: Event) -> None:
+        """Begin an event. It completes in the next pass at the earliest."""
+        self._fresh.append(event)
+
+    def take(self, decision: Decision, text: str) -> None:
+        """Record a decision."""
+        self.taken.append((decision, text))
+        self.note(decision, text)
+
+    def happened(self, key: str) -> None:
+        """Record that an event has completed, or a timer fires."""
+        self.digest = hash((self.digest, key, self.since))
+        self.last, self.since = key, 0
+
+    def complete(self) -> None:
+        """Make one pass: complete the events that are due. Raises Over."""
+        if self._fresh or self.pending or self.watches:
+            due = self._due()
+            for event in sorted(due, key=attrgetter("due")):
+                self.happened(event.key)
+                event.action()
+            if due:
+                self.wake_at = self.now  # they may have begun others, or woken a thread
+        else:
+            self.wake_at = math.inf
+        if self.ending is not None:
+            raise Over
+
+    def _due(self) -> list[Event]:
+        wake_at = min([watch() for watch in tuple(self.watches)], default=math.inf)
+        fresh, self._fresh, now = self._fresh, [], self.now
+        self.pending += filter(self._decide, fresh)
+        due, left = list[Event](), list[Event]()
+        ahead: dict[Hashable, float] = {}  # by lane, when the last event completed
+        for event in self.pending:
+            for end in event.ends if self.cuts else ():
+                event.due = max(event.due, self.cuts.get(end, 0))
+            before = ahead.get(lane := event.lane or event, 0)
+            ahead[lane] = math.inf
+            if before == math.inf or (event.party is not None and event.party.held):
+                left.append(event)
+            elif event.due > now or event.turns:
+                event.turns -= event.due <= now
+                wake_at = min(wake_at, event.due)
+                left.append(event)
+            else:
+                ahead[lane] = event.due = max(event.due, before)
+                due.append(event)
+        self.pending, self.wake_at = left, wake_at
+        return due
+
+    def _decide(self, event: Event) -> bool:
+        """Give a new event its time; False if it is lost."""
+        self.events += 1
+        event.due = self.now
+        if (decision := self.chooser.event(event)) is not None:
+            self.take(decision, event.text)
+            event.due += decision.seconds
+            event.turns = decision.turns
+            return decision.kind != LOSS
+        return not (event.is_datagram and any(self.cuts.get(e, 0) > self.now for e in event.ends))
+
+    def advance(self, deadline: float) -> None:
+        """Let time pass after a pass, until the next event or the deadline. Raises Stuck."""
+        until = min(self.wake_at, deadline)
+        if until > self.now + NEVER:
+            raise Stuck
+        if until > self.now:
+            self.now = until + SLACK
+
+    def end(self, ending: Ending) -> None:
+        """Have the run end at the next pass. The first reason stays."""
+        self.ending = self.ending or ending
+
+    def escape(self, what: str) -> NoReturn:
+        """End the run because the program does something that cannot be scheduled."""
+        self.end(Ending(Kind.ESCAPED, f"{what} ({caller()})"))
+        raise Over

@@ -1,0 +1,419 @@
+"""Sockets on loopback, in memory. They behave as Linux's do, and each transfer is an event."""
+
+from __future__ import annotations
+
+import errno
+import ipaddress
+import os
+import socket
+from collections import deque
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from functools import lru_cache, partial
+from select import POLLIN, POLLOUT
+from typing import Any
+
+from .frames import caller
+from .scheduler import Event, Party, Scheduler
+from .threads import actor, party, wait
+
+FIRST_FD = 1 << 24
+"""Above any real descriptor."""
+_WINDOW = 4 << 20  # bytes that a connection holds, which is Linux's largest send buffer
+_SEGMENT = 1 << 16
+_ANY: dict[int, str] = {socket.AF_INET: "0.0.0.0", socket.AF_INET6: "::"}
+_LOOPBACK: dict[int, str] = {socket.AF_INET: "127.0.0.1", socket.AF_INET6: "::1"}
+
+
+def _error(number: int) -> OSError:
+    return OSError(number, os.strerror(number))
+
+
+@lru_cache(1024)
+def is_local(host: str) -> bool:
+    """True for a host that means this machine, and needs no name server."""
+    with suppress(ValueError):
+        address = ipaddress.ip_address(host)
+        return address.is_loopback or address.is_unspecified
+    return host in ("", "localhost")
+
+
+def shown(address: Any) -> str:
+    """An address for people."""
+    return f"{address[0]}:{address[1]}" if isinstance(address, tuple) else str(address)
+
+
+class Network:
+    """The open sockets of a run."""
+
+    def __init__(self, scheduler: Scheduler) -> None:
+        self.scheduler = scheduler
+        self.open: dict[int, Socket] = {}
+        self.bound: dict[tuple[int, Any], Socket] = {}
+        self.stirred: dict[int, Socket] = {}
+        """The sockets that may be ready, in the order in which they became so."""
+        self.refused: dict[Any, str] = {}
+        """The addresses that were dialled and never bound, each with the program's line."""
+        self.fds, self.ports = FIRST_FD, 40_000
+
+    def at(self, kind: int, address: Any) -> Socket | None:
+        """The socket that gets what is sent to an address."""
+        if not isinstance(address, tuple):
+            return self.bound.get((kind, address))
+        hosts = address[0], "::" if ":" in address[0] else "0.0.0.0"
+        return next(filter(None, (self.bound.get((kind, (h, address[1]))) for h in hosts)), None)
+
+    def pair(self, family: int = socket.AF_UNIX, kind: int = socket.SOCK_STREAM) -> tuple[Any, Any]:
+        """`socket.socketpair`."""
+        one, other = Socket.on(self, family, kind), Socket.on(self, family, kind)
+        one.peer, other.peer, one.remote, other.remote = other, one, "", ""
+        return one, other
+
+
+class Socket(socket.socket):
+    """A stream or datagram socket without a descriptor. `home` is its side of a partition."""
+
+    proto = 0
+
+    def __init__(self, *_: Any, **__: Any) -> None:
+        """Nothing: see `on`."""
+
+    @classmethod
+    def on(cls, network: Network, family: int, kind: int, name: str = "") -> Socket:
+        """Open a socket."""
+        made = cls()
+        made._open(network, family, kind & 0xF, name)
+        return made
+
+    def _open(self, network: Network, family: int, kind: int, name: str) -> None:
+        scheduler = network.scheduler
+        if family not in (*_ANY, socket.AF_UNIX) or kind > socket.SOCK_DGRAM:
+            scheduler.escape("it opens a socket that is neither TCP, UDP nor a Unix socket")
+        self._network, self._family, self._kind = network, family, kind
+        self._io_refs, self._closed = 0, False
+        self.name = name or scheduler.numbered(f"{actor()} socket ")
+        self.party: Party | None = party()
+        self.home = self.party.name if self.party else ""
+        self.local: Any = None
+        self.remote: Any = None
+        self.peer: Socket | None = None
+        self._listens = self._connecting = self._eof = self._shut = self._broken = False
+        self._data, self._queue = bytearray(), deque[Any]()  # bytes; datagrams or connections
+        self._unread = self._sent = self._error = 0
+        self._timeout = socket.getdefaulttimeout()
+        self._options: dict[tuple[int, int], Any] = {}
+        self._fd = network.fds = network.fds + 1
+        network.open[self._fd] = self
+
+    # -- events ------------------------------------------------------------------------------------
+
+    def readiness(self) -> int:
+        """The flags that `poll` would give."""
+        if self._error or self._broken:
+            return POLLIN | POLLOUT
+        ready = POLLIN if self._data or self._queue or self._eof else 0
+        return ready | (0 if self._connecting or self._unread >= _WINDOW else POLLOUT)
+
+    def _stir(self) -> None:
+        self._network.stirred[self._fd] = self
+
+    def _transfer(self, text: str, to: Socket | None, action: Callable[[], object]) -> None:
+        self._sent += 1
+        key, stream = f"{self.name} #{self._sent}", self._kind == socket.SOCK_STREAM
+        event = Event(
+            key, self.name.removesuffix(" peer"), f"{text} from {self.name} arrives", action
+        )
+        lossy = not stream and "loss" in self._network.scheduler.chooser.schedule.faults
+        event.lane, event.is_datagram = None if lossy else self, not stream
+        event.party = party()
+        event.ends = (self.home, to.home) if to is not None and to.home != self.home else ()
+        self._network.scheduler.issue(event)
+
+    def _arrived(self, data: bytes, sender: Socket) -> None:
+        if self._fd < 0 and not self._broken:
+            self._broken = True
+            self._transfer("a reset", sender, sender.reset)
+        elif not self._broken:
+            self._data += data
+            self._stir()
+
+    def _ended(self) -> None:
+        self._eof = True
+        self._stir()
+
+    def reset(self) -> None:
+        """Break the connection at this end."""
+        if not self._broken:
+            self._broken, self._error = True, errno.EPIPE if self._eof else errno.ECONNRESET
+            self._stir()
+
+    def _wait(self, flag: int) -> None:
+        if self._fd < 0:
+            raise _error(errno.EBADF)
+        if not self.readiness() & flag:
+            if self._timeout == 0:
+                raise _error(errno.EAGAIN)
+            if not wait(self._network.scheduler, lambda: self.readiness() & flag, self._timeout):
+                raise TimeoutError("timed out")
+
+    def _raise_pending(self) -> None:
+        number, self._error = self._error, 0
+        if number:
+            raise _error(number)
+
+    # -- addresses ---------------------------------------------------------------------------------
+
+    def _address(self, given: Any, *, binding: bool = False) -> Any:
+        if self._family == socket.AF_UNIX:
+            return os.fsdecode(given)
+        host, port = given[:2]
+        if not is_local(host):
+            self._network.scheduler.escape(f"it needs a real socket, for {shown(given)}")
+        if host in ("", *_ANY.values()) and binding:
+            return _ANY[self._family], port
+        return _LOOPBACK[self._family] if host in ("", "localhost", *_ANY.values()) else host, port
+
+    def _told(self, address: Any) -> Any:
+        return (*address, 0, 0) if self._family == socket.AF_INET6 else address
+
+    def bind(self, address: Any) -> None:
+        """Take an address."""
+        network, address = self._network, self._address(address, binding=True)
+        if isinstance(address, tuple) and not address[1]:
+            network.ports += 1
+            address = address[0], network.ports
+        other = network.at(self._kind, address)
+        if other is not None and other.family == self._family:
+            raise _error(errno.EADDRINUSE)
+        self.local, self.home = address, self.home or shown(address)
+        network.bound[self._kind, address] = self
+        network.refused[address[1] if isinstance(address, tuple) else address] = ""
+
+    def _source(self) -> Any:
+        if self._family == socket.AF_UNIX:
+            return self.local or ""
+        if self.local is None:
+            home = self.home
+            self.bind((_LOOPBACK[self._family], 0))
+            self.home = home
+        return self._address(self.local)
+
+    def getsockname(self) -> Any:
+        """The own address."""
+        unbound = (_ANY[self._family], 0) if self._family in _ANY else ""
+        return self._told(self.local or unbound)
+
+    def getpeername(self) -> Any:
+        """The peer's address."""
+        if self.remote is None or self._broken:
+            raise _error(errno.ENOTCONN)
+        return self._told(self.remote)
+
+    # -- connections -------------------------------------------------------------------------------
+
+    def listen(self, backlog: int = 0, /) -> None:
+        """Take connections."""
+        self._source()
+        self._listens = True
+
+    def accept(self) -> tuple[socket.socket, Any]:
+        """The next connection."""
+        self._wait(POLLIN)
+        accepted = self._queue.popleft()
+        return accepted, self._told(accepted.remote)
+
+    def connect(self, address: Any) -> None:
+        """Begin a connection, and wait for it unless the socket does not block."""
+        network, target = self._network, self._address(address)
+        self._source()
+        if self._kind == socket.SOCK_DGRAM:
+            self.remote = target
+            return
+        if (listener := network.at(self._kind, target)) is None:
+            key = target[1] if isinstance(target, tuple) else target
+            network.refused.setdefault(key, f"{shown(target)} ({caller()})")
+        self._connecting = True
+        self._transfer("a connection", listener, lambda: self._dialled(target))
+        if self._timeout == 0:
+            raise _error(errno.EINPROGRESS)
+        self._wait(POLLOUT)
+        self._raise_pending()
+
+    def connect_ex(self, address: Any) -> int:
+        """`connect`, with the error as a number."""
+        try:
+            self.connect(address)
+        except OSError as error:
+            return error.errno or errno.EAGAIN
+        return 0
+
+    def _dialled(self, target: Any) -> None:
+        listener, self._connecting = self._network.at(self._kind, target), False
+        if listener is None or not listener._listens:
+            self._error = errno.ECONNREFUSED
+        elif self._fd >= 0:
+            other = Socket.on(self._network, self._family, self._kind, f"{self.name} peer")
+            other.local, other.remote, other.peer = target, self._source(), self
+            other.party, other.home = listener.party, listener.home
+            self.remote, self.peer = target, other
+            listener._queue.append(other)
+            listener._stir()
+        self._stir()
+
+    def shutdown(self, how: int, /) -> None:
+        """End one direction, or both."""
+        if self.peer is None or self._broken:
+            raise _error(errno.ENOTCONN)
+        if how != socket.SHUT_WR:
+            self._ended()
+        if how != socket.SHUT_RD and not self._shut:
+            self._shut = True
+            self._transfer("the end of the stream", self.peer, self.peer._ended)
+
+    def _real_close(self, *_: Any) -> None:
+        network, peer = self._network, self.peer
+        if network.open.pop(self._fd, None) is None:
+            return
+        if network.bound.get((self._kind, self.local)) is self:
+            del network.bound[self._kind, self.local]
+        for waiting in self._queue if self._listens else ():
+            waiting._data += b"unread"
+            waiting.close()
+        linger = self._options.get((socket.SOL_SOCKET, socket.SO_LINGER), b"")
+        if peer is not None and not self._broken:
+            if self._data or (linger[:1] == b"\1" and not any(linger[1:])):
+                self._broken = True
+                self._transfer("a reset", peer, peer.reset)
+            else:
+                self.shutdown(socket.SHUT_WR)
+        self._fd, self._broken = -1, self._broken or peer is None
+
+    # -- data --------------------------------------------------------------------------------------
+
+    def send(self, data: Any, flags: int = 0, /) -> int:
+        """Send as much as fits."""
+        if self._kind == socket.SOCK_DGRAM:
+            return self.sendto(data, self.remote)
+        self._wait(POLLOUT)
+        self._raise_pending()
+        if (peer := self.peer) is None or self._shut or self._broken:
+            raise _error(errno.EPIPE)
+        fits = memoryview(data).cast("B")[: _WINDOW - self._unread]
+        self._unread += len(fits)
+        for at in range(0, len(fits), _SEGMENT):
+            part = bytes(fits[at : at + _SEGMENT])
+            self._transfer(repr(part[:24]), peer, partial(peer._arrived, part, self))
+        return len(fits)
+
+    def sendall(self, data: Any, flags: int = 0, /) -> None:
+        """Send everything."""
+        rest = memoryview(data).cast("B")
+        while rest := rest[self.send(rest) :]:
+            pass
+
+    def sendmsg(self, buffers: Iterable[Any], *_: Any) -> int:
+        """Send several buffers."""
+        return self.send(b"".join(buffers))
+
+    def sendto(self, data: Any, *more: Any) -> int:
+        """Send a datagram."""
+        if more[-1] is None and self.peer is None:
+            raise _error(errno.EDESTADDRREQ)
+        if len(data := bytes(data)) > 65_507:
+            raise _error(errno.EMSGSIZE)
+        self._wait(POLLOUT)
+        self._raise_pending()
+        network, source = self._network, self._source()
+        target = more[-1] and self._address(more[-1])
+
+        def arrive() -> None:
+            to = self.peer or network.at(self._kind, target)
+            if to is not None and to.remote in (None, source):
+                to._queue.append((data, source))
+                to._stir()
+            elif self.remote is not None:
+                self._error = errno.ECONNREFUSED
+                self._stir()
+
+        self._transfer(repr(data[:24]), network.at(self._kind, target), arrive)
+        return len(data)
+
+    def recvfrom(self, size: int, flags: int = 0, /) -> tuple[bytes, Any]:
+        """Receive what has arrived, with its source."""
+        if self._kind == socket.SOCK_STREAM and self.peer is None and self._fd >= 0:
+            raise _error(errno.ENOTCONN)
+        self._wait(POLLIN)
+        if self._kind == socket.SOCK_DGRAM:
+            self._raise_pending()
+            data, source = self._queue[0] if flags & socket.MSG_PEEK else self._queue.popleft()
+            return data[:size], self._told(source)
+        data = bytes(self._data[:size])
+        if not data and not self._eof:
+            self._raise_pending()
+        if self.peer is not None and not flags & socket.MSG_PEEK:
+            del self._data[:size]
+            if self.peer._unread >= _WINDOW:
+                self.peer._stir()
+            self.peer._unread -= len(data)
+        return data, None
+
+    def recv(self, size: int, flags: int = 0, /) -> bytes:
+        """Receive what has arrived."""
+        return self.recvfrom(size, flags)[0]
+
+    def recvfrom_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> tuple[int, Any]:
+        """Receive into a buffer, with the source."""
+        view = memoryview(buffer).cast("B")
+        data, source = self.recvfrom(nbytes or len(view), flags)
+        view[: len(data)] = data
+        return len(data), source
+
+    def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:
+        """Receive into a buffer."""
+        return self.recvfrom_into(buffer, nbytes, flags)[0]
+
+    # -- settings ----------------------------------------------------------------------------------
+
+    family = property(lambda self: socket.AddressFamily(self._family))
+    type = property(lambda self: socket.SocketKind(self._kind))
+
+    def fileno(self) -> int:
+        """A number that only the scheduler knows."""
+        return self._fd
+
+    def settimeout(self, value: float | None, /) -> None:
+        """Set the virtual time for which a call blocks."""
+        self._timeout = value
+
+    def gettimeout(self) -> float | None:
+        """The virtual time for which a call blocks."""
+        return self._timeout
+
+    def setblocking(self, flag: bool, /) -> None:
+        """Block without a limit, or never."""
+        self._timeout = None if flag else 0.0
+
+    def getblocking(self) -> bool:
+        """True if calls block."""
+        return self._timeout != 0
+
+    def setsockopt(self, level: int, option: int, value: Any, *_: Any) -> None:
+        """Remember an option. Only SO_LINGER has an effect."""
+        self._options[level, option] = value
+
+    def getsockopt(self, level: int, option: int, *_: Any) -> Any:
+        """An option, the type, or the pending error."""
+        if (level, option) == (socket.SOL_SOCKET, socket.SO_ERROR):
+            number, self._error = self._error, 0
+            return number
+        is_type = (level, option) == (socket.SOL_SOCKET, socket.SO_TYPE)
+        return self._options.get((level, option), self._kind if is_type else 0)
+
+    def detach(self) -> Any:
+        """End the run: the descriptor would go to native code, such as `ssl.wrap_socket`."""
+        self._network.scheduler.escape("it needs the real descriptor of a socket")
+
+    dup = detach
+
+    def __repr__(self) -> str:
+        return f"<socket {self.name}>"
