@@ -5,17 +5,40 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Sequence
+from typing import Any, Self
 
-from ..contract import LocalError, Received, RemoteError, Send, hand_over
+from ..contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    hand_over,
+)
 from .lineage import Lineage, Task
-from .messages import Assign, Attempt, Commit, Committed, FetchFailed, Finished, Lost, Rename, Run
+from .messages import (
+    Assign,
+    Attempt,
+    Commit,
+    Committed,
+    FetchFailed,
+    Finished,
+    Lost,
+    Outcome,
+    Rename,
+    Run,
+)
 
 MASTER = "master"
 
 
-class Master:
+class Master(BaseCore[Send[Run | Commit]]):
     """Tracks the attempts of one job. Workers may join at any time, under new names."""
+
+    interface = Interface(messages=Run | Commit | Outcome, requests=Assign | Lost)
 
     def __init__(self, lineage: Lineage, flaws: Iterable[str] = ()) -> None:
         hand_over(self, flaws)
@@ -43,8 +66,19 @@ class Master:
                     return Assign(task, worker, backup)
         return None
 
-    def handle(self, event: object) -> tuple[Send[Run | Commit], ...]:
-        """See `contract.Core`."""
+    def report(self) -> dict[str, Any]:
+        """The progress of the job."""
+        return {
+            "done": self.done,
+            "completed": len(self.completed),
+            "running": len(self.in_progress),
+        }
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(Lineage), setup.flaws), ()
+
+    def _handle(self, event: object) -> tuple[Send[Run | Commit], ...]:
         match event:
             case Assign():
                 return (self._launch(event),)
@@ -127,15 +161,27 @@ class Master:
         return not self.lineage.stages[task.stage].deterministic
 
 
-class Worker:
-    """Runs attempts, and publishes a complete file when the master says so."""
+class Worker(BaseCore[object]):
+    """Runs attempts, and publishes a complete file when the master says so.
+
+    The driver answers `Run` with `Finished` or `FetchFailed`.
+    """
+
+    interface = Interface(messages=Run | Commit | Outcome, requests=Finished | FetchFailed)
 
     def __init__(self, flaws: Iterable[str] = ()) -> None:
         hand_over(self, flaws)
         self.finished: set[Attempt] = set()
 
-    def handle(self, event: object) -> tuple[object, ...]:
-        """See `contract.Core`. The driver answers `Run` with `Finished` or `FetchFailed`."""
+    def report(self) -> dict[str, Any]:
+        """The number of finished attempts."""
+        return {"finished": len(self.finished)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.flaws), ()
+
+    def _handle(self, event: object) -> tuple[object, ...]:
         match event:
             case Received(_, Run() as run):
                 return (run,)

@@ -2,15 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from typing import Any, Self
 
-from ..contract import LocalError, Received, RemoteError, Send, hand_over
+from ..contract import (
+    BaseCore,
+    Interface,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    hand_over,
+)
 from .core import MASTER, Worker
-from .messages import Alive, Attempt, FetchFailed, Finished, Order, Ping, Report
+from .messages import Alive, Attempt, FetchFailed, Finished, Message, Order, Ping, Report
 
 
-class Executor:
-    """Carries out each order once, and repeats its report whenever the order comes again."""
+class Executor(BaseCore[object]):
+    """Carries out each order once, and repeats its report whenever the order comes again.
+
+    The driver goes on passing messages while a task runs.
+    """
+
+    interface = Interface(messages=Message, requests=Finished | FetchFailed)
 
     def __init__(self, flaws: tuple[str, ...] = ()) -> None:
         hand_over(self, flaws)
@@ -18,8 +33,15 @@ class Executor:
         self._running: dict[Attempt, int] = {}
         self._reports: dict[int, Report] = {}
 
-    def handle(self, event: object) -> list[object]:
-        """See `Worker.handle`. The driver goes on passing messages while a task runs."""
+    def report(self) -> dict[str, Any]:
+        """The numbers of running and finished attempts."""
+        return self.worker.report() | {"running": len(self._running)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(tuple(setup.flaws)), ()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Received(_, Ping()):
                 return [Send(MASTER, Alive())]

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..contract import Flawed, Received, Send
 from .core import Master, Worker
 from .executor import Executor
 from .lineage import Task
-from .messages import Attempt, Commit
+from .messages import Attempt, Commit, Message
 
 
 @dataclass(frozen=True)
@@ -58,9 +58,10 @@ class FlawedWorker(Worker, Flawed, of=Worker):
 class FlawedExecutor(Executor, Flawed, of=Executor):
     """Lets a flawed worker tell itself to go on writing."""
 
-    def handle(self, event: object) -> list[object]:
-        """See `Executor.handle`."""
+    interface = replace(Executor.interface, messages=Message | Commit)
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Received(_, Commit(attempt)) if attempt in self._running:
                 return self._numbered(self.worker.handle(event))
-        return super().handle(event)
+        return super()._handle(event)

@@ -108,6 +108,9 @@ class Alive:
     """Message: the answer to `Ping`."""
 
 
+Message = Order | Report | Ping | Alive
+
+
 @dataclass(frozen=True)
 class Joined:
     """Event: a worker takes tasks from now on. Its name must be new."""

@@ -6,11 +6,14 @@ counts as lost only after the driver has fenced it.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     DamagedRecordError,
+    Interface,
     JsonCodec,
     LocalError,
     Persist,
@@ -19,6 +22,7 @@ from ..contract import (
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
 )
 from .core import Master
@@ -34,6 +38,7 @@ from .messages import (
     Finished,
     Joined,
     Lost,
+    Message,
     Order,
     Outcome,
     Ping,
@@ -79,12 +84,16 @@ class _Pending:
     """The order's outcome, held back until its source is fenced."""
 
 
-class Scheduler:
+class Scheduler(BaseCore[object]):
     """Keeps each worker that has joined busy with one attempt. `Assign` places further ones.
 
     Invariants: 1. Replaying the log rebuilds `master`, the workers and the numbered orders.
     2. Each attempt in progress has exactly one pending order.
     """
+
+    interface = Interface(
+        messages=Message, requests=Joined | Assign | Lost, timers=str, journal=CODEC.journal
+    )
 
     def __init__(
         self,
@@ -110,8 +119,18 @@ class Scheduler:
         """The first effects. The first tick resumes all that a crash has interrupted."""
         return [SetTimer(TICK)]
 
-    def handle(self, event: object) -> list[object]:
-        """See `contract.Core`."""
+    def report(self) -> dict[str, Any]:
+        """The progress of the job, and the workers."""
+        return self.master.report() | {"workers": sorted(self.workers)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(Lineage), records, setup.fill(Patience), setup.flaws), ()
+
+    def _start(self) -> Sequence[object]:
+        return self.start()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Joined() | Assign():
                 effects = self._apply(event)

@@ -52,19 +52,19 @@ class Interface:
 
     @cached_property
     def _message(self) -> Callable[[Any], Any]:
-        return _gate(self.receives or self.messages, RemoteError, "a message")
+        return _gate(self.receives or self.messages, RemoteError, "message")
 
     @cached_property
     def _timer(self) -> Callable[[Any], Any]:
-        return _gate(self.timers, LocalError, "a timer")
+        return _gate(self.timers, LocalError, "timer")
 
     @cached_property
     def _request(self) -> Callable[[Any], Any]:
-        return _gate(self.requests, LocalError, "an event")
+        return _gate(self.requests, LocalError, "event")
 
     @cached_property
     def _called(self) -> Callable[[Any], Any]:
-        return _gate(self.requests, LocalError, "a request", portable=True)
+        return _gate(self.requests, LocalError, "request", portable=True)
 
 
 def _gate(
@@ -77,11 +77,11 @@ def _gate(
         if check(value):
             return value
         if not kind:
-            raise error(f"not {noun} of this core: {brief(value)}")
+            raise error(f"the core cannot take this {noun}: {brief(value)}")
         try:
             return conform(value, kind, portable=portable)
         except ValueError as wrong:
-            raise error(f"not {noun} of this core: {wrong}") from None
+            raise error(f"the core cannot take this {noun}: {wrong}") from None
 
     return admit
 
@@ -100,7 +100,7 @@ class BaseCore(Generic[E_co]):
     """The effects of recovery that `Start` has yet to return."""
     __running: bool | None = None
     """False from `open` to `Start`, then True. None if a constructor was called directly."""
-    __time: int | None = None
+    __time = 0
     __calls: dict[Hashable, list[Hashable]] | None = None
     """The ids of the open calls, by the key that they await."""
 
@@ -111,7 +111,10 @@ class BaseCore(Generic[E_co]):
         Raises LocalError for a wrong setup, and a ProtocolError for records that do not fit.
         """
         setup = replace(setup)
-        core, first = cls._open(setup, tuple(records))
+        try:
+            core, first = cls._open(setup, tuple(records))
+        except ValueError as error:  # as constructors and classes of options raise it
+            raise LocalError(str(error)) from error
         if unknown := sorted(setup.options.keys() - setup.known):
             raise LocalError(f"no option {unknown[0]!r}: there are {sorted(setup.known)}")
         core.__first, core.__running, core.__time = first, False, setup.now
@@ -202,7 +205,8 @@ class BaseCore(Generic[E_co]):
     def __tick(self, event: Clock) -> Sequence[Any]:
         if type(event.now) not in (int, float):
             raise LocalError(f"a time is a number, not {brief(event.now)}")
-        if self.__time is not None and event.now < self.__time:
+        # A core that uses time got the first from its constructor, and compares with that itself.
+        if (self.__time or not self.interface.clock) and event.now < self.__time:
             raise LocalError(f"the clock went back from {self.__time} to {event.now}")
         effects = self._handle(event) if self.interface.clock else ()
         self.__time = event.now

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from dataclasses import dataclass, field, fields
+from typing import Any, TypeVar, cast
 
 from .errors import LocalError
 from .schema import conform, hints
@@ -30,23 +30,30 @@ class Setup:
     known: set[str] = field(default_factory=set, init=False, repr=False, compare=False)
     """The names of the options that the core has asked for."""
 
+    @property
+    def server(self) -> str:
+        """The first node: a client's only server, or the first owner. Raises LocalError."""
+        if not self.nodes:
+            raise LocalError(f"{self.name} needs at least one node")
+        return self.nodes[0]
+
     def get(self, name: str, kind: Any, default: Any) -> Any:
         """An option of a type, or its default. Raises LocalError."""
         self.known.add(name)
         return _typed(name, self.options[name], kind) if name in self.options else default
 
     def fill(self, kind: type[T], **defaults: Any) -> T:
-        """A dataclass of options, with the flaws if it has a field for them. Raises LocalError."""
+        """A dataclass of options, with the flaws if it has a field for them."""
         given = dict(defaults)
         for name, of in hints(kind).items():
             if name == "flaws":
                 given[name] = _typed(name, self.flaws, of)
             elif (value := self.get(name, of, ...)) is not ...:
                 given[name] = value
-        try:
-            return kind(**given)
-        except ValueError as error:
-            raise LocalError(str(error)) from error
+        needed = (one.name for one in fields(cast(Any, kind)) if one.default is one.default_factory)
+        if missing := [name for name in needed if name not in given]:
+            raise LocalError(f"the option {missing[0]!r} is missing")
+        return kind(**given)
 
 
 def _typed(name: str, value: Any, kind: Any) -> Any:

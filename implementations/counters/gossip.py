@@ -2,21 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     Discard,
+    Interface,
     JsonCodec,
     LocalError,
     Persist,
     Received,
     Send,
     SetTimer,
-    Start,
+    Setup,
     TimedOut,
     hand_over,
 )
+from ..contract import Start as Start
 
 
 @dataclass(frozen=True)
@@ -86,8 +90,10 @@ CODEC = JsonCodec({"snapshot": Snapshot}, key=lambda record: str(record.slot))
 Effects = tuple[Send[PNCounter] | Persist[Snapshot] | Discard | SetTimer[str], ...]
 
 
-class Replica:
+class Replica(BaseCore[object]):
     """Keeps `counter`, and sends it to each peer on a timer with the peer's name."""
+
+    interface = Interface(messages=PNCounter, requests=Add, timers=str, journal=CODEC.journal)
 
     def __init__(
         self,
@@ -106,18 +112,29 @@ class Replica:
         *_, last = Snapshot(0, self._identity(name, nonce), PNCounter()), *records
         self._slot, self.identity, self.counter = last.slot, last.identity, last.counter
 
-    def handle(self, event: Start | Add | TimedOut[str] | Received[PNCounter]) -> Effects:
-        """See `contract.Core`."""
+    def report(self) -> dict[str, Any]:
+        """The value as far as this replica knows it."""
+        return {"value": self.counter.value, "identity": self.identity}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Snapshot]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.name, setup.nodes, f"{setup.nonce:x}", records, setup.flaws), ()
+
+    def _start(self) -> Effects:
+        return tuple(SetTimer(peer) for peer in self.peers)
+
+    def _handle(self, event: Add | TimedOut[str] | Received[PNCounter]) -> Effects:
         match event:
-            case Start():
-                return tuple(SetTimer(peer) for peer in self.peers)
-            case Add(amount) if type(amount) is int:
+            case Add(amount):
                 return self._store(self.counter.add(self.identity, amount))
             case TimedOut(peer) if peer in self.peers:
                 return Send(peer, self.counter), SetTimer(peer)
-            case Received(_, PNCounter() as other):
+            case Received(_, other):
                 return self._store(self._merged(other))
-        raise LocalError(f"not an event of a replica: {event!r}")
+        raise LocalError(f"no timer is set for {event!r}")
+
+    def _result(self, request: object, effects: Sequence[object]) -> object:
+        return self.counter.value
 
     def _identity(self, name: str, nonce: str) -> str:
         return f"{name}/{nonce}"

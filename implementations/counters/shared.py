@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
+    BusyError,
     CancelTimer,
     Discard,
+    Interface,
     JsonCodec,
     LocalError,
     Persist,
@@ -15,6 +19,7 @@ from ..contract import (
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
     hand_over,
 )
@@ -83,8 +88,10 @@ def _save(written: Written) -> Effects:
     return Persist(written), Discard((f"{written.client}/{1 - written.serial % 2}",))
 
 
-class Server:
+class Server(BaseCore[object]):
     """A register with compare-and-set, which remembers each client's last write."""
+
+    interface = Interface(messages=Message, journal=CODEC.journal)
 
     def __init__(self, records: Iterable[Record] = (), flaws: Iterable[str] = ()) -> None:
         """Recover from the records of the log, oldest first."""
@@ -93,8 +100,15 @@ class Server:
         self.value = writes[-1].value if writes else 0
         self.last = {one.client: one for one in writes}
 
-    def handle(self, event: Received[Message]) -> Effects:
-        """See `contract.Core`."""
+    def report(self) -> dict[str, Any]:
+        """The value."""
+        return {"value": self.value}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls(records, setup.flaws), ()
+
+    def _handle(self, event: Received[Message]) -> Effects:
         match event:
             case Received(client, Read()):
                 return (Send(client, Value(self.value)),)
@@ -115,8 +129,10 @@ class Server:
         return write.seen != self.value
 
 
-class Client:
+class Client(BaseCore[object]):
     """Adds exactly once, across its own crashes too. Its name must not outlive its log."""
+
+    interface = Interface(messages=Message, requests=Add, timers=str, journal=CODEC.journal)
 
     def __init__(self, name: str, server: str, records: Iterable[Record] = ()) -> None:
         """Recover from the records of the log, oldest first. Carry out `resume()` next."""
@@ -137,10 +153,22 @@ class Client:
         """The effects that continue an interrupted addition."""
         return (SetTimer(RETRY),) if self.busy else ()
 
-    def handle(self, event: Add | TimedOut[str] | Received[Message]) -> Effects:
-        """See `contract.Core`."""
+    def report(self) -> dict[str, Any]:
+        """The number of finished additions, and the value after the last."""
+        return {"busy": self.busy, "finished": self.finished.serial, "value": self.finished.value}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.name, setup.server, records), ()
+
+    def _start(self) -> Effects:
+        return self.resume()
+
+    def _handle(self, event: Add | TimedOut[str] | Received[Message]) -> Effects:
         match event:
-            case Add(amount) if not self.busy and type(amount) is int:
+            case Add(amount):
+                if self.busy:
+                    raise BusyError(f"{self.name} is busy, and refuses {event!r}")
                 self.begun = Begun(self.name, self.begun.serial + 1, amount)
                 return Persist(self.begun), Send(self.server, Read()), SetTimer(RETRY)
             case TimedOut() if self.busy:
@@ -155,4 +183,10 @@ class Client:
                 return *_save(written), CancelTimer(RETRY), written
             case Received():
                 raise RemoteError(f"not an answer to {self.name}: {event!r}")
-        raise LocalError(f"{self.name} is {'busy' if self.busy else 'idle'}, and refuses {event!r}")
+        raise LocalError(f"{self.name} is idle, and refuses {event!r}")
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return self.begun.serial
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.serial, effect) if isinstance(effect, Written) else None

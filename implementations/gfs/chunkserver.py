@@ -2,21 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
     Clock,
+    Interface,
     LocalError,
     Persist,
     Received,
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
     hand_over,
 )
+from .chunk_log import ChunkLog
 from .events import PULSE, Damaged, Opened, SendData
 from .messages import (
     Clone,
@@ -28,11 +33,13 @@ from .messages import (
     Grant,
     HasVersion,
     Heartbeat,
+    Message,
     Mutation,
     NewVersion,
     Push,
     Pushed,
     Replica,
+    ToChunkserver,
     Write,
     Written,
 )
@@ -58,8 +65,17 @@ class Lease:
     asked_until: int | None = None  # the end that it asks for, until it is granted
 
 
-class Chunkserver:
+class Chunkserver(BaseCore[object]):
     """A chunkserver's core. The data stays on disk; it needs `Clock` before every event."""
+
+    interface = Interface(
+        messages=Message,
+        receives=ToChunkserver,
+        requests=Opened | Damaged,
+        timers=str,
+        clock=True,
+        journal=ChunkLog,
+    )
 
     def __init__(self, options: Options, replicas: Iterable[Replica], now: int) -> None:
         """Start with the replicas on the disk. Carry out `start()` next.
@@ -78,8 +94,20 @@ class Chunkserver:
         messages = Heartbeat(tuple(self.replicas.values()), self.incarnation), *self._extensions()
         return [*(Send(self.options.master, one) for one in messages), SetTimer(PULSE)]
 
-    def handle(self, event: object) -> list[object]:
-        """Process an event and return its effects."""
+    def report(self) -> dict[str, Any]:
+        """The numbers of its replicas and leases."""
+        return {"replicas": len(self.replicas), "leases": sum(map(self.is_primary, self.leases))}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Replica]) -> tuple[Self, Sequence[object]]:
+        server = cls(setup.fill(Options), records, setup.now)
+        server.incarnation = setup.nonce
+        return server, ()
+
+    def _start(self) -> Sequence[object]:
+        return self.start()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Clock(now) if now >= self.now:
                 self.now = now

@@ -2,11 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
-from ..contract import CancelTimer, Clock, LocalError, Received, Send, SetTimer, TimedOut
+from ..contract import (
+    BaseCore,
+    CancelTimer,
+    Clock,
+    Interface,
+    LocalError,
+    Received,
+    Send,
+    SetTimer,
+    Setup,
+    TimedOut,
+)
 from .events import Append, Appended, Read, WasRead
-from .messages import Fetch, Fetched, Locate, Located, Push, Pushed
+from .messages import Fetch, Fetched, Locate, Located, Message, Push, Pushed, ToClient
 from .operation_log import handle_of
 from .options import Options
 
@@ -19,15 +32,26 @@ class _Call:
     locating: bool = True
 
 
-class Client:
+class Client(BaseCore[object]):
     """A client's core. It caches no locations, so a read sees all appends that ended before it."""
+
+    interface = Interface(
+        messages=Message, receives=ToClient, requests=Append | Read, timers=str, clock=True
+    )
 
     def __init__(self, options: Options) -> None:
         self.options = options
         self.calls: dict[str, _Call] = {}
 
-    def handle(self, event: object) -> list[object]:
-        """Process an event and return its effects."""
+    def report(self) -> dict[str, Any]:
+        """The number of open requests."""
+        return {"open": len(self.calls)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(Options)), ()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Append(request) | Read(request) if request in self.calls:
                 raise LocalError(f"request {request!r} is still open")
@@ -47,6 +71,12 @@ class Client:
             case Clock():
                 return []
         raise LocalError(f"a client cannot handle {event!r}")
+
+    def _awaits(self, request: Append | Read, effects: Sequence[object]) -> Hashable | None:
+        return request.request
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.request, effect) if isinstance(effect, Appended | WasRead) else None
 
     def _locate(self, call: _Call) -> list[object]:
         asked, call.locating = call.asked, True

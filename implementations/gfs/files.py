@@ -42,8 +42,7 @@ class ChunkFiles:
 
     def __init__(self, folder: Path) -> None:
         """Open or create the folder, and clear away what a crash has left."""
-        folder.mkdir(parents=True, exist_ok=True)
-        _sync_folder(folder.parent)
+        _make_folder(folder)
         _sync_folder(folder)
         self._folder, self._draft = folder, folder / "chunk.draft"
         self._core: Core | None = None
@@ -214,6 +213,18 @@ def _header(file: BinaryIO, handle: str) -> tuple[int, int]:
 def _sync(file: BinaryIO) -> None:
     file.flush()
     os.fsync(file.fileno())
+
+
+def _make_folder(folder: Path) -> None:
+    """Create a folder and its missing parents durably, one at a time.
+
+    The lowest one that exists is synced too: a process may have died right after creating it.
+    """
+    if not folder.is_dir():
+        _make_folder(folder.parent)
+        folder.mkdir(exist_ok=True)
+    if os.access(folder.parent, os.R_OK | os.W_OK):
+        _sync_folder(folder.parent)
 
 
 def _sync_folder(folder: Path) -> None:

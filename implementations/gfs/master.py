@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
     Clock,
+    Interface,
     LocalError,
     Received,
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
     hand_over,
 )
@@ -29,10 +33,12 @@ from .messages import (
     Locate,
     Located,
     Logged,
+    Message,
     NewVersion,
     Replica,
+    ToMaster,
 )
-from .operation_log import OperationLog, handle_of
+from .operation_log import CODEC, OperationLog, handle_of
 from .options import Options
 
 
@@ -64,8 +70,17 @@ class Chunk:
     backed: int = 0  # a version that the backup is known to have
 
 
-class Master:
+class Master(BaseCore[object]):
     """The master's core. Only one may run at a time; it needs `Clock` before every event."""
+
+    interface = Interface(
+        messages=Message,
+        receives=ToMaster,
+        requests=Assign | LetExpire,
+        timers=str,
+        clock=True,
+        journal=CODEC.journal,
+    )
 
     def __init__(self, options: Options, records: Iterable[Entry], now: int) -> None:
         """Start from the log, or from a copy of the backup's. Carry out `start()` next."""
@@ -84,8 +99,22 @@ class Master:
         """The effects that start the periodic repairs."""
         return [SetTimer(PULSE)]
 
-    def handle(self, event: object) -> list[object]:
-        """Process an event and return its effects."""
+    def report(self) -> dict[str, Any]:
+        """The numbers of files and chunks, and the live chunkservers."""
+        return {
+            "files": len(self._last),
+            "chunks": len(self.chunks),
+            "alive": sorted(self._alive()),
+        }
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Entry]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(Options), records, setup.now), ()
+
+    def _start(self) -> Sequence[object]:
+        return self.start()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Clock(now) if now >= self.now:
                 self.now = now

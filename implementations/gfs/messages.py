@@ -191,3 +191,9 @@ class Fetched:
 
     request: str
     data: bytes = b""
+
+
+ToMaster = Locate | Logged | HasVersion | Heartbeat | Extend
+ToChunkserver = NewVersion | Clone | Collect | Grant | Extended | Push | Write | Written | Fetch
+ToClient = Located | Pushed | Fetched
+Message = ToMaster | ToChunkserver | ToClient | Entry

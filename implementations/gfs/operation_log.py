@@ -2,12 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from hashlib import sha256
+from typing import Any, Self
 
-from ..contract import Clock, Discard, JsonCodec, LocalError, Persist, Received, Send
+from ..contract import (
+    BaseCore,
+    Clock,
+    Discard,
+    Interface,
+    JsonCodec,
+    LocalError,
+    Persist,
+    Received,
+    Send,
+    Setup,
+)
 from .messages import Entry, Logged
+from .options import Options
 
 
 def handle_of(path: str, index: int) -> str:
@@ -40,11 +53,23 @@ class OperationLog:
         return [] if new == old else [Persist(new), Discard((_key(old),))]
 
 
-class Backup(OperationLog):
+class Backup(OperationLog, BaseCore[object]):
     """The core that keeps the log on a second machine. A master can start from a copy of it."""
 
-    def handle(self, event: object) -> list[object]:
-        """Process an event and return its effects."""
+    interface = Interface(
+        messages=Entry | Logged, receives=Entry, clock=True, journal=CODEC.journal
+    )
+
+    def report(self) -> dict[str, Any]:
+        """The number of chunks."""
+        return {"chunks": len(self.entries)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Entry]) -> tuple[Self, Sequence[object]]:
+        setup.fill(Options)  # It needs none, but all sites get the same.
+        return cls(records), ()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Received(sender, Entry() as entry):
                 return [*self.write(entry), Send(sender, Logged(entry))]

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import Enum
 from itertools import takewhile
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
     Discard,
+    Interface,
     JsonCodec,
     LocalError,
     Persist,
@@ -17,6 +20,7 @@ from ..contract import (
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     Start,
     TimedOut,
     hand_over,
@@ -93,11 +97,15 @@ Effects = tuple[
 ]
 
 
-class Elector:
+class Elector(BaseCore[object]):
     """One node. `coordinator` and `members` are the result, and are empty during an election.
 
     If the detector suspects a running node, there can be two coordinators until it recants.
     """
+
+    interface = Interface(
+        messages=Message, requests=Suspected | Trusted, timers=str, journal=CODEC.journal
+    )
 
     def __init__(
         self,
@@ -124,14 +132,30 @@ class Elector:
         """The highest node that is not suspected."""
         return next((one for one in reversed(self.higher) if one not in self.suspected), self.name)
 
-    def handle(self, event: Event) -> Effects:
-        """See `contract.Core`."""
-        if isinstance(event, Start) == self._started:
+    def report(self) -> dict[str, Any]:
+        """The role, and the result once there is one."""
+        role = "leader" if self.coordinator == self.name else self.status.value
+        return {
+            "role": role,
+            "leader": self.coordinator,
+            "epoch": self.epoch,
+            "members": sorted(self.members),
+        }
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Life]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.name, setup.nodes, records, setup.flaws), ()
+
+    def _start(self) -> Effects:
+        if self._started:
+            raise LocalError("Start comes first, and once")
+        self._started = True
+        return self._start_over()
+
+    def _handle(self, event: Event) -> Effects:
+        if not self._started:
             raise LocalError(f"Start comes first, and once: got {event!r}")
         match event:
-            case Start():
-                self._started = True
-                return self._start_over()
             case Suspected(peer):
                 return self._news(peer, self.suspected | {peer})
             case Trusted(peer):

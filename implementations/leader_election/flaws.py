@@ -5,7 +5,6 @@ from __future__ import annotations
 from ..contract import (
     Flawed,
     Send,
-    Start,
     TimedOut,
 )
 from . import bully, ring
@@ -31,14 +30,18 @@ class FlawedProcess(ring.Process, Flawed, of=ring.Process):
 class FlawedElector(bully.Elector, Flawed, of=bully.Elector):
     """E04 to E06."""
 
-    def handle(self, event: bully.Event) -> bully.Effects:
-        """E04 stops waiting at a time-out, and E05 at a restart."""
-        effects = super().handle(event)
-        restarted = isinstance(event, Start) and self.incarnation > 0
-        hasty = (self.has("bully_async") and isinstance(event, TimedOut)) or (
-            self.has("bully_no_recovery_check") and restarted
-        )
-        return effects + self._win() if hasty and self.status is bully.Status.HALTING else effects
+    def _start(self) -> bully.Effects:
+        """E05 stops waiting at a restart."""
+        effects = super()._start()
+        return effects + self._win_if(self.has("bully_no_recovery_check") and self.incarnation > 0)
+
+    def _handle(self, event: bully.Event) -> bully.Effects:
+        """E04 stops waiting at a time-out."""
+        effects = super()._handle(event)
+        return effects + self._win_if(self.has("bully_async") and isinstance(event, TimedOut))
+
+    def _win_if(self, hasty: bool) -> bully.Effects:
+        return self._win() if hasty and self.status is bully.Status.HALTING else ()
 
     def _expects(self, message: bully.Coordinator) -> bool:
         if self.has("leader_without_epoch"):

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
+    Interface,
     LocalError,
     Received,
     Send,
     SetTimer,
+    Setup,
     Start,
     TimedOut,
 )
-from .bully import Elector, Suspected, Trusted, Watch
+from .bully import CODEC, Elector, Life, Message, Suspected, Trusted, Watch
 
 BEAT = "beat"
 
@@ -23,8 +27,16 @@ class Heartbeat:
     """Message: the sender is running."""
 
 
-class Monitored:
+class Monitored(BaseCore[object]):
     """An elector that needs only `Start`, messages and timers. Its detector can err."""
+
+    interface = Interface(
+        messages=Message | Heartbeat,
+        requests=Suspected | Trusted,
+        timers=str,
+        durations={str: (50, 50)},
+        journal=CODEC.journal,
+    )
 
     def __init__(self, elector: Elector, patience: int = 3) -> None:
         """A peer is suspected after more than `patience` beats without one of its own."""
@@ -33,11 +45,20 @@ class Monitored:
         self.elector, self._patience = elector, patience
         self._silence = dict.fromkeys((*elector.lower, *elector.higher), 0)
 
-    def handle(self, event: Any) -> tuple[object, ...]:
-        """See `contract.Core`."""
+    def report(self) -> dict[str, Any]:
+        """See `Elector`."""
+        return self.elector.report()
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Life]) -> tuple[Self, Sequence[object]]:
+        elector = Elector(setup.name, setup.nodes, records, setup.flaws)
+        return cls(elector, setup.get("patience", int, 3)), ()
+
+    def _start(self) -> Sequence[object]:
+        return *self._tell(Start()), *self._beat()
+
+    def _handle(self, event: Any) -> tuple[object, ...]:
         match event:
-            case Start():
-                return *self._tell(event), *self._beat()
             case TimedOut(timer) if timer == BEAT:
                 return self._beat()
             case Received(sender, Heartbeat()) if sender in self._silence:

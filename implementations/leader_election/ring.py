@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
+    Interface,
     LocalError,
     Received,
     Send,
     SetTimer,
-    Start,
+    Setup,
     TimedOut,
     hand_over,
 )
+from ..contract import Start as Start
 
 RESEND = "resend"
 
@@ -37,8 +41,10 @@ class Elected:
 Effects = tuple[Send[Token | Elected] | SetTimer[str] | CancelTimer[str], ...]
 
 
-class Process:
+class Process(BaseCore[object]):
     """One place on the ring; `leader` is the result. Restart it with the same arguments."""
+
+    interface = Interface(messages=Token | Elected, timers=str)
 
     def __init__(
         self,
@@ -56,11 +62,25 @@ class Process:
         self.initiator = self.standing = initiator
         self.leader: str | None = None
 
-    def handle(self, event: Start | TimedOut[str] | Received[Token | Elected]) -> Effects:
-        """See `contract.Core`."""
+    def report(self) -> dict[str, Any]:
+        """The role, and the leader once it is known."""
+        role = "leader" if self.leader == self.name else "candidate" if self.standing else "relay"
+        return {"role": role, "leader": self.leader}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        if setup.name not in setup.nodes:
+            raise LocalError(f"the ring {setup.nodes} must include {setup.name!r}")
+        at = setup.nodes.index(setup.name)
+        number, initiator = setup.get("number", int, at), setup.get("initiator", bool, True)
+        successor = setup.nodes[(at + 1) % len(setup.nodes)]
+        return cls(setup.name, number, successor, initiator=initiator, flaws=setup.flaws), ()
+
+    def _start(self) -> Effects:
+        return self._repeat(self.token) if self.initiator else ()
+
+    def _handle(self, event: TimedOut[str] | Received[Token | Elected]) -> Effects:
         match event:
-            case Start():
-                return self._repeat(self.token) if self.initiator else ()
             case TimedOut() if self.standing:
                 return self._repeat(self.token if self.leader is None else Elected(self.name))
             case TimedOut():

@@ -2,24 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Hashable, Iterable, Sequence
 from enum import Enum
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
     Clock,
+    Interface,
     LocalError,
     Received,
-    RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
+    UnknownOutcomeError,
     hand_over,
 )
 from .application import Acquired, Connect, Lock, Put, Status, Unlock
 from .clock import advanced
 from .files import Write, Written
-from .messages import Acquire, KeepAlive, Lease, Open, Opened, Release, Renewed, Request
+from .messages import Acquire, Answer, KeepAlive, Lease, Open, Opened, Release, Renewed, Request
 from .options import Options
 
 
@@ -34,8 +38,19 @@ class Timer(Enum):
     GRACE = "grace"
 
 
-class Client:
-    """One session. It stores nothing: after a crash or EXPIRED, connect a new client."""
+class Client(BaseCore[object]):
+    """One session. It stores nothing: after a crash or EXPIRED, connect a new client.
+
+    A `Call` is answered with SAFE for `Connect`, `Acquired` for `Lock`, and `Written` for `Put`.
+    """
+
+    interface = Interface(
+        messages=Request | Answer | Write | Written,
+        receives=Answer | Written,
+        requests=Connect | Lock | Unlock | Put,
+        timers=Timer,
+        clock=True,
+    )
 
     def __init__(self, cell: Iterable[str], options: Options, *, now: int = 0) -> None:
         """`cell` names the replicas, or the single master."""
@@ -58,8 +73,21 @@ class Client:
         """True if no other client has the lock, as of the last `Clock`."""
         return lock in self.held and self.status is Status.SAFE
 
-    def handle(self, event: object) -> list[object]:
-        """Process one event, or raise a ProtocolError and change nothing."""
+    def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
+        """The times that `Timer` asks for, from `Options.lease`."""
+        lease = self.options.lease
+        return (4 * lease if timer.timer is Timer.GRACE else max(lease // 8, 1),) * 2
+
+    def report(self) -> dict[str, Any]:
+        """The state of the session, and the tokens of its locks."""
+        held = {lock: self.tokens[lock] for lock in sorted(self.held)}
+        return {"status": self.status.value, "session": self.session, "held": held}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.nodes, setup.fill(Options), now=setup.now), ()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Clock(now):
                 self.now = advanced(self.now, now)
@@ -92,9 +120,31 @@ class Client:
             f"cannot handle {event!r}: {self.status.value}, holding {sorted(self.held)}"
         )
 
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        match request:
+            case Connect():
+                return Status.SAFE
+            case Lock():
+                return request
+            case Put(lock):
+                return lock, self.tokens[lock], self._writes
+        return None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        match effect:
+            case Status.SAFE:
+                return effect, effect
+            case Acquired(lock):
+                return Lock(lock), effect
+            case Written(lock, token, number):
+                return (lock, token, number), effect
+        return None
+
+    def _outcomes(self, keys: Collection[Hashable]) -> Iterable[tuple[Hashable, object]]:
+        if self.status is Status.EXPIRED:
+            yield from ((key, UnknownOutcomeError("the session has expired")) for key in keys)
+
     def _receive(self, sender: str, message: object) -> list[object]:
-        if not isinstance(message, Opened | Renewed | Lease | Written):
-            raise RemoteError(f"{sender} sent {message!r}, which is no reply to a client")
         match message:
             case Written():
                 return [message]

@@ -78,6 +78,11 @@ class Database:
                 self.sessions[session].add(lock.name)
             self.locks[lock.name] = lock
 
+    def report(self) -> dict[str, int]:
+        """The numbers of sessions and of held locks."""
+        held = sum(lock.holder is not None for lock in self.locks.values())
+        return {"sessions": len(self.sessions), "held": held}
+
     def snapshot(self) -> Change:
         """The change that turns an empty database into this one."""
         return Change(tuple(self.locks.values()), tuple(self.sessions), (), self.last_session)

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
+    Interface,
     JsonCodec,
     LocalError,
     Persist,
@@ -14,6 +17,7 @@ from ..contract import (
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
     hand_over,
 )
@@ -55,8 +59,12 @@ class State:
 CODEC = JsonCodec({"state": State})
 
 
-class Host:
+class Host(BaseCore[object]):
     """One host. The lock is unavailable while its holder is down."""
+
+    interface = Interface(
+        messages=Transfer | Locked, requests=Grant, timers=str, journal=CODEC.journal
+    )
 
     def __init__(
         self, name: str, first: str, records: Iterable[State] = (), flaws: Iterable[str] = ()
@@ -72,8 +80,18 @@ class Host:
             return [Send(grant.to, Transfer(grant.epoch)), SetTimer(RETRY)]
         return [Locked(self.state.epoch)] if self.state.held else []
 
-    def handle(self, event: object) -> list[object]:
-        """Process one event, or raise a ProtocolError and change nothing."""
+    def report(self) -> dict[str, Any]:
+        """The epoch, and whether the host has the lock."""
+        return {"held": self.state.held, "epoch": self.state.epoch}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[State]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.name, setup.server, records, setup.flaws), ()
+
+    def _start(self) -> Sequence[object]:
+        return self.resume()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Grant(to, epoch) if self.state.held and to != self.name and self._may_grant(epoch):
                 return [self._save(self._after(event)), *self.resume()]

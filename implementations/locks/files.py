@@ -2,10 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
-from ..contract import JsonCodec, LocalError, Persist, Received, RemoteError, Send, hand_over
+from ..contract import (
+    BaseCore,
+    Interface,
+    JsonCodec,
+    LocalError,
+    Persist,
+    Received,
+    RemoteError,
+    Send,
+    Setup,
+    hand_over,
+)
 
 
 @dataclass(frozen=True)
@@ -39,8 +51,10 @@ class File:
 CODEC = JsonCodec({"file": File})
 
 
-class FileServer:
+class FileServer(BaseCore[object]):
     """One file for each lock. Without `sequencers` it stands for a server that ignores tokens."""
+
+    interface = Interface(messages=Write | Written, journal=CODEC.journal)
 
     def __init__(
         self, records: Iterable[File] = (), *, sequencers: bool = True, flaws: Iterable[str] = ()
@@ -54,8 +68,15 @@ class FileServer:
         """The token of the last accepted write, or 0."""
         return self.files[lock].write.token if lock in self.files else 0
 
-    def handle(self, event: object) -> list[object]:
-        """Process one event, or raise a ProtocolError and change nothing."""
+    def report(self) -> dict[str, Any]:
+        """The number of files."""
+        return {"files": len(self.files)}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[File]) -> tuple[Self, Sequence[object]]:
+        return cls(records, sequencers=setup.get("sequencers", bool, True), flaws=setup.flaws), ()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Received(sender, Write(lock, token, number) as write):
                 new, old = File(sender, write), self.files.get(lock)

@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     Clock,
+    Interface,
     LocalError,
     Persist,
     Received,
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
     hand_over,
 )
 from .clock import advanced
-from .database import Change, Database, LockState, Session
-from .messages import Acquire, KeepAlive, Lease, Open, Opened, Release, Renewed
+from .database import CODEC, Change, Database, LockState, Session
+from .messages import Acquire, Answer, KeepAlive, Lease, Open, Opened, Release, Renewed, Request
 from .options import Options
 
 
@@ -29,11 +33,18 @@ class Delay:
     lock: str
 
 
-class Master:
+class Master(BaseCore[object]):
     """A master on a log of its own; `Replica` runs it on Raft's.
 
     Timers only prompt a look at the clock, so any duration is safe. A fraction of a lease is good.
     """
+
+    interface = Interface(
+        messages=Request | Answer,
+        timers=Session | Delay,
+        clock=True,
+        journal=CODEC.journal,
+    )
 
     def __init__(self, options: Options, changes: Iterable[Change] = (), *, now: int = 0) -> None:
         """Load the stored records. The driver then carries out `take_over()`."""
@@ -47,8 +58,18 @@ class Master:
         delayed = [lock for lock in self.database.locks.values() if lock.delayed]
         return [*map(self._extend, self.database.sessions), *map(self._delay, delayed)]
 
-    def handle(self, event: object) -> list[object]:
-        """Process one event, or raise a ProtocolError and change nothing."""
+    def report(self) -> dict[str, Any]:
+        """The numbers of sessions and of held locks."""
+        return self.database.report()
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Change]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(Options), records, now=setup.now), ()
+
+    def _start(self) -> Sequence[object]:
+        return self.take_over()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Clock(now):
                 self.now = advanced(self.now, now)

@@ -66,3 +66,4 @@ class Release:
 
 
 Request = Open | KeepAlive | Acquire | Release
+Answer = Opened | Renewed | Lease

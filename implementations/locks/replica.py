@@ -2,15 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
 from .. import raft
-from ..contract import CancelTimer, Clock, LocalError, Persist, Received, Send, TimedOut
+from ..contract import (
+    BaseCore,
+    CancelTimer,
+    Clock,
+    Interface,
+    LocalError,
+    Persist,
+    Received,
+    Send,
+    SetTimer,
+    Setup,
+    TimedOut,
+)
 from .clock import advanced
 from .database import CODEC, Database, Session
 from .master import Delay, Master
-from .messages import Request
+from .messages import Answer, Request
 from .options import Options
 
 _RAFT = raft.Options(
@@ -27,7 +40,7 @@ class _Replies:
     confirmed: bool = False
 
 
-class Replica:
+class Replica(BaseCore[object]):
     """Drive it like a Raft server: with `raft.Journal`, and `raft.Timer` beside a master's timers.
 
     1. A leader becomes master once it has applied all entries of earlier terms.
@@ -35,6 +48,14 @@ class Replica:
     3. They also wait until a majority has confirmed the leader after the request. So every later
        master starts after that request, and its extension of the lease covers the client's trust.
     """
+
+    interface = Interface(
+        messages=raft.Message | Request | Answer,
+        receives=raft.Message | Request,
+        timers=raft.Timer | Session | Delay,
+        clock=True,
+        journal=raft.Journal,
+    )
 
     def __init__(self, server: raft.Raft, options: Options, now: int, snapshot_every: int) -> None:
         """Use `recover`, which also applies the stored state."""
@@ -58,7 +79,7 @@ class Replica:
         *,
         now: int = 0,
         snapshot_every: int = 1000,
-    ) -> tuple[Replica, list[object]]:
+    ) -> tuple[Self, list[object]]:
         """Start or restart a replica. Return the core and the effects to carry out first."""
         if snapshot_every < 1:
             raise ValueError(f"snapshot_every={snapshot_every}: allowed is 1 or more")
@@ -66,8 +87,24 @@ class Replica:
         replica = cls(server, options, now, snapshot_every)
         return replica, replica._follow(effects)
 
-    def handle(self, event: object) -> list[object]:
-        """Process one event, or raise a ProtocolError and change nothing."""
+    def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
+        """Raft's times for its timers."""
+        if isinstance(timer.timer, raft.Timer):
+            return self.raft.duration(timer)
+        return super().duration(timer)
+
+    def report(self) -> dict[str, Any]:
+        """Raft's role and progress, and the committed sessions and locks."""
+        return self.raft.report() | self.database.report()
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[raft.Record]) -> tuple[Self, Sequence[object]]:
+        options, every = setup.fill(Options), setup.get("snapshot_every", int, 1000)
+        return cls.recover(
+            setup.name, setup.nodes, records, options, now=setup.now, snapshot_every=every
+        )
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Clock(now):
                 self.now = advanced(self.now, now)

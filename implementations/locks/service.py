@@ -5,12 +5,15 @@ A client does not know when its lease ends: only the `FileServer` keeps writes i
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
+    Interface,
     JsonCodec,
     LocalError,
     Persist,
@@ -18,6 +21,7 @@ from ..contract import (
     RemoteError,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
     hand_over,
 )
@@ -67,8 +71,19 @@ class State:
 CODEC = JsonCodec({"state": State})
 
 
-class Service:
-    """The service. After each event its driver passes it `next_lease()`, or one of its choice."""
+class Service(BaseCore[object]):
+    """The service. After each event its driver passes it `next_lease()`, or one of its choice.
+
+    One that came from `open` grants the next lease by itself.
+    """
+
+    interface = Interface(
+        messages=Ask | Lease | Release,
+        requests=Lease,
+        timers=Lease | str,
+        durations=dict.fromkeys((Lease, RECOVERY), (2000, 2000)),
+        journal=CODEC.journal,
+    )
 
     def __init__(
         self,
@@ -93,8 +108,26 @@ class Service:
             return None
         return Lease(self.state.newest + 1, self.state.waiting[0])
 
-    def handle(self, event: object) -> list[object]:
-        """Process one event, or raise a ProtocolError and change nothing."""
+    def report(self) -> dict[str, Any]:
+        """The holder, the newest token and the queue."""
+        holder, state = self.lease and self.lease.to, self.state
+        return {"holder": holder, "token": state.newest, "waiting": [*state.waiting]}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[State]) -> tuple[Self, Sequence[object]]:
+        return cls(records, setup.get("policy", Policy, Policy.FIRST_WAITER), setup.flaws), ()
+
+    def _start(self) -> Sequence[object]:
+        return self.resume() + self._grant_next()
+
+    def _grant_next(self) -> list[object]:
+        lease = self.next_lease() if self._from_setup else None
+        return self._step(lease) if lease else []
+
+    def _handle(self, event: object) -> list[object]:
+        return self._step(event) + self._grant_next()
+
+    def _step(self, event: object) -> list[object]:
         waiting = self.state.waiting
         match event:
             case Lease(token, to) if self._may_grant(event):
@@ -130,8 +163,12 @@ class Service:
         return self.locked and timer == (self.lease or RECOVERY)
 
 
-class Holder:
+class Holder(BaseCore[object]):
     """A client of one lock. Repeat `Lock` while no `Acquired` answers, or writes are refused."""
+
+    interface = Interface(
+        messages=Ask | Lease | Release | Write | Written, requests=Lock | Put | Unlock
+    )
 
     def __init__(self, service: str, lock: str) -> None:
         self.service, self.lock = service, lock
@@ -139,8 +176,15 @@ class Holder:
         """The token of the lease that it believes it has, or 0."""
         self._writes = 0
 
-    def handle(self, event: object) -> list[object]:
-        """Process one event, or raise a ProtocolError and change nothing."""
+    def report(self) -> dict[str, Any]:
+        """The token that it believes it has."""
+        return {"lock": self.lock, "token": self.token}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.server, setup.get("lock", str, "lock")), ()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
             case Lock(self.lock):
                 return [Send(self.service, Ask())]
@@ -158,3 +202,13 @@ class Holder:
             case Received(sender, message):
                 raise RemoteError(f"{sender} sent {message!r}, which is no reply to a client")
         raise LocalError(f"cannot handle {event!r} with token {self.token} of {self.lock!r}")
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        if isinstance(request, Put):
+            return self.token, self._writes
+        return Acquired if isinstance(request, Lock) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        if isinstance(effect, Written):
+            return (effect.token, effect.number), effect
+        return (Acquired, effect) if isinstance(effect, Acquired) else None

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from typing import assert_never
+from typing import Self, assert_never
 
-from ..contract import LocalError, Persist, Received, RemoteError, Send
+from ..contract import Interface, LocalError, Persist, Received, RemoteError, Send, Setup
 from .effects import Effect
 from .events import AcceptorEvent
 from .messages import (
@@ -23,7 +23,7 @@ from .messages import (
     is_above,
 )
 from .options import Options
-from .records import AcceptorRecord, BallotRecord, Record
+from .records import CODEC, AcceptorRecord, BallotRecord, Record
 from .role import PaxosRole
 
 
@@ -49,6 +49,8 @@ class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
     Votes are sent to `learners`: all of them, or the distinguished ones (section 2.3).
     """
 
+    interface = Interface(messages=Message, journal=CODEC.journal)
+
     def __init__(self, name: str, learners: Iterable[str], options: Options | None = None) -> None:
         super().__init__(name, options, AcceptorInstance())
         self._learners = tuple(learners)
@@ -60,7 +62,7 @@ class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
         learners: Iterable[str],
         records: Iterable[Record],
         options: Options | None = None,
-    ) -> Acceptor:
+    ) -> Self:
         """The core after a crash, from the records of its log. It has nothing to do first.
 
         Raises LocalError on a proposer's log.
@@ -79,6 +81,11 @@ class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
     def _restore(self, record: AcceptorRecord) -> None:
         """Section 2.5: the promise and the vote both survive a crash."""
         self._instances[record.instance] = AcceptorInstance(record.max_bal, record.vote)
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        learners = setup.get("learners", tuple[str, ...], ())
+        return cls.recover(setup.name, learners, records, setup.fill(Options)), ()
 
     def _step(self, name: str, state: AcceptorInstance, event: AcceptorEvent) -> _Step:
         after, effects = self._receive(state, event)

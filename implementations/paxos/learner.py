@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import assert_never
+from typing import Any, Self, assert_never
 
-from ..contract import LocalError, Received, RemoteError, Send, TimedOut
+from ..contract import Interface, LocalError, Received, RemoteError, Send, Setup, TimedOut
 from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
 from .events import Ask, LearnerEvent
 from .messages import (
@@ -50,6 +50,8 @@ class Learner(PaxosRole[LearnerInstance, LearnerEvent]):
     acceptors' answers alone may not reveal the choice.
     """
 
+    interface = Interface(messages=Message, requests=Ask, timers=str)
+
     def __init__(
         self,
         name: str,
@@ -63,6 +65,11 @@ class Learner(PaxosRole[LearnerInstance, LearnerEvent]):
         self._acceptors = tuple(acceptors)
         self._inform = tuple(inform)
         self._asked = (*self._acceptors, *ask)
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        inform, ask = (setup.get(name, tuple[str, ...], ()) for name in ("inform", "ask"))
+        return cls(setup.name, setup.nodes, setup.fill(Options), inform=inform, ask=ask), ()
 
     def _step(self, name: str, state: LearnerInstance, event: LearnerEvent) -> _Step:
         match event:

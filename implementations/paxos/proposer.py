@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
-from typing import assert_never
+from typing import Self, assert_never
 
-from ..contract import LocalError, Persist, Received, RemoteError, Send, TimedOut
+from ..contract import Interface, LocalError, Persist, Received, RemoteError, Send, Setup, TimedOut
 from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
 from .events import Abandon, Propose, ProposerEvent
 from .messages import (
@@ -24,7 +24,7 @@ from .messages import (
     is_above,
 )
 from .options import Options
-from .records import AcceptorRecord, BallotRecord, Record
+from .records import CODEC, AcceptorRecord, BallotRecord, Record
 from .role import PaxosRole
 
 
@@ -75,6 +75,10 @@ _Step = tuple[ProposerInstance, tuple[Effect, ...]]
 class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
     """A proposer's core. `handle` either does the whole step or raises and does nothing."""
 
+    interface = Interface(
+        messages=Message, requests=Propose | Abandon, timers=str, journal=CODEC.journal
+    )
+
     def __init__(self, name: str, acceptors: Iterable[str], options: Options | None = None) -> None:
         super().__init__(name, options, ProposerInstance())
         self._acceptors = tuple(acceptors)
@@ -88,7 +92,7 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
         acceptors: Iterable[str],
         records: Iterable[Record],
         options: Options | None = None,
-    ) -> Proposer:
+    ) -> Self:
         """The core after a crash, from the records of its log: idle, and knows its ballots.
 
         The application proposes again if it still wants to. Raises LocalError on an acceptor's
@@ -108,6 +112,10 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
     def _restore(self, record: BallotRecord) -> None:
         """Section 2.5: the highest ballot tried survives a crash."""
         self._instances[record.instance] = ProposerInstance(tried=record.ballot)
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls.recover(setup.name, setup.nodes, records, setup.fill(Options)), ()
 
     def _step(self, name: str, state: ProposerInstance, event: ProposerEvent) -> _Step:
         match event:

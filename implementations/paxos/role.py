@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping, Sequence
 from types import MappingProxyType
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
-from ..contract import hand_over
-from .effects import Effect
-from .events import LearnerEvent, ProposerEvent, instance_of
+from ..contract import BaseCore, hand_over
+from .effects import Effect, Learned
+from .events import Ask, LearnerEvent, Propose, ProposerEvent, instance_of
 from .options import Options
 
 S = TypeVar("S")
 E = TypeVar("E", bound=ProposerEvent | LearnerEvent)
 
 
-class PaxosRole(ABC, Generic[S, E]):
-    """Runs independent instances of one role, whose rules are in `_step`."""
+class PaxosRole(BaseCore[Effect], ABC, Generic[S, E]):
+    """Runs independent instances of one role, whose rules are in `_step`.
+
+    A `Call` of `Propose` or `Ask` is answered with `Learned`.
+    """
 
     def __init__(self, name: str, options: Options | None, initial: S) -> None:
         self._options = options or Options()
@@ -40,8 +43,17 @@ class PaxosRole(ABC, Generic[S, E]):
         """The state of an instance; the initial state if it is unknown."""
         return self._instances.get(name, self._initial)
 
-    def handle(self, event: E) -> tuple[Effect, ...]:
-        """Take a step. Raises LocalError or RemoteError, with nothing changed."""
+    def report(self) -> dict[str, Any]:
+        """The number of instances in which it has taken part."""
+        return {"instances": len(self._instances)}
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return request.instance if isinstance(request, Propose | Ask) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.instance, effect) if isinstance(effect, Learned) else None
+
+    def _handle(self, event: E) -> tuple[Effect, ...]:
         name = instance_of(event)
         before = self.instance(name)
         after, effects = self._step(name, before, event)

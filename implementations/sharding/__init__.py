@@ -1,7 +1,7 @@
 """Consistent hashing with virtual nodes and replicas, and the hand-over of ranges."""
 
 from . import flaws as flaws
-from .core import CODEC, Give, Put, Shard, Written
+from .core import CODEC, Get, Give, Put, Shard, Written
 from .directory import Directory
 from .ring import Move, Ring
 from .store import StoreNode
@@ -10,6 +10,7 @@ from .tokens import Tokens
 
 __all__ = [
     "CODEC",
+    "Get",
     "Give",
     "Move",
     "Put",

@@ -6,11 +6,24 @@ identifiers that nobody has. Nothing is stored: after a crash a node joins again
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from enum import Enum
+from typing import Any, Self
 
-from ..contract import CancelTimer, LocalError, Received, RemoteError, Send, SetTimer, TimedOut
+from ..contract import (
+    BaseCore,
+    BusyError,
+    CancelTimer,
+    Interface,
+    LocalError,
+    Received,
+    RemoteError,
+    Send,
+    SetTimer,
+    Setup,
+    TimedOut,
+)
 from .chord import Member, Pointers
 
 
@@ -77,8 +90,15 @@ Message = Query | Answer | Notify
 Effects = tuple[Send[Message] | SetTimer[Timer] | CancelTimer[Timer] | Joined | JoinFailed, ...]
 
 
-class Peer:
+class Peer(BaseCore[object]):
     """One node. Once it has `joined`, `member.pointers` has its neighbours."""
+
+    interface = Interface(
+        messages=Message,
+        requests=Found | Join,
+        timers=Timer,
+        durations={Timer.NO_ANSWER: (2000, 2000), Timer.NO_NOTIFICATION: (2000, 2000)},
+    )
 
     def __init__(
         self, me: int, ids: int, length: int, nonce: str, flaws: Iterable[str] = ()
@@ -96,8 +116,21 @@ class Peer:
         """The node whose answer is awaited; None before `Found` or `Join`."""
         return self.member.to_query() if self.joined else self.contact
 
-    def handle(self, event: Found | Join | TimedOut[Timer] | Received[Message]) -> Effects:
-        """See `contract.Core`."""
+    def report(self) -> dict[str, Any]:
+        """The neighbours, once the node is a member."""
+        if not self.joined:
+            return {"role": "outside"}
+        own = self.member.pointers
+        return {"role": "member", "successors": [*own.successors], "predecessor": own.predecessor}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        if not setup.name.isdecimal():
+            raise LocalError(f"a node's name is its identifier in decimal, not {setup.name!r}")
+        ids, length = setup.get("ids", int, 2**64), setup.get("length", int, 2)
+        return cls(int(setup.name), ids, length, f"{setup.nonce:x}", setup.flaws), ()
+
+    def _handle(self, event: Found | Join | TimedOut[Timer] | Received[Message]) -> Effects:
         asked, me = self.asked, self.member.me
         match event:
             case Found(base) if asked is None and me in base and self._are_ids(*base):
@@ -121,6 +154,14 @@ class Peer:
                     raise RemoteError(f"{sender!r} is not an identifier of this ring")
                 return self._receive(int(sender), message)
         raise LocalError(f"node {me} of {self.member.ids} does not expect {event!r}")
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return Joined
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        if isinstance(effect, JoinFailed):
+            return Joined, BusyError(f"node {effect.silent} does not answer")
+        return (Joined, effect) if isinstance(effect, Joined) else None
 
     def _receive(self, sender: int, message: Message) -> Effects:
         match message:

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any, Self
 
 from ..contract import (
+    BaseCore,
     CancelTimer,
+    Interface,
     JsonCodec,
     LocalError,
+    NotLeaderError,
     Persist,
     Received,
     Send,
     SetTimer,
+    Setup,
     TimedOut,
     hand_over,
 )
@@ -24,6 +29,13 @@ class Put:
 
     key: str
     value: str
+
+
+@dataclass(frozen=True)
+class Get:
+    """Request: the `Reply` to a `Call` of it has the value of a key."""
+
+    key: str
 
 
 @dataclass(frozen=True)
@@ -60,8 +72,12 @@ CODEC = JsonCodec[Record]({"put": Put, "give": Give, "transfer": Transfer, "take
 _RETRY = "retry"
 
 
-class Shard:
+class Shard(BaseCore[object]):
     """Serves a range while it owns it, and hands it over on request."""
+
+    interface = Interface(
+        messages=Transfer | Taken, requests=Put | Get | Give, timers=str, journal=CODEC.journal
+    )
 
     def __init__(
         self, name: str, first_owner: str, records: Iterable[Record] = (), flaws: Iterable[str] = ()
@@ -84,12 +100,28 @@ class Shard:
             raise LocalError(f"{self.name} does not own the range")
         return self.data.get(key)
 
-    def handle(self, event: object) -> tuple[object, ...]:
-        """Process an event and return its effects."""
+    def report(self) -> dict[str, Any]:
+        """The role, the epoch and the number of keys."""
+        return {
+            "role": "owner" if self.owns else "idle",
+            "epoch": self.epoch,
+            "keys": len(self.data),
+        }
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.name, setup.server, records, setup.flaws), ()
+
+    def _start(self) -> Sequence[object]:
+        return self.resume()
+
+    def _handle(self, event: object) -> tuple[object, ...]:
         match event:
-            case Put(str(key), str()) if self._serves():
+            case Put(key) if self._serves():
                 return self._apply(event), Written(key)
-            case Give(str(to)) if self.owns and to != self.name:
+            case Get() if self._serves():
+                return ()
+            case Give(to) if self.owns and to != self.name:
                 return self._apply(event), *self._offer(to)
             case TimedOut() if self.heir is not None:
                 return self._offer(self.heir)
@@ -102,8 +134,15 @@ class Shard:
                 if (sender, taken.epoch) == (self.heir, self.epoch):
                     return self._apply(taken), CancelTimer(_RETRY)
                 return ()
+            case Put() | Get():
+                raise NotLeaderError(self.heir)
         role = "the owner" if self.owns else "not the owner"
         raise LocalError(f"{self.name}, {role}, cannot take {event!r}")
+
+    def _result(self, request: object, effects: Sequence[object]) -> object:
+        if isinstance(request, Get):
+            return self.get(request.key)
+        return effects[-1] if isinstance(request, Put) else None
 
     def _apply(self, record: Record) -> Persist[Record]:
         match record:

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from typing import Any, Self
 
-from ..contract import LocalError, Persist, Received, Send
-from .ring import Ring
-from .store_messages import Poll, Publish, Record, View
+from ..contract import BaseCore, Interface, LocalError, Persist, Received, Send, Setup
+from .store_messages import STORE_CODEC, Poll, Publish, Record, View
 
 
-class Directory:
+class Directory(BaseCore[object]):
     """Logs each version of the ring, and gives it to the nodes and clients that ask."""
+
+    interface = Interface(
+        messages=Poll | View, receives=Poll, requests=Publish, journal=STORE_CODEC.journal
+    )
 
     def __init__(self, records: Iterable[Record] = (), *, arcs: int = 4096) -> None:
         """Rebuild it from its log. The first view fixes `arcs`: no ring may ever have more."""
@@ -19,10 +23,18 @@ class Directory:
         self.views = [record for record in records if isinstance(record, View)]
         self._arcs = self.views[0].arcs if self.views else arcs
 
-    def handle(self, event: object) -> list[object]:
-        """Process an event and return its effects."""
+    def report(self) -> dict[str, Any]:
+        """The latest version of the ring, and its nodes."""
+        nodes = sorted(self.views[-1].ring.shares()) if self.views else []
+        return {"version": len(self.views) - 1, "nodes": nodes}
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls(records, arcs=setup.get("arcs", int, 4096)), ()
+
+    def _handle(self, event: object) -> list[object]:
         match event:
-            case Publish(Ring() as ring):
+            case Publish(ring):
                 if ring.version != len(self.views):
                     raise LocalError(f"the next version is {len(self.views)}, not {ring.version}")
                 if not (ring.arcs and all(ring.arcs)):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..contract import CancelTimer, LocalError, RemoteError, Send, SetTimer, hand_over
+from ..contract import BusyError, CancelTimer, RemoteError, Send, SetTimer, hand_over
 from .copies import Copy
 from .store_messages import (
     NO_COPY,
@@ -82,7 +82,7 @@ class Replica:
         if self.primary != self.name:
             return [Redirect(request.request, self.primary)]
         if len(self.queue) >= MAX_QUEUE:
-            raise LocalError(f"{MAX_QUEUE} requests are waiting for arc {self.arc} already")
+            raise BusyError(f"{MAX_QUEUE} requests are waiting for arc {self.arc} already")
         self.queue.append(request)
         return self._advance()
 

@@ -2,17 +2,55 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable, Sequence
+from typing import Any, Self
 
-from ..contract import LocalError, Persist, Received, RemoteError, Send, SetTimer, Start, TimedOut
+from ..contract import (
+    BaseCore,
+    BusyError,
+    Interface,
+    LocalError,
+    NotLeaderError,
+    Persist,
+    Received,
+    RemoteError,
+    Send,
+    SetTimer,
+    Setup,
+    TimedOut,
+    UnknownOutcomeError,
+)
 from .replica import Replica
-from .store_messages import Message, Poll, Read, Record, View, Write
+from .store_messages import (
+    STORE_CODEC,
+    ArcMessage,
+    Done,
+    Message,
+    Poll,
+    Read,
+    Record,
+    Redirect,
+    Unknown,
+    View,
+    Write,
+)
 
 POLL = "poll"
 
 
-class StoreNode:
-    """Follows the directory's views, and passes each event to the replica of its arc."""
+class StoreNode(BaseCore[object]):
+    """Follows the directory's views, and passes each event to the replica of its arc.
+
+    A `Call` is answered with `Done`. No two open requests may have the same `request`.
+    """
+
+    interface = Interface(
+        messages=ArcMessage | View | Poll,
+        receives=ArcMessage | View,
+        requests=Read | Write,
+        timers=int | str,
+        journal=STORE_CODEC.journal,
+    )
 
     def __init__(
         self,
@@ -33,18 +71,34 @@ class StoreNode:
             else:
                 self.replicas[record.arc].copy.apply(record)
 
-    def handle(self, event: object) -> list[object]:
-        """Process an event and return its effects."""
+    def report(self) -> dict[str, Any]:
+        """The version of its ring, and its share of the arcs."""
+        return {
+            "version": len(self.views) - 1,
+            "settled": self.is_settled(0),
+            "primary_of": sum(one.owns for one in self.replicas),
+            "keys": sum(len(one.copy.data) for one in self.replicas),
+        }
+
+    @classmethod
+    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        directory = setup.get("directory", str, "directory")
+        return cls(setup.name, records, directory=directory, flaws=setup.flaws), ()
+
+    def _start(self) -> list[object]:
+        if self._started:
+            raise LocalError(f"{self.name} needs Start once, as its first event")
+        self._started = True
+        return [effect for one in self.replicas for effect in one.recover()] + self._poll()
+
+    def _handle(self, event: object) -> list[object]:
         # Before it has resumed, a primary would take its last round for complete.
-        if isinstance(event, Start) == self._started:
+        if not self._started:
             raise LocalError(f"{self.name} needs Start once, as its first event")
         match event:
-            case Start():
-                self._started = True
-                return [effect for one in self.replicas for effect in one.recover()] + self._poll()
-            case Read(_, str(key)) | Write(_, str(key), str() | None):
+            case Read(_, key) | Write(_, key):
                 if not self.views:
-                    raise LocalError(f"{self.name} has no view of the ring yet")
+                    raise BusyError(f"{self.name} has no view of the ring yet")
                 return self.replicas[self.views[-1].arc_of(key)].request(event)
             case Received(_, View() as view):
                 return self._learn(view)
@@ -55,6 +109,19 @@ class StoreNode:
             case TimedOut(int(arc)) if arc in range(len(self.replicas)):
                 return self.replicas[arc].send_open()
         raise LocalError(f"{self.name} cannot take {event!r}")
+
+    def _awaits(self, request: Read | Write, effects: Sequence[object]) -> Hashable | None:
+        return request.request
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        match effect:
+            case Done(request):
+                return request, effect
+            case Redirect(request, primary):
+                return request, NotLeaderError(primary)
+            case Unknown(request):
+                return request, UnknownOutcomeError("the key's holders have changed")
+        return None
 
     def is_settled(self, version: int) -> bool:
         """True if the node knows this version of the ring, and waits for no other node."""

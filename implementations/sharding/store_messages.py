@@ -141,6 +141,7 @@ class Release(Message):
 
 Round = Snapshot | Update
 Record = View | Round
+ArcMessage = Fetch | Offer | Round | Stored | Leaving | Release
 
 
 def log_key(record: Record) -> str:

@@ -31,11 +31,11 @@ class GossipSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     )
     wiped: tuple[str, ...] = ()
 
-    def recover(self, name: str, log: Log) -> tuple[core.Replica, core.Effects]:
+    def recover(self, name: str, log: Log) -> tuple[core.Replica, tuple[object, ...]]:
         """A replica from its log."""
         nonce = str(self.wiped.count(name))
         replica = core.Replica(name, self.names, nonce, core.CODEC.load(log), self.flaws)
-        return replica, replica.handle(Start())
+        return replica, tuple(replica.handle(Start()))
 
     def wipe(self, name: str) -> None:
         """Start a replica on an empty disk."""

@@ -1,0 +1,94 @@
+"""Replicas in a log and in memory, for a driver that has no folder for `ChunkFiles`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import Any
+
+from ..contract import (
+    Codec,
+    DamagedRecordError,
+    Discard,
+    MessageCodec,
+    Persist,
+    RecordLog,
+    RemoteError,
+    Send,
+)
+from .events import Damaged, SendData
+from .messages import Clone, Collect, HasVersion, Mutation, Replica
+
+Record = Clone | HasVersion | Mutation | Damaged | Collect
+
+
+class _Codec(Codec[Record]):
+    """The handle is the key."""
+
+    form = MessageCodec(Record)
+
+    def to_entry(self, record: Record) -> tuple[str, bytes]:
+        return record.handle, self.form.encode(record)
+
+    def from_entry(self, key: str, entry: bytes) -> Record:
+        try:
+            record: Record = self.form.decode(entry)
+        except RemoteError as error:
+            raise DamagedRecordError(f"not a record of chunk {key}: {error}") from error
+        return record
+
+
+_CODEC = _Codec()
+
+
+class ChunkLog:
+    """A chunkserver's `contract.Journal`. It also turns `SendData` into `Send`."""
+
+    def __init__(self, log: RecordLog) -> None:
+        """Read the log. Raises DamagedRecordError."""
+        self._log = log
+        self._replicas: dict[str, Replica] = {}
+        self._data: dict[str, bytearray] = {}
+        for record in _CODEC.load(log):
+            if record.handle not in self._replicas and not isinstance(record, Clone | Collect):
+                raise DamagedRecordError(f"chunk {record.handle} changes before it exists")
+            self._apply(record)
+
+    def load(self) -> tuple[Replica, ...]:
+        """The replicas, for a new `Chunkserver`."""
+        return tuple(self._replicas.values())
+
+    def write(self, effects: Iterable[Any], /) -> tuple[Any, ...]:
+        """See `contract.Journal`."""
+        return _CODEC.persist(self._follow(effects), self._log)
+
+    def _follow(self, effects: Iterable[object]) -> Iterator[object]:
+        for effect in effects:
+            if isinstance(effect, SendData):
+                data = self._data[effect.handle][effect.offset : effect.offset + effect.size]
+                yield Send(effect.to, replace(effect.message, data=bytes(data)))
+                continue
+            yield effect
+            if isinstance(effect, Persist):
+                self._apply(effect.record)
+                if isinstance(effect.record, Collect):
+                    yield Discard((effect.record.handle,))
+
+    def _apply(self, record: Record) -> None:
+        replicas, handle = self._replicas, record.handle
+        match record:
+            case Clone(_, version, data):
+                self._data[handle] = bytearray(data)
+                replicas[handle] = Replica(handle, version, len(data), intact=True)
+            case HasVersion(_, version):
+                replicas[handle] = replace(replicas[handle], version=version)
+            case Mutation(_, offset, data):
+                whole = self._data[handle]
+                whole += bytes(max(offset - len(whole), 0))
+                whole[offset : offset + len(data)] = data
+                replicas[handle] = replace(replicas[handle], length=len(whole))
+            case Damaged():
+                replicas[handle] = Replica(handle, replicas[handle].version)
+            case Collect():
+                replicas.pop(handle, None)
+                self._data.pop(handle, None)
