@@ -195,6 +195,7 @@ class Confirmation:
             property_kind=kind,
             engine=self.engine,
             trap=trap,
+            processes=instance.processes,
         )
         names = tuple(variable.name for variable in instance.ir.variables)
         return Trace(names, run.states, run.labels, meta)

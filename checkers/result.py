@@ -8,6 +8,7 @@ from enum import Enum
 from typing import Self
 
 from ..language.base.plurals import counted
+from ..language.declare.processes import ALL_ENDED
 from ..traces.trace import Trace
 
 
@@ -258,7 +259,8 @@ class CheckResult:
 
     def never_taken(self) -> list[str]:
         """The actions without a step; none where the search had no time to reach them."""
-        return [] if self.cut_short else [name for name, n in self.coverage.items() if not n]
+        idle = [name for name, n in self.coverage.items() if not n and name != ALL_ENDED]
+        return [] if self.cut_short else idle
 
     def is_open_for(self, names: Iterable[str]) -> bool:
         """True if the reason is about one of these properties, and not a limit of the search."""

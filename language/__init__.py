@@ -50,6 +50,7 @@ from .declare.temporal import (
     strong_fairness,
     weak_fairness,
 )
+from .process.declaration import point, process
 from .runtime.collections import Bag
 from .spec import Spec
 from .values.core import Node
@@ -105,6 +106,8 @@ __all__ = [
     "parameter",
     "part",
     "partition",
+    "point",
+    "process",
     "record",
     "refines",
     "request",

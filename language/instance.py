@@ -13,7 +13,9 @@ from .base.stack import on_large_stack
 from .compiler.translation import build_ir
 from .declare.assumptions import Assumption
 from .declare.declarations import property_mark
+from .declare.flaws import needs_flaws, with_flaws
 from .declare.members import DeclarationError, DeclarationErrors
+from .declare.processes import ProcessTable, expansion_of, variables_of
 from .declare.temporal import refined_claims
 from .evaluation.evaluator import Evaluator
 from .ir.capacity import (
@@ -108,6 +110,19 @@ class Instance:
     def shape(self) -> Shape | None:
         """The declarations of the spec; None for IR from text."""
         return None if self._origin is None else self._origin.shape
+
+    @property
+    def processes(self) -> tuple[ProcessTable, ...]:
+        """The points, actions and variables of each `@process`."""
+        if self.spec is None or not self.process_variables:
+            return ()
+        flawed = needs_flaws(self.spec, {**self.parameters, **dict.fromkeys(self.flaws, True)})
+        return tuple(expansion_of(with_flaws(self.spec) if flawed else self.spec).tables.values())
+
+    @property
+    def process_variables(self) -> frozenset[str]:
+        """The variables that hold the program counters and locals of processes."""
+        return variables_of(with_flaws(self.spec)) if self.spec else frozenset()
 
     @property
     def provisional(self) -> bool:

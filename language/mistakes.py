@@ -23,7 +23,9 @@ from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_
 from .base.files import lines_of
 from .base.kinds import Span
 from .declare.declarations import mark_of
+from .declare.flaws import with_flaws
 from .declare.parts import Part
+from .declare.processes import expansion_of
 from .declare.temporal import FairnessDeclaration, strong_fairness, weak_fairness
 from .runtime.collections import Nodes
 from .spec import Spec
@@ -127,11 +129,20 @@ def _is_spec(value: object) -> bool:
 def _silent(spec: type) -> tuple[Diagnostic, ...]:
     marks = [mark_of(one) for owner in spec.__mro__ for one in vars(owner).values()]
     progress = any(getattr(mark.kind, "of_runs", False) for mark in marks if mark)
-    found: list[Diagnostic] = []
+    found = list(_of_processes(spec))
     for written in _written(spec):
         found += [*_replaced_fairness(written), *_hidden_mixins(spec, written)]
         found += [*_nodes_as_value(written), *(_stray_fairness(written) if progress else ())]
     return tuple(dict.fromkeys(found))
+
+
+def _of_processes(spec: type) -> Iterator[Diagnostic]:
+    """Processes that cannot be translated, with or without the flaws."""
+    if expansion_of(spec).tables or expansion_of(spec).errors:
+        from .inference.variables import shared_locals
+
+        for one in dict.fromkeys((spec, with_flaws(spec))):
+            yield from expansion_of(one).errors or shared_locals(one)
 
 
 def _replaced_fairness(written: _Written) -> Iterator[Diagnostic]:

@@ -10,6 +10,7 @@ from .declare.computed import defer
 from .declare.declarations import start
 from .declare.members import CONSTRUCTOR
 from .declare.parts import mix_in
+from .process.declaration import Process
 from .runtime.collections import Nodes
 from .values.core import Node, State
 
@@ -42,6 +43,10 @@ class Spec:
             type.__setattr__(cls, CONSTRUCTOR, start(own))
         defer(cls)
         mix_in(cls)
+        if any(isinstance(one, Process) for base in cls.__mro__ for one in vars(base).values()):
+            from .process.expansion import expand
+
+            expand(cls)
 
     def __init__(self, **values: Any) -> None:
         from .cpython.program import parameter_names, program_of

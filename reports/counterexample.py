@@ -14,7 +14,7 @@ from ..language.values.universe import Universe
 from ..traces.adapter import Named
 from ..traces.claims.properties import Truth, truths
 from ..traces.display.events import SYSTEM, Event, events_of, lanes, sent_in
-from ..traces.formatting import show, sorted_values, step_text
+from ..traces.formatting import move_text, show, sorted_values, step_text
 from ..traces.judgement import Reading
 from ..traces.replay import IMPLEMENTATION, PARTED, ReplayResult
 from ..traces.replaying.compare import Difference
@@ -55,7 +55,8 @@ class Step:
 
     `changes` are by variable and, in a map, by key; those of the first state have no left side.
     `truth` has a character for each property of the counterexample. `sent` is the step that sent
-    the message which is received or lost here, where a state shows it.
+    the message which is received or lost here, where a state shows it. `move` tells the course of
+    a process's step.
     """
 
     number: int
@@ -64,6 +65,7 @@ class Step:
     changes: tuple[Difference, ...]
     truth: str
     sent: int | None = None
+    move: str = ""
 
 
 @dataclass(frozen=True)
@@ -136,7 +138,8 @@ def _steps(
         if number < len(trace):
             changes = tuple(_changes(trace.named(number - 1), trace.named(number)))
             truth = _truth(properties, number)
-        yield Step(number, step_text(label), event, changes, truth, sent[number - 1])
+        told = move_text(move) if (move := trace.move(number)) else ""
+        yield Step(number, step_text(label), event, changes, truth, sent[number - 1], told)
 
 
 def _is_map(value: Value) -> bool:

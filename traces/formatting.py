@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import os
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
 from ..language.base.plurals import counted
+from ..language.declare.processes import Move, Place
 from ..language.values.core import FrozenBag, Node, Text, Value, order_key
 from ..language.values.enums import name_of
 from ..language.values.frozen_dicts import OrderedItems
@@ -94,6 +96,20 @@ def step_text(label: Label) -> str:
     values = [show(value) for _, value in label.parameters]
     values += [f"chose {show(value)}" for value in label.choices]
     return f"{label.action}({', '.join(values)})"
+
+
+def move_text(move: Move) -> str:
+    """The course of a process's step: the points with their lines, and the locals that it keeps."""
+
+    def told(place: Place) -> str:
+        return f"{place.name} ({os.path.basename(place.file)}:{place.line})"
+
+    who = f"{move.process.name}({', '.join(map(show, move.arguments))})"
+    if move.reached is None:
+        return f"{who} goes on from {told(move.left)}"
+    end = "its end" if move.ends else told(move.reached)
+    kept = ", ".join(f"{name}={show(value)}" for name, value in move.locals.items())
+    return f"{who} runs from {told(move.left)} to {end}" + (f", with {kept}" if kept else "")
 
 
 def _show_record(tag: str, fields: Iterable[tuple[str, Value]]) -> str:

@@ -13,6 +13,7 @@ from enum import Enum
 from typing import Any
 
 from ..language.base.failures import FileError
+from ..language.declare.processes import Move, ProcessTable, move_of
 from ..language.values.core import State
 from ..language.values.labels import Label, Trap
 
@@ -94,6 +95,7 @@ class TraceMeta:
     `model` is a registered name or `path.py:Class`, instantiated with `parameters` and `flaws`.
     `outcome` is the expected result of a replay, `command` reproduces the trace, and `versions`
     lists the packages involved. `explored` counts the distinct states of the search, if known.
+    `processes` say which actions and variables belong to a `@process`.
 
     1. `property` and `property_kind` are given both or not at all (a path without a claim).
     2. `property_kind` is one of `PROPERTY_KINDS`.
@@ -115,6 +117,7 @@ class TraceMeta:
     trap: TrapStep | None = None
     explored: int | None = None
     forbidden: Label | None = None
+    processes: tuple[ProcessTable, ...] = dataclasses.field(default=(), compare=False)
 
     def validate(self) -> None:
         """Raise TraceError unless the invariants hold."""
@@ -200,6 +203,17 @@ class Trace:
     def named(self, index: int) -> dict[str, object]:
         """The state at an index, as variable -> value."""
         return dict(zip(self.variables, self.states[index], strict=True))
+
+    def move(self, step: int) -> Move | None:
+        """The process that takes the step to the state of this index, if one does.
+
+        The index after the last stands for the step that fails, or that the spec forbids.
+        """
+        meta = self.meta
+        if step < len(self):
+            return move_of(meta.processes, self.labels[step - 1], self.named(step))
+        last = meta.trap.label if meta.trap else meta.forbidden
+        return move_of(meta.processes, last) if last else None
 
     def validate(self) -> None:
         """Raise TraceError unless the invariants hold, those of `meta` included."""

@@ -128,6 +128,7 @@ class Findings:
             parameters=self.parameters,
             flaws=instance.flaws,
             engine="conform",
+            processes=instance.processes,
             note=failure.reason,
             forbidden=None if failure.beyond is None else ground.others[failure.beyond],
         )

@@ -78,7 +78,7 @@ def mistakes(ir: SpecIR) -> tuple[Mistake, ...]:
         claimed = set(map(id, parts_of(checks)))
         for node in parts_of(body):
             if id(node) not in claimed:
-                found.update(dict.fromkeys(_mistakes(node)))
+                found.update(dict.fromkeys(one for one in _mistakes(node) if not one.span.is_empty))
     return tuple(
         sorted(found, key=lambda one: (one.span.file, one.span.line, one.span.column, one.kind))
     )

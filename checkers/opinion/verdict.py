@@ -32,6 +32,7 @@ def under_python(
     assert isinstance(outline, Outline)
     parameters = stored(instance.parameters)
     meta = TraceMeta(instance.name, parameters=parameters, flaws=instance.flaws, engine=PYTHON)
+    meta = replace(meta, processes=instance.processes)
     with outline.semantics.guard():
         result = check(
             outline.semantics.machine,

@@ -62,7 +62,7 @@ def import_trace(path: Path, model: Model, settings: Settings, out: Path | None)
     foreign = read_foreign(path)
     instance = require_same(model, build(model, settings.parameters, settings.flaws))
     parameters = stored(instance.parameters)
-    meta = TraceMeta(model.name, note=f"written by {foreign.tool}")
+    meta = TraceMeta(model.name, note=f"written by {foreign.tool}", processes=instance.processes)
     trace = with_room(instance, lambda: recognised(foreign, instance, meta))
     words = ["quorate", "import", str(path), "--model", model.name]
     command = shlex.join([*words, *instance_options(settings, parameters)])

@@ -8,6 +8,7 @@ from pathlib import Path
 from types import CodeType
 
 from ...language.base.files import from_here
+from ...language.base.source_maps import original_line
 from ...language.declare.parts import written_in
 from ...reports.judged import SourceLine
 
@@ -20,7 +21,8 @@ def place_of(code: CodeType) -> SourceLine:
     line = code.co_firstlineno
     while line < len(lines) and not lines[line - 1].lstrip().startswith(("def ", "async def ")):
         line += 1
-    return SourceLine(relative(written_in(code.co_filename)), line)
+    file, line = original_line(code.co_filename, line)
+    return SourceLine(relative(written_in(file)), line)
 
 
 def relative(file: str) -> str:

@@ -42,7 +42,12 @@ class Lift:
             names = refinements_to(target.spec, self.abstract.spec, entry.through)
             flaws = self._flaws(trace.meta.flaws)
             concrete = build(target, self._parameters(instance), flaws)
-            meta = TraceMeta(target.name, parameters=stored(concrete.parameters), flaws=flaws)
+            meta = TraceMeta(
+                target.name,
+                parameters=stored(concrete.parameters),
+                flaws=flaws,
+                processes=concrete.processes,
+            )
             lifting = Lifting(trace, Chain(concrete, instance, names), entry.ignore)
             with doing(f"lifting the trace to {target.name}"):
                 found = lifting.find(meta, max_states=entry.max_states, detour=entry.detour)

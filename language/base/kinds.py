@@ -20,6 +20,11 @@ class Span:
     end_line: int
     end_column: int
 
+    @property
+    def is_empty(self) -> bool:
+        """True for the place of code that nobody has written, such as a process's bookkeeping."""
+        return (self.line, self.column) == (self.end_line, self.end_column)
+
 
 class Kind(Enum):
     """The kinds of steps, shared by specs, replays, logs and diagrams."""

@@ -14,6 +14,7 @@ from ..base.diagnostics import read_source
 from ..base.escaping import plain
 from ..base.failures import abridged
 from ..base.kinds import TrapKind
+from ..base.source_maps import original_line
 from ..values.labels import Trap, Trapped
 
 PATIENCE = 10.0
@@ -39,7 +40,7 @@ def trap_of(error: BaseException, files: Collection[str]) -> Trap:
         return error.trap
     every = list(_frames(error.__traceback__))
     own = [one for one in every if one.tb_frame.f_code.co_filename in files]
-    line = own[-1].tb_lineno if own else None
+    line = original_line(own[-1].tb_frame.f_code.co_filename, own[-1].tb_lineno)[1] if own else None
     where = f" in line {line}" if own else ""
     if isinstance(error, Endless):
         message = f"the code{where} is still running after {PATIENCE:g} seconds"

@@ -17,6 +17,7 @@ from types import CodeType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
 from ..base.kinds import Span
+from ..base.source_maps import original
 from ..declare.computed import Computed
 from ..declare.declarations import mark_of
 from .anatomy import LANGUAGE, attributes_of, can_change, is_written_in_python
@@ -307,6 +308,6 @@ def nested(code: CodeType) -> Iterator[CodeType]:
 def span_in(code: CodeType, at: dis.Positions | None = None) -> Span:
     """The place of an instruction, or the first line of the code."""
     if at is None or at.lineno is None or at.col_offset is None:
-        return Span(code.co_filename, code.co_firstlineno, 1, code.co_firstlineno + 1, 1)
+        return original(Span(code.co_filename, code.co_firstlineno, 1, code.co_firstlineno + 1, 1))
     end = at.end_lineno or at.lineno, (at.end_col_offset or 0) + 1
-    return Span(code.co_filename, at.lineno, at.col_offset + 1, *end)
+    return original(Span(code.co_filename, at.lineno, at.col_offset + 1, *end))

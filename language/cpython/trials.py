@@ -21,6 +21,7 @@ from types import CellType, CodeType, FunctionType
 from typing import Any
 
 from ..base.diagnostics import read_source
+from ..base.source_maps import original_line
 from .probes import caught, contains, getter, is_same, seen
 from .reach import Reach, nested
 
@@ -125,7 +126,8 @@ class Trials:
         found = list(items)
         if len(found) > 1:
             if len(found) > self.longest:
-                self.longest, self.line = len(found), sys._getframe(2).f_lineno
+                frame, self.longest = sys._getframe(2), len(found)
+                _, self.line = original_line(frame.f_code.co_filename, frame.f_lineno)
             found.sort(key=self._rank)
         if len(found) <= PERMUTED:
             orders = list(permutations(found))

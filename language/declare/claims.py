@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from ..base.kinds import Kind
 from .declarations import Condition, Mark, condition_of, mark_given_by, mark_of
+from .processes import with_actions
 from .temporal import FairnessDeclaration, Steps, fairness_of
 
 FAULTS = frozenset(kind for kind in Kind if kind.is_fault)
@@ -111,8 +112,9 @@ def allowed_by(spec: type, mark: Mark, kinds: Mapping[str, object]) -> tuple[str
     if mark.by is None:
         excluded = FAULTS if mark.repairs else FAULTS | REPAIRS
         return tuple(name for name, kind in kinds.items() if kind not in excluded)
-    for action in mark.by:
+    named = with_actions(spec, mark.by)
+    for action in named:
         if action not in kinds:
             message = f"{action!r} is not an action of {spec.__name__}"
             raise MistakeError(message, f"actions: {', '.join(sorted(kinds))}")
-    return mark.by
+    return named

@@ -27,6 +27,7 @@ from .declarations import (
     is_spec_itself,
     mark_of,
 )
+from .processes import expansion_of
 
 
 class DeclarationError(Exception):
@@ -137,6 +138,9 @@ def type_variables(spec: type) -> dict[type, dict[Any, Any]]:
             inner = {name: known.get(given, _of_base(owner, given)) for name, given in pairs}
             if origin is not None and origin is not typing.Generic:
                 bound.setdefault(origin, inner)
+    for owner in spec.__mro__:  # A class has its own copy of the steps of inherited processes.
+        for author in expansion_of(owner).owners.values():
+            bound[owner] = bound.get(author, {}) | bound.get(owner, {})
     return bound
 
 
@@ -186,10 +190,13 @@ def methods_of(spec: type[Any], errors: list[DeclarationError]) -> Iterable[Meth
         for name in ignored + ["__init__"] * bool(_own_init(owner)):
             message = f"{name} would be ignored: {owner.__name__} does not derive from Spec"
             errors.append(DeclarationError(message, owner, name, f"write {owner.__name__}(Spec)"))
-    specs = list(filter(_is_spec, spec.__mro__))
+    specs, expansion = list(filter(_is_spec, spec.__mro__)), expansion_of(spec)
+    errors += [DeclarationError(one.message, spec, None, one.advice) for one in expansion.errors]
     for name in sorted(names, key=lambda name: name != CONSTRUCTOR):
         defined = [o for o in specs if name in o.__dict__]
         owner, *bases = defined
+        if name in expansion_of(owner).generated - expansion.generated:
+            continue  # A point that an override has taken out of a process.
         mark = mark_of(owner.__dict__[name])
         for base in bases:
             theirs = mark_of(base.__dict__[name])

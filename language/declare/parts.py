@@ -21,6 +21,7 @@ from ..base.files import lines_of
 from ..base.kinds import PropertyKind
 from .declarations import is_spec_itself, mark_of
 from .part_bounds import require_own_bounds
+from .processes import expansion_of
 from .temporal import FairnessDeclaration
 
 S = TypeVar("S")
@@ -79,9 +80,10 @@ class _View:
 
 
 def members_of(spec: type) -> set[tuple[str, str]]:
-    """The pairs of part and member that a spec class has."""
+    """The pairs of part and member that a spec class has. A process counts as a part."""
     found = (one for owner in spec.__mro__ for one in vars(owner).items())
-    return {(name, own) for name, one in found if isinstance(one, Part) for own in one.members}
+    parts = {(name, own) for name, one in found if isinstance(one, Part) for own in one.members}
+    return parts | expansion_of(spec).members
 
 
 def mix_in(spec: Any) -> None:

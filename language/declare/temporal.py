@@ -11,9 +11,10 @@ from typing import Any, TypedDict, Unpack, overload
 from ..base.failures import UsageError
 from ..base.kinds import PropertyKind
 from .declarations import Condition, F, Mark, condition_of, mark_of, marker
+from .processes import with_actions
 
 Steps = str | Callable[..., Any]
-"""An action, its name, or the decorator of a kind of step."""
+"""An action or a process, its name, or the decorator of a kind of step."""
 
 
 @dataclasses.dataclass(eq=False)
@@ -37,9 +38,9 @@ class FairnessDeclaration:
 def weak_fairness(*steps: Steps, per: str | Iterable[str] = (), each: bool = False) -> Any:
     """WF: if some step of these stays possible, one is taken in the end.
 
-    Write `messages_arrive = weak_fairness(deliver)` in the class body. `steps` are actions, their
-    names or kinds of step. With `per="node"` it holds for each value of that parameter separately;
-    with `each=True`, for each action and all its parameters.
+    Write `messages_arrive = weak_fairness(deliver)` in the class body. `steps` are actions,
+    processes, their names or kinds of step. With `per="node"` it holds for each value of that
+    parameter separately; with `each=True`, for each action and all its parameters.
     """
     return FairnessDeclaration(False, sum(map(_several, steps), ()), _several(per), each)
 
@@ -55,7 +56,11 @@ def strong_fairness(*steps: Steps, per: str | Iterable[str] = (), each: bool = F
 def fairness_of(spec: type) -> dict[str, tuple[FairnessDeclaration, type]]:
     """The fairness of a spec class by name, each with the class that declares it."""
     last = _members(spec).items()
-    return {name: one for name, one in last if isinstance(one[0], FairnessDeclaration)}
+    return {
+        name: (dataclasses.replace(one, steps=with_actions(spec, one.steps)), owner)
+        for name, (one, owner) in last
+        if isinstance(one, FairnessDeclaration)
+    }
 
 
 def _members(spec: type) -> dict[str, tuple[Any, type]]:

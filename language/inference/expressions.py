@@ -6,6 +6,7 @@ import ast
 import builtins
 import copy
 import dataclasses
+from contextlib import AbstractContextManager
 from enum import Enum
 from functools import cached_property
 from itertools import combinations, combinations_with_replacement, permutations, product
@@ -74,6 +75,12 @@ class Whole(Protocol):
 
     def annotate(self, name: str, scope: Scope, annotation: ast.expr) -> None:
         """Note `self.name: annotation = ...`."""
+
+    def kept(self, scope: Scope, node: ast.Assign) -> bool:
+        """Run an assignment if it loads, saves or forgets a local of a process, and say so."""
+
+    def last_block(self) -> AbstractContextManager[None]:
+        """Within it runs a block that ends with `return`."""
 
     def hinted(self, scope: Scope, annotation: ast.expr | None, values: Values) -> Values:
         """The values of a local or result, completed by its annotation."""

@@ -155,7 +155,7 @@ def function(called: Any, args: list[Values], named: Named, apply: Apply) -> Val
         case "replace":
             return union(*(Box(one.cls, []).set_fields(named.items()) for one in boxes(first)))
         case "copy" | "deepcopy":
-            return _copied(first, 4 if name == "deepcopy" else 1)
+            return copied(first, 4 if name == "deepcopy" else 1)
         case "abs" | "durable" | "volatile":
             return first
         case "each":
@@ -195,10 +195,11 @@ def merged(parts: Values) -> Values:
     return keyed({n: union(*(o.at(n) for o in found)) for one in found for n in one.names})
 
 
-def _copied(values: Values, depth: int) -> Values:
+def copied(values: Values, depth: int) -> Values:
+    """Copies of the collections and records, to some depth."""
     found = [one for one in values if not (depth and isinstance(one, Box))]
     for one in boxes(values) if depth else ():
-        inner = [_copied(slot.held, depth - 1) for slot in one.slots]
+        inner = [copied(slot.held, depth - 1) for slot in one.slots]
         found += [replace(one, slots=list(map(Slot, inner)), usage=None)]
     return found
 

@@ -6,7 +6,7 @@ import ast
 import contextlib
 import contextvars
 import inspect
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from ..declare.computed import Computed
@@ -18,6 +18,7 @@ from ..syntax.wrappers import is_helper
 from . import library
 from .expressions import Bound, Closure, Scope, Self
 from .hints import has_gap, hint_of
+from .kept import Kept
 from .statements import Run
 from .values import (
     NONE,
@@ -30,6 +31,7 @@ from .values import (
     of_hint,
     of_value,
     row,
+    stored_boxes,
     union,
 )
 
@@ -52,6 +54,8 @@ class Program:
         self.fields: dict[tuple[type, str], Slot] = {}
         self._context = contextvars.Context()
         self._context.run(bare_fields.set, self.fields)
+        self.locals = Kept(spec)
+        self._context.run(stored_boxes.set, self.locals.stored if self.locals.slots else None)
         self._bound = type_variables(spec)
         self._active: list[ast.AST] = []
         self._calls, self._starting = 0, False
@@ -60,6 +64,9 @@ class Program:
             self._context.run(self._declare, one)
 
     def _declare(self, one: Attribute) -> None:
+        if one.name in self.locals:
+            self.locals.declare(one)
+            return
         usage = self.usages[one.name] = Usage()
         slot = self.slots[one.name] = Slot([], usage)
         slot.add(of_hint(one.annotation, self._bound.get(one.owner, {})), declared=True)
@@ -82,11 +89,13 @@ class Program:
             self.results.clear()
             for later, name in roots:
                 self._starting = not later
+                self.locals.begin(getattr(self.spec, name))
                 self.enter(self.read(name))
 
     def _gains(self) -> list[int]:
-        slots = (*self.slots.values(), *self.fields.values())
-        return [one.usage.gains for one in slots if one.usage]
+        slots = (*self.slots.values(), *self.fields.values(), *self.locals.slots)
+        usages = [one.usage for one in slots if one.usage]
+        return [one.gains for one in usages] + [one.changed for one in usages if self.locals.slots]
 
     def enter(self, function: Values) -> None:
         """Call a function with the arguments that its annotations give."""
@@ -99,6 +108,8 @@ class Program:
         self.used.add(name)
         if name in self.slots:
             return self.slots[name].held
+        if name in self.locals:
+            return self.locals.read(name)
         classes = self.spec.__mro__
         for owner in classes[classes.index(behind) + 1 if behind else 0 :]:
             if name in vars(owner):
@@ -123,6 +134,18 @@ class Program:
         if name in self.slots:
             self.usages[name].changed = True
             self.slots[name].add(values)
+
+    def kept(self, scope: Scope, node: ast.Assign) -> bool:
+        """Run an assignment if it loads, saves or forgets a local of a process, and say so."""
+        return bool(self.locals.slots) and self.locals.assign(scope, node)
+
+    @contextlib.contextmanager
+    def last_block(self) -> Iterator[None]:
+        """Within it runs a block that ends with `return`. In a step, no other sees its stores."""
+        before = len(self.locals.stored)
+        yield
+        if len(self._active) == 1:
+            del self.locals.stored[before:]
 
     def annotate(self, name: str, scope: Scope, annotation: ast.expr) -> None:
         """Note `self.name: annotation = ...`."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Sequence
+from contextlib import nullcontext
 
 from . import library
 from .expressions import Closure, Scope, Self, unpacked
@@ -20,7 +21,9 @@ class Run:
 
     def block(self, scope: Scope, nodes: Sequence[ast.stmt]) -> bool:
         """Run statements. True if their end may be reached."""
-        return all(self._statement(scope, node) for node in nodes)
+        returns = nodes and isinstance(nodes[-1], ast.Return)
+        with scope.program.last_block() if returns else nullcontext():
+            return all(self._statement(scope, node) for node in nodes)
 
     def _statement(self, scope: Scope, node: ast.stmt) -> bool:
         match node:
@@ -64,7 +67,7 @@ class Run:
             case ast.Assert(test):
                 scope.value(test)
                 scope.assume(test, True)
-            case ast.Assign(targets, value):
+            case ast.Assign(targets, value) if not scope.program.kept(scope, node):
                 values = scope.value(value)
                 for target in targets:
                     scope.store(target, values)

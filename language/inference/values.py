@@ -74,6 +74,8 @@ class Slot:
         if self.usage is None:
             self.held = union(self.held, values)
             return
+        if (noted := stored_boxes.get()) is not None:
+            noted += boxes(values)
         for given in values if self.depth < DEEPEST else ():
             for record in boxes(self.held) if isinstance(given, Box) and given.names else ():
                 record.set_fields((name, given.at(name)) for name in given.names)
@@ -128,6 +130,7 @@ class Box:
     row: bool = False  # a tuple with a slot for each item
     tag: object = None  # the first item of such a tuple, if that is a known constant
     total: bool = False  # made by `each`
+    library: bool = False  # declared as a `Set`, `Seq`, `Bag` or `Map`: loops run over a snapshot
     names: tuple[str, ...] = ()  # a dict's literal keys; their slots follow the first two
     usage: Usage | None = None
 
@@ -190,6 +193,9 @@ class Box:
 
 bare_fields: ContextVar[dict[tuple[type, str], Slot] | None] = ContextVar("fields", default=None)
 """The fields without element types, in the spec at hand. All records of a class share them."""
+
+stored_boxes: ContextVar[list[Box] | None] = ContextVar("stored", default=None)
+"""The collections and records that the step at hand has put into the state, if that is asked."""
 
 
 @lru_cache(maxsize=256)
@@ -315,7 +321,8 @@ def of_hint(hint: Any, bound: Mapping[Any, Any]) -> Values:
         if cls is tuple and ... not in args:
             return row(*inner) if origin else box(tuple, [Any])
         inner = [*(inner or [[]]), [int] if cls is Counter else []]
-        return box(cls, *inner[: 1 + issubclass(cls, dict)])
+        slots = list(map(Slot, inner[: 1 + issubclass(cls, dict)]))
+        return [Box(cls, slots, library=(origin or hint) in (Set, Seq, Bag, Map))]
     if not isinstance(hint, type):
         return [NONE] if hint is None else []
     if hint is Any or issubclass(hint, _PLAIN):

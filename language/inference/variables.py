@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
+from ..base.diagnostics import Diagnostic
 from ..declare.computed import Computed, parts_of
 from ..declare.declarations import (
     FlawDeclaration,
@@ -33,6 +34,7 @@ from ..declare.members import (
     spec_classes,
     value_of,
 )
+from ..declare.processes import expansion_of
 from ..declare.records import has_identity
 from ..runtime.frozen import Each
 from .hints import admitting, completed, has_gap, hint_of, written
@@ -48,13 +50,17 @@ _KEYS = "for ints or strings, write `{k: ... for k in range(3)}` in its place"
 def declarations(spec: type) -> tuple[Attribute, ...]:
     """The parameters and variables of a spec class. Inferred annotations may have gaps."""
     given = written_attributes(spec)
-    if not (any(map(_is_open, given)) or _may_start_more(spec, {one.name for one in given})):
+    open_ = any(_is_open(one) or _is_local(one) for one in given)
+    if not (open_ or _may_start_more(spec, {one.name for one in given})):
         return given
     program, found = _program(spec), []
     # A name that only `@start` mentions is probably misspelled, so it stays an error.
     for one in (*given, *(v for n, v in program.started.items() if n in program.used)):
-        held = program.slots[one.name].held
-        if not _is_open(one):
+        held = program.slots[one.name].held if one.name in program.slots else []
+        if _is_local(one):  # Its owner is a base if an override has made it needless.
+            hint = _program(one.owner).locals.hint(one)
+            found.append(dataclasses.replace(one, annotation=hint, inferred=True))
+        elif not _is_open(one):
             found.append(one)
         elif one.annotation is not MISSING:
             hint = completed(one.annotation, held)
@@ -64,6 +70,18 @@ def declarations(spec: type) -> tuple[Attribute, ...]:
         ):
             found.append(dataclasses.replace(one, annotation=hint_of(held), inferred=True))
     return tuple(found)
+
+
+def shared_locals(spec: type) -> list[Diagnostic]:
+    """Errors for the locals of processes that would share a mutable object across a point."""
+    try:
+        return list(_program(spec).locals.errors.values())
+    except DeclarationError:  # It is reported with its place later.
+        return []
+
+
+def _is_local(one: Attribute) -> bool:
+    return one.name in expansion_of(one.owner).untyped
 
 
 def is_changed(spec: type, name: str) -> bool:

@@ -8,7 +8,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, Any
 
 from ..declare.declarations import AtMost, Between
+from ..declare.flaws import with_flaws
 from ..declare.members import AnnotationError
+from ..declare.processes import variables_of
 from ..ir.capacity import is_open
 from ..ir.dicts import has_slots
 from ..ir.types import cardinality
@@ -28,7 +30,9 @@ class Seen:
 
     def __init__(self, shape: Shape, states: Iterable[State]) -> None:
         self._resolver = shape.resolver
-        self._written = {one.name: one.annotation for one in variable_attributes(shape.spec)}
+        generated = variables_of(with_flaws(shape.spec))  # The class body cannot annotate these.
+        written = (one for one in variable_attributes(shape.spec) if one.name not in generated)
+        self._written = {one.name: one.annotation for one in written}
         self._fields: dict[type, dict[str, Any]] = {}
         self.ranges: dict[Site, tuple[int, int]] = {}
         for state in states:

@@ -14,6 +14,7 @@ from typing import Any
 
 from ..base.diagnostics import read_source
 from ..base.files import lines_of
+from ..base.source_maps import original
 from ..declare.records import own_code
 from ..declare.strings import named_strings
 from ..ir.nodes import Span
@@ -57,7 +58,7 @@ class SourceFile:
         line, end_line = getattr(node, "lineno", 1), getattr(node, "end_lineno", 1) or 1
         start = self._characters(line, getattr(node, "col_offset", 0))
         end = self._characters(end_line, getattr(node, "end_col_offset", 0) or 0)
-        return Span(self.path, line, start + 1, end_line, end + 1)
+        return original(Span(self.path, line, start + 1, end_line, end + 1))
 
     def _characters(self, line: int, offset: int) -> int:
         if not 0 < line <= len(self.lines) or self.lines[line - 1].isascii():

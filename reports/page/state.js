@@ -5,6 +5,7 @@ function drawState(trace, number, article) {
   const step = trace.steps[number];
   const title = number === 0 ? "Initial state" : step.text;
   const parts = [make("h5", {}, make("span", { class: "number" }, String(number)), " ", make("code", {}, ...breakable(title)))];
+  if (step.move) parts.push(make("p", {}, step.move));
   const parting = [...article.querySelectorAll(".parting")].filter((one) => Number(one.dataset.step) === number);
   parts.push(...parting.map((one) => one.cloneNode(true)));
   if (step.truth === "") {

@@ -67,6 +67,7 @@ function readStep(row, number) {
   return {
     number,
     text: row.cells[1].querySelector("code")?.textContent ?? "initial state",
+    move: row.cells[1].querySelector("small.move")?.textContent ?? "",
     kind: kind || "",
     target: target || "",
     source: source || "",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Callable, Iterator, Mapping
 from io import StringIO
 from itertools import pairwise
@@ -15,7 +16,8 @@ from rich.text import Text
 from ...language.base.escaping import plain
 from ...language.base.plurals import counted
 from ...language.ir.nodes import Kind
-from ..formatting import show, show_briefly, step_text
+from ...language.values.tuples import Row
+from ..formatting import move_text, show, show_briefly, step_text
 from ..replaying.compare import Difference, state_differences
 from ..trace import Trace
 from .events import Event, Participants, events_of, lanes
@@ -142,11 +144,13 @@ def _steps(trace: Trace, full: bool, printed: Mapping[int, list[str]]) -> Iterat
         if index - 1 == trace.loop:
             yield Text("the loop", style=BAD)
         yield Text.assemble((f"{index:>3}  ", FAINT), (step_text(label), STEP), _kind(label.kind))
+        yield from _move(trace, index)
         yield from output(index)
         yield from _changes(trace, index, full)
     if trace.meta.trap is not None:
         step = step_text(trace.meta.trap.label)
         yield Text.assemble((f"{len(trace):>3}  ", FAINT), (step, BAD))
+        yield from _move(trace, len(trace))
         yield from output(len(trace))
         yield Text(f"     {trace.meta.trap.trap.message}", style=BAD)
     if trace.meta.forbidden is not None:
@@ -181,13 +185,24 @@ def _kind(kind: Kind) -> Text:
     return Text("" if kind is Kind.INTERNAL else f"  {kind.value}", style=FAINT)
 
 
+def _move(trace: Trace, index: int) -> Iterator[Text]:
+    if move := trace.move(index):
+        yield Text(f"     {move_text(move)}")
+
+
 def _changes(trace: Trace, index: int, full: bool) -> Iterator[Text]:
     before, after = trace.named(index - 1), trace.named(index)
     found = state_differences(before, after)
+    move = trace.move(index)
+    if move is not None:  # The line about the move has told its own counter and locals.
+        key = move.arguments[0] if len(move.arguments) == 1 else Row(move.arguments)
+        entry = f"[{show(key)}]" if move.arguments else ""
+        own = "|".join(re.escape(name + entry) for name in move.process.variables)
+        found = tuple(one for one in found if not re.match(rf"({own})(?!\w)", one.field))
     width = max((len(one.field) for one in found), default=0)
     for one in found:
         yield _change(one, width)
-    if not found:
+    if not found and move is None:
         yield Text("       nothing changed", style=FAINT)
     if full:
         for name, value in after.items():

@@ -15,6 +15,7 @@ from ...language.base.files import read_text
 from ...language.ir.nodes import TrapKind
 from ...language.values.labels import Label, Trap
 from ..trace import PROPERTY_KINDS, Outcome, Setting, TraceError, TraceMeta, TrapStep
+from .processes import decode_processes
 from .values import Json, fail
 
 FORMAT = "quorate"
@@ -230,6 +231,7 @@ def _header(meta: Mapping[str, Json], where: str) -> TraceMeta:
         command=text_at(meta, "command", where),
         note=text_at(meta, "note", where),
         explored=_explored(meta, where),
+        processes=decode_processes(meta.get("processes", {}), f"{where}, processes"),
     )
     try:
         header.validate()

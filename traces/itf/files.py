@@ -20,6 +20,7 @@ from ...language.values.labels import Label
 from ...language.values.universe import Universe
 from ..trace import Trace, TraceError, TraceMeta
 from .document import FORMAT, VERSION, Document, object_at
+from .processes import encode_processes
 from .values import Json, ValueCodec, fail
 from .var_types import apalache_type
 
@@ -74,6 +75,8 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
     }
     if meta.explored is not None:
         item["explored"] = meta.explored
+    if meta.processes:
+        item["processes"] = encode_processes(meta.processes)
     if meta.trap is not None:
         trap = meta.trap.trap
         about = {"kind": trap.kind.value, "subject": trap.subject, "message": trap.message}

@@ -1,0 +1,26 @@
+"""Places in generated code, and the places in the author's files that they stand for."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from .kinds import Span
+
+_MAPS: dict[str, tuple[Mapping[Span, Span], Mapping[int, Span]]] = {}
+
+
+def register(path: str, pieces: Mapping[Span, Span], lines: Mapping[int, Span]) -> None:
+    """Note the origins of a generated text: of its pieces and, for all others, of its lines."""
+    _MAPS[path] = pieces, lines
+
+
+def original(span: Span) -> Span:
+    """The place that the author knows. It is empty for code that the author has not written."""
+    pieces, lines = _MAPS.get(span.file, ({}, {}))
+    return pieces.get(span) or lines.get(span.line, span)
+
+
+def original_line(path: str, line: int) -> tuple[str, int]:
+    """The file and the line that the author knows."""
+    found = original(Span(path, line, 0, line, 0))
+    return found.file, found.line

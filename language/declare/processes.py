@@ -1,0 +1,142 @@
+"""The processes of a spec class as data: their points, and the actions and variables they became.
+
+`language/process/` makes these tables. Traces carry them, so a reader needs no spec.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from ..base.diagnostics import Diagnostic
+from ..values.labels import Label
+
+START, ENDED = "start", "ended"
+"""The values of a program counter before the first statement, and after the last."""
+
+ALL_ENDED = "processes_ended"
+"""The action that changes nothing once every process has ended, so that this is no deadlock."""
+
+EXPANSIONS = "__quorate_processes__"
+
+
+@dataclass(frozen=True)
+class Place:
+    """A value of a program counter: the name that `at` takes, and the line of the `await`.
+
+    `action` goes on from here; it is empty for `ended`. `locals` are those that are kept here.
+    """
+
+    name: str
+    file: str
+    line: int
+    action: str = ""
+    locals: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class ProcessTable:
+    """A process, with its `places` by the value of its program counter.
+
+    Its variables are `NAME_pc` and `NAME_LOCAL`. With one parameter they are dicts by its value,
+    with several by the tuple of their values.
+    """
+
+    name: str
+    parameters: tuple[str, ...]
+    initial: str
+    places: Mapping[str, Place]
+    locals: tuple[str, ...]
+
+    def variable(self, local: str = "pc") -> str:
+        """The variable of a local, or of the program counter."""
+        return f"{self.name}_{local}"
+
+    @property
+    def variables(self) -> tuple[str, ...]:
+        """All its variables."""
+        return tuple(map(self.variable, ("pc", *self.locals)))
+
+    @property
+    def actions(self) -> tuple[str, ...]:
+        """All its actions."""
+        return tuple(one.action for one in self.places.values() if one.action)
+
+    def read(self, state: Mapping[str, Any], arguments: tuple[Any, ...], local: str = "pc") -> Any:
+        """The value of a local of one instance; None if the state does not show it."""
+        found = state.get(self.variable(local))
+        if not arguments:
+            return found
+        key = arguments[0] if len(arguments) == 1 else arguments
+        pairs = found.items() if isinstance(found, Mapping) else ()
+        return next((value for one, value in pairs if one == key), None)
+
+
+class Move(NamedTuple):
+    """A step of one instance of a process. `reached` is None if the next state is not known."""
+
+    process: ProcessTable
+    arguments: tuple[Any, ...]
+    left: Place
+    reached: Place | None
+    locals: Mapping[str, Any]
+
+    @property
+    def starts(self) -> bool:
+        """True if it leaves the place at which the process begins, which a loop may return to."""
+        return self.left == self.process.places[self.process.initial]
+
+    @property
+    def ends(self) -> bool:
+        """True if the process has ended with it."""
+        return self.reached is not None and not self.reached.action
+
+
+def move_of(
+    tables: Iterable[ProcessTable], label: Label, after: Mapping[str, Any] | None = None
+) -> Move | None:
+    """The move that a label stands for, given the next state; None for any other action."""
+    arguments = tuple(value for _, value in label.parameters)
+    for table in tables:
+        for left in (one for one in table.places.values() if one.action == label.action):
+            counter = table.read(after or {}, arguments)
+            reached = table.places.get(counter) if isinstance(counter, str) else None
+            kept = reached.locals if reached else ()
+            values = {name: table.read(after or {}, arguments, name) for name in kept}
+            return Move(table, arguments, left, reached, values)
+    return None
+
+
+@dataclass
+class Expansion:
+    """The result of the pass for one class. It holds for that class, and not for its subclasses."""
+
+    tables: dict[str, ProcessTable] = field(default_factory=dict)
+    owners: dict[str, type] = field(default_factory=dict)  # the classes that define the processes
+    members: set[tuple[str, str]] = field(default_factory=set)  # `self.worker.at`, and its like
+    generated: set[str] = field(default_factory=set)  # the names that the class has got
+    actions: set[str] = field(default_factory=set)
+    untyped: set[str] = field(default_factory=set)  # the variables of locals without annotation
+    loops: set[str] = field(default_factory=set)  # the variables with the rest of a `for`
+    errors: list[Diagnostic] = field(default_factory=list)
+
+
+def expansion_of(spec: type) -> Expansion:
+    """The processes of a class; an empty expansion if it has none."""
+    return vars(spec).get(EXPANSIONS) or Expansion()
+
+
+def variables_of(spec: type) -> frozenset[str]:
+    """The variables that processes have brought into a class, those of its bases included."""
+    tables = (one for owner in spec.__mro__ for one in expansion_of(owner).tables.values())
+    return frozenset(name for table in tables for name in table.variables)
+
+
+def with_actions(spec: type, steps: Iterable[Any]) -> tuple[Any, ...]:
+    """Some steps, with the names of its actions in the place of each process or its name."""
+    tables, found = expansion_of(spec).tables, list[Any]()
+    for one in steps:
+        name = one if isinstance(one, str) else getattr(one, "__name__", "")
+        found += tables[name].actions if name in tables else [one]
+    return tuple(found)

@@ -1,0 +1,163 @@
+"""Takes each `await` out of its expression, and keeps Python's order of evaluation."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from .source import (
+    COMPREHENSIONS,
+    Names,
+    RefusedError,
+    bound_in,
+    code,
+    expression,
+    name_of,
+    origin,
+    rebuilt,
+    standing_for,
+    within,
+)
+
+_APART = "await it in a statement of its own, and keep the result in a local"
+
+
+def waits(*nodes: ast.AST | None) -> bool:
+    """True if some syntax has a place at which a coroutine may stop."""
+    return any(
+        isinstance(one, ast.Await | ast.AsyncFor | ast.AsyncWith) or getattr(one, "is_async", 0)
+        for node in nodes
+        if node is not None
+        for one in within(node)
+    )
+
+
+def assignment(name: str, value: ast.expr) -> ast.stmt:
+    """`name = value`."""
+    return code(f"{name} = VALUE", VALUE=value)[0]
+
+
+class Awaits:
+    """Rewrites statements until an `await` is a whole statement, or all that a name is assigned.
+
+    `is_stable` is true of expressions that give the same object before and after any point.
+    """
+
+    def __init__(self, names: Names, is_stable: Callable[[ast.expr], bool]) -> None:
+        self._names, self._is_stable = names, is_stable
+        self._assigned: set[str] = set()
+
+    def statement(self, node: ast.stmt) -> list[ast.stmt]:
+        """Statements that do the same as a simple one."""
+        node, out = rebuilt(node), list[ast.stmt]()
+        self._assigned = {
+            n for one in within(node) if type(one) is ast.NamedExpr for n in bound_in(one)
+        }
+        match node:
+            case ast.AugAssign(target, operator, value) if not waits(target):
+                for holder, field in _operands(target):
+                    holder[field] = self._kept(holder[field], out)
+                old = self._temporary(target, "old")
+                out.append(assignment(old, expression(ast.unparse(target))))
+                value = self._value(value, out)
+                update = ast.AugAssign(ast.Name(old, ast.Store()), operator, value)
+                store = ast.Assign([target], expression(old), lineno=0)
+                return [*out, standing_for(update, node), standing_for(store, node)]
+            case ast.Expr(ast.Await(call)) | ast.Assign([ast.Name()], ast.Await(call)):
+                self._operands(call, out)
+            case ast.Expr() | ast.Assign() | ast.AnnAssign() | ast.Assert() | ast.Raise():
+                field = {ast.Assert: "test", ast.Raise: "exc"}.get(type(node), "value")
+                setattr(node, field, self._value(getattr(node, field), out))
+                if waits(node):
+                    raise RefusedError(node, "`await` cannot stand in this part", _APART)
+            case _:
+                raise RefusedError(node, "`await` cannot stand in this statement", _APART)
+        return [*out, node]
+
+    def test(self, node: ast.expr) -> tuple[list[ast.stmt], ast.expr]:
+        """The statements to run first, and an expression without `await`."""
+        *first, last = self.statement(ast.Assert(node))
+        assert isinstance(last, ast.Assert)
+        return first, last.test
+
+    def _temporary(self, node: ast.AST, role: str) -> str:
+        """A local for the value of some syntax, named after it."""
+        parts = (getattr(one, "attr", "") or name_of(one) for one in within(node))
+        word = next(filter(None, parts), "").strip("_")
+        return self._names.local((origin(node), type(node), role), f"{word}_{role}".lstrip("_"))
+
+    def _kept(self, node: ast.expr, out: list[ast.stmt]) -> ast.expr:
+        """An expression for the value that another one has now."""
+        match node:
+            case ast.Starred(inner):
+                node.value = self._kept(standing_for(expression("[*ALL]", ALL=inner), node), out)
+                return node
+            case ast.Slice():
+                for holder, field in _operands(node):
+                    holder[field] = self._kept(holder[field], out)
+                return node
+            case ast.Name(name) if name not in self._assigned:
+                return node
+        if not isinstance(node, ast.Name) and self._is_stable(node):
+            return node
+        name = self._temporary(node, "value")
+        out.append(assignment(name, node))
+        return standing_for(expression(name), node)
+
+    def _value(self, node: ast.expr, out: list[ast.stmt]) -> ast.expr:
+        if not waits(node):
+            return node
+        name = self._temporary(node, "value")
+        match node:
+            case ast.Await(call):
+                self._operands(call, out)
+                out.append(standing_for(assignment(name, node), node))
+            case ast.BoolOp(operator, [first, *rest]):
+                later = (
+                    rest[0] if len(rest) == 1 else standing_for(ast.BoolOp(operator, rest), rest[0])
+                )
+                out.append(assignment(name, self._value(first, out)))
+                test = expression(name if isinstance(operator, ast.And) else f"not {name}")
+                out.append(ast.If(test, [assignment(name, later)], []))
+            case ast.IfExp(test, then, orelse):
+                out.append(ast.If(test, [assignment(name, then)], [assignment(name, orelse)]))
+            case _:
+                late = node.comparators[1:] if isinstance(node, ast.Compare) else ()
+                if isinstance(node, (*COMPREHENSIONS, ast.JoinedStr)) or waits(*late):
+                    advice = "write a `for` loop" if isinstance(node, COMPREHENSIONS) else _APART
+                    raise RefusedError(node, "`await` cannot stand in this expression", advice)
+                self._operands(node, out)
+                return node
+        return standing_for(expression(name), node)
+
+    def _operands(self, node: ast.expr, out: list[ast.stmt]) -> None:
+        """Evaluate the operands of an expression, up to the last one with an `await`."""
+        places = list(_operands(node))
+        last = max((at for at, (one, key) in enumerate(places) if waits(one[key])), default=-1)
+        for at, (holder, field) in enumerate(places[: last + 1]):
+            holder[field] = self._value(holder[field], out)
+            if at < last:
+                holder[field] = self._kept(holder[field], out)
+
+
+def _operands(node: ast.AST) -> Iterator[tuple[Any, Any]]:
+    """The containers and keys of the parts of an expression, in the order of their evaluation."""
+    match node:
+        case ast.Dict(keys, values):
+            pairs = ((one, at) for at in range(len(keys)) for one in (keys, values))
+            yield from ((one, at) for one, at in pairs if one[at] is not None)
+            return
+        case ast.NamedExpr():
+            yield vars(node), "value"
+            return
+    for field, part in ast.iter_fields(node):
+        if field == "func" and isinstance(part, ast.Attribute):
+            yield vars(part), "value"  # A bound method is no value for the state.
+        elif isinstance(part, ast.expr):
+            yield vars(node), field
+        for at, one in enumerate(part if isinstance(part, list) else ()):
+            if isinstance(one, ast.keyword):
+                yield vars(one), "value"
+            elif isinstance(one, ast.expr):
+                yield part, at

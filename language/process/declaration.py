@@ -1,0 +1,128 @@
+"""`@process` and `point`, as the author of a spec writes them."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Coroutine, Generator
+from dataclasses import dataclass
+from typing import Any, Concatenate, Generic, Literal, ParamSpec, Self, overload
+
+from ..base.failures import UsageError
+from ..base.kinds import Kind
+from ..declare.declarations import action, mark_given_by, mark_of
+
+P = ParamSpec("P")
+OnCrash = Literal["restart", "end"]
+
+
+@dataclass(frozen=True)
+class Point:
+    """The object that a real coroutine yields at a point, if somebody steps it by hand."""
+
+    name: str
+    until: Callable[[], object] | None
+
+    def __await__(self) -> Generator[Point, None, None]:
+        yield self
+
+
+def point(
+    name: str = "", *, until: Callable[[], object] | None = None, kind: object = action
+) -> Point:
+    """A place at which others may run: a process awaits it, and that ends its step.
+
+    Properties and traces know the point by its `name`. With `until=lambda: ...`, the process goes
+    on only in a state in which that is true. `kind`, such as `timeout`, is that of the next step.
+    """
+    return Point(name, until)
+
+
+def kind_of(decorator: object) -> Kind | None:
+    """The kind of step that a decorator such as `timeout` stands for."""
+    mark = mark_given_by(decorator)
+    return mark.kind if mark and isinstance(mark.kind, Kind) else None
+
+
+class Instances(Generic[P]):
+    """`self.worker`: the instances of a process, each named by its arguments.
+
+    `self.worker.pc` and `self.worker.LOCAL` are their program counters and locals.
+    """
+
+    def __init__(self, spec: object, declared: Process[P]) -> None:
+        self._spec, self._process = spec, declared
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._spec, f"{self._process.__name__}_{name}")
+
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, Any]:
+        """The real coroutine."""
+        return self._process.function(self._spec, *args, **kwargs)
+
+    def at(self, name: str, /, *args: P.args, **kwargs: P.kwargs) -> bool:
+        """True if the instance waits at a point of this name."""
+        return bool(self.__getattr__("at")(name, *args, **kwargs))
+
+    def ended(self, *args: P.args, **kwargs: P.kwargs) -> bool:
+        """True if the instance has ended."""
+        return bool(self.__getattr__("ended")(*args, **kwargs))
+
+    def stop(self, *args: P.args, **kwargs: P.kwargs) -> None:
+        """End the instance where it is. No `finally` runs."""
+        self.__getattr__("stop")(*args, **kwargs)
+
+    def reset(self, *args: P.args, **kwargs: P.kwargs) -> None:
+        """Put the instance back to its beginning. No `finally` runs."""
+        self.__getattr__("reset")(*args, **kwargs)
+
+
+class Process(Generic[P]):
+    """A method with `@process`."""
+
+    def __init__(
+        self, function: Callable[..., Coroutine[Any, Any, Any]], kind: Kind, on_crash: OnCrash
+    ) -> None:
+        self.function, self.kind, self.on_crash = function, kind, on_crash
+        self.__name__, self.__doc__ = function.__name__, function.__doc__
+
+    def __set_name__(self, owner: type, name: str) -> None:
+        self.__name__ = name
+
+    @overload
+    def __get__(self, spec: None, owner: type) -> Self: ...
+    @overload
+    def __get__(self, spec: object, owner: type) -> Instances[P]: ...
+    def __get__(self, spec: object, owner: type) -> Self | Instances[P]:
+        return self if spec is None else Instances(spec, self)
+
+    def __call__(self, spec: Any, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, Any]:
+        """The real coroutine."""
+        return self.function(spec, *args, **kwargs)
+
+
+@overload
+def process(function: Callable[Concatenate[Any, P], Coroutine[Any, Any, Any]], /) -> Process[P]: ...
+@overload
+def process(
+    *, kind: object = action, on_crash: OnCrash = "restart"
+) -> Callable[[Callable[Concatenate[Any, P], Coroutine[Any, Any, Any]]], Process[P]]: ...
+def process(
+    function: Any = None, /, *, kind: object = action, on_crash: OnCrash = "restart"
+) -> Any:
+    """An `async def` that is sequential code: one instance for each value of its parameters.
+
+    It runs atomically from one `await point()` to the next. `kind`, such as `request`, is that of
+    its first step. With `CrashRestart`, a crash of its node makes it `"restart"` or `"end"`.
+    """
+    first = kind_of(kind)
+    if first is None:
+        raise UsageError(f"kind is the decorator of a step, such as request; got {kind!r}")
+    if on_crash not in ("restart", "end"):
+        raise UsageError(f'on_crash is "restart" or "end"; got {on_crash!r}')
+
+    def decorate(function: Any) -> Process[Any]:
+        if not inspect.iscoroutinefunction(function) or mark_of(function):
+            raise UsageError("@process stands alone, right above an `async def`")
+        return Process(function, first, on_crash)
+
+    return decorate if function is None else decorate(function)

@@ -1,0 +1,235 @@
+"""Gives a new spec class the actions and variables of its processes.
+
+Every subclass gets its own, since it may override a helper. Errors are kept until somebody checks
+the class: a base may well await a helper that only its subclasses have.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import inspect
+import re
+import sys
+import typing
+from collections.abc import Iterator
+from functools import cached_property
+from typing import Any
+
+from ..base.diagnostics import read_source, syntax_tree
+from ..base.kinds import Kind
+from ..declare.declarations import InitialValue, Mark, marker
+from ..declare.flaws import GENERATED
+from ..declare.members import spec_classes, type_variables, value_of
+from ..declare.processes import ALL_ENDED, ENDED, EXPANSIONS, Expansion, expansion_of
+from ..values.core import Node
+from .declaration import Process
+from .graph import Graph
+from .source import MEMBERS, Function, RefusedError, code, expression, name_of
+from .translation import Translation
+from .writing import compiled
+
+HOOK = "crash_processes"
+"""The method that `CrashRestart` calls in a crash. In a named part, it has the part's prefix."""
+
+
+def expand(spec: type) -> None:
+    """Translate the processes of a class."""
+    made = _Class(spec)
+    setattr(spec, EXPANSIONS, made.expansion)
+    try:
+        made.install()
+    except RefusedError as error:
+        made.expansion.errors.append(error.diagnostic)
+
+
+class _Class:
+    def __init__(self, spec: type) -> None:
+        self.spec, self.expansion = spec, Expansion()
+        self.classes = spec_classes(spec)
+        self.inherited = [expansion_of(one) for one in self.classes[:-1]]
+
+    @cached_property
+    def syntax(self) -> list[ast.AST]:
+        """Every node of the modules that define the class and its bases."""
+        found: list[ast.AST] = []
+        for name in dict.fromkeys(one.__module__ for one in self.classes):
+            with contextlib.suppress(OSError, SyntaxError, ValueError):
+                path = getattr(sys.modules.get(name), "__file__", None) or ""
+                found += ast.walk(syntax_tree(path, read_source(path)))
+        return found
+
+    def is_rebound(self, name: str) -> bool:
+        """True if some step may give an attribute another object."""
+        written = {
+            getattr(one, "attr", "")
+            for one in self.syntax
+            if type(getattr(one, "ctx", 0)) is ast.Store
+        }
+        hidden = not self.syntax or "setattr" in map(name_of, self.syntax)
+        generated = any(name.startswith(f"{one}_") or name == one for one in self.processes)
+        lost = isinstance(value_of(self.spec, name), InitialValue)
+        return (
+            hidden
+            or generated
+            or lost
+            or any(name == one or name.endswith(f"_{one}") for one in written)
+        )
+
+    @cached_property
+    def processes(self) -> dict[str, type]:
+        """The processes, each with the last class that defines its name."""
+        names = (n for one in self.classes for n, v in vars(one).items() if isinstance(v, Process))
+        return {n: next(one for one in self.spec.__mro__ if n in vars(one)) for n in names}
+
+    def install(self) -> None:
+        """Add all members."""
+        made: list[Translation] = []
+        for name, owner in self.processes.items():
+            declared = vars(owner)[name]
+            if inspect.isfunction(declared):
+                place = (
+                    Function.read(declared, owner).node
+                    if inspect.iscoroutinefunction(declared)
+                    else None
+                )
+                message = f"{owner.__name__}.{name} overrides a process"
+                raise RefusedError(place, message, "write `@process` above it")
+            if not isinstance(declared, Process):
+                raise RefusedError(
+                    None, f"{owner.__name__}.{name} hides a process", "use another name"
+                )
+            graph = Graph(self.spec, Function.read(declared.function, owner), self.is_rebound)
+            made.append(Translation(name, graph, self._watched(name), self._initial(name)))
+            self.expansion.owners[name] = owner
+        for one in made:
+            self._add_process(one)
+        self._add_crashes(made)
+        self._add_ending(made)
+
+    def _watched(self, name: str) -> set[str]:
+        """The names in `self.worker.NAME`."""
+        members = (one for one in self.syntax if isinstance(one, ast.Attribute))
+        return {one.attr for one in members if getattr(one.value, "attr", "") == name}
+
+    def _initial(self, name: str) -> str:
+        """A spec shares its variables, and so their initial values, with its class of flaws."""
+        own = (one for one in self.classes if GENERATED not in vars(one))
+        plain = [one for one in own if one.__qualname__ == self.spec.__qualname__]
+        table = (
+            expansion_of(plain[-1]).tables.get(name)
+            if plain and GENERATED in vars(self.spec)
+            else None
+        )
+        return table.initial if table else ""
+
+    def _add_process(self, one: Translation) -> None:
+        expansion, table = self.expansion, one.table
+        expansion.tables[one.name] = table
+        expansion.members |= {(one.name, member) for member in (*MEMBERS, *one.watched)}
+        expansion.loops |= set(map(table.variable, one.graph.loops))
+        counters = [
+            c
+            for old in self.inherited
+            if one.name in old.tables
+            for c in old.tables[one.name].places
+        ]
+        for name, hint, value in one.variables(counters):
+            self._set(name, value, one)
+            self.spec.__annotations__[name] = hint
+            if Any in (hint, *typing.get_args(hint)[1:]):
+                expansion.untyped.add(name)
+        key = one.graph.parameters
+        alive = [
+            f"{one.own}.{prefix}up[{key[at]}]"
+            for prefix in self._crashing
+            for at in self._hosts(one, prefix)
+        ]
+        actions = list(one.actions(vars(expansion.owners[one.name])[one.name].kind, alive))
+        self._add_methods(
+            one, [*dict(actions), *one.helpers()], {n.name: kind for n, kind in actions}
+        )
+
+    def _add_methods(self, one: Translation, methods: list[Any], kinds: dict[str, Kind]) -> None:
+        for name, function in compiled(methods, one.main, one.graph.names.enclosed).items():
+            function.__qualname__ = f"{self.spec.__qualname__}.{name}"
+            self._set(
+                name,
+                marker(Mark("action", kinds[name]))(function) if name in kinds else function,
+                one,
+            )
+        self.expansion.actions |= kinds.keys()
+
+    def _set(self, name: str, value: object, one: Translation) -> None:
+        owners = [o for o in self.spec.__mro__ if name in (*vars(o), *inspect.get_annotations(o))]
+        theirs = [o for o in owners if name not in expansion_of(o).generated]
+        if name in self.expansion.generated or len(theirs) > name.endswith(HOOK):
+            message = f"the process {one.name} needs the name {name}, which is taken"
+            raise RefusedError(
+                one.main.node, message, "rename the attribute, the local or the point"
+            )
+        self.expansion.generated.add(name)
+        setattr(self.spec, name, value)
+
+    @cached_property
+    def _crashing(self) -> dict[str, Any]:
+        """The prefix of each `CrashRestart`, with the class of the nodes that it crashes."""
+        bound, found = type_variables(self.spec), {}
+        for owner in self.classes:
+            for name in vars(owner).keys() - expansion_of(owner).generated:
+                if named := re.fullmatch(rf"(\w*){HOOK}", name):
+                    found[named[1]] = next(iter(bound.get(owner, {}).values()), Node)
+        return found
+
+    def _hosts(self, one: Translation, prefix: str) -> list[int]:
+        """The position of the parameter that is the node on which a process runs, if it has one."""
+        bound = type_variables(self.spec).get(self.expansion.owners[one.name], {})
+        types = [bound.get(hint, hint) for hint in one.key_types()]
+        *types, crashing = (
+            Node if isinstance(t, typing.TypeVar) else t for t in (*types, self._crashing[prefix])
+        )
+        nodes = [
+            (at, t) for at, t in enumerate(types) if isinstance(t, type) and issubclass(t, Node)
+        ]
+        return [at for at, hint in nodes[:1] if issubclass(hint, crashing) or hint is Node]
+
+    def _add_crashes(self, made: list[Translation]) -> None:
+        for prefix in self._crashing:
+            hosted = [(one, at) for one in made for at in self._hosts(one, prefix)]
+            body = [line for one, at in hosted for line in self._crashed(one, at, prefix)]
+            if body:
+                hook: Any = code(f"def {prefix}{HOOK}(self, node): pass")[0]
+                hook.body = body
+                self._add_methods(hosted[0][0], [hook], {})
+
+    def _crashed(self, one: Translation, at: int, prefix: str) -> Iterator[ast.stmt]:
+        single = len(one.graph.parameters) == 1
+        given = (
+            "node" if single else ", ".join(f"key[{n}]" for n in range(len(one.graph.parameters)))
+        )
+        text = stop = f"self.{one.name}_stop({given})"
+        if vars(self.expansion.owners[one.name])[one.name].on_crash == "restart":
+            text = f"if self.{prefix}crash_stop: {stop}\nelse: self.{one.name}_reset({given})"
+        if single:
+            yield from code(text)
+            return
+        loop: Any = code(f"for key in self.{one.name}_pc:\n if key[{at}] == node: pass")[0]
+        loop.body[0].body = code(text)
+        yield loop
+
+    def _add_ending(self, made: list[Translation]) -> None:
+        """Add the step that PlusCal calls `Terminating`, unless some process can never end."""
+        stopped = {one.name for one in made if "stop" in self._watched(one.name)}
+        stopped |= {one.name for one in made for p in self._crashing if self._hosts(one, p)}
+        if not made or not all(one.can_end or one.name in stopped for one in made):
+            return
+        every = made[0].graph.names.constant("all", all)
+        tests = (
+            f"{every}(pc == {ENDED!r} for pc in self.{one.name}_pc.values())"
+            if one.graph.parameters
+            else f"self.{one.name}_pc == {ENDED!r}"
+            for one in made
+        )
+        action: Any = code(f"def {ALL_ENDED}(self): 'Every process has ended.'")[0]
+        action.body += [made[0].guard(expression(one)) for one in tests]
+        self._add_methods(made[0], [action], {ALL_ENDED: Kind.INTERNAL})

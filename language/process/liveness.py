@@ -1,0 +1,163 @@
+"""Finds the locals that a process may still read after each point."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable, Iterable, Iterator
+
+from .nodes import Branch, Node, Run, Stop, reachable
+from .source import COMPREHENSIONS, SCOPES, RefusedError, binding_field, bound_in, name_of
+
+Known = frozenset[str]
+
+
+class _Flow:
+    """Follows some syntax in the order in which it runs, with the names that are surely assigned.
+
+    `reads` are the others that it may read. Where the end is not reached, every name is known.
+    """
+
+    def __init__(self, every: Known) -> None:
+        self.every, self.reads = every, set[str]()
+        self._breaks: list[Known] = []
+
+    def block(self, nodes: Iterable[ast.AST | None], known: Known = frozenset()) -> Known:
+        for node in nodes:
+            known = known if node is None else self._one(node, known)
+        return known
+
+    def _one(self, node: ast.AST, known: Known) -> Known:
+        match node:
+            case ast.Name(name, ast.Store()):
+                return known | {name}
+            case ast.Name(name):
+                self.reads |= {name} & self.every - known
+            case ast.Assign(targets, value):
+                return self.block([value, *targets], known)
+            case ast.AnnAssign(target, _, value) | ast.NamedExpr(target, value):
+                return self.block([value, target], known) if value else known
+            case ast.AugAssign(target, _, value):
+                return self.block([ast.Name(name_of(target), ast.Load()), target, value], known)
+            case ast.If(test, then, orelse) | ast.IfExp(test, then, orelse):
+                known = self._one(test, known)
+                arms = (one if isinstance(one, list) else [one] for one in (then, orelse))
+                return self.every.intersection(*(self.block(one, known) for one in arms))
+            case ast.BoolOp(_, [first, *rest]) | ast.Assert(first, rest):
+                known = self._one(first, known)
+                self.block(rest if isinstance(rest, list) else [rest], known)
+            case ast.Break() | ast.Continue() | ast.Raise() | ast.Return():
+                self.block(ast.iter_child_nodes(node), known)
+                self._breaks += [known] * isinstance(node, ast.Break)
+                return self.every
+            case _:
+                return self._compound(node, known)
+        return known
+
+    def _compound(self, node: ast.AST, known: Known) -> Known:
+        match node:
+            case ast.For(first, head) | ast.While(first as head):
+                outer, self._breaks = self._breaks, []
+                known = self._one(head, known)
+                self.block([first, *node.body], known)
+                breaks, self._breaks = self._breaks, outer
+                endless = isinstance(node, ast.While) and getattr(head, "value", None) is True
+                return (self.every if endless else self.block(node.orelse, known)).intersection(
+                    *breaks
+                )
+            case ast.Try(body, handlers, orelse, final) | ast.TryStar(
+                body, handlers, orelse, final
+            ):
+                ends = self.block([*body, *orelse], known)
+                ends = ends.intersection(*(self._one(one, known) for one in handlers))
+                return ends | self.block(final, known)
+            case ast.With(items, body):  # The manager may swallow an exception.
+                known = self.block(items, known)
+                self.block(body, known)
+                return known
+            case ast.Match(subject, cases):
+                known, last = self._one(subject, known), cases[-1]
+                always = isinstance(last.pattern, ast.MatchAs) and not (
+                    last.pattern.pattern or last.guard
+                )
+                return (self.every if always else known).intersection(
+                    *(self._one(one, known) for one in cases)
+                )
+        if isinstance(node, COMPREHENSIONS):
+            loops = [part for one in node.generators for part in (one.iter, one.target, *one.ifs)]
+            self.block(
+                [*loops, *(o for o in ast.iter_child_nodes(node) if isinstance(o, ast.expr))], known
+            )
+            return known
+        known |= {getattr(node, field)} if (field := binding_field(node)) else set()
+        if isinstance(node, SCOPES):
+            parts = list(ast.iter_child_nodes(node))
+            shared = bound_in(node)
+            own = {one.arg for one in ast.walk(parts[0]) if isinstance(one, ast.arg)}
+            self.block(parts[:1], known)
+            self.block(parts[1:], known | own.union(*map(bound_in, parts)) - shared)
+            return known
+        return self.block(ast.iter_child_nodes(node), known)
+
+
+def _edges(node: Node, every: Known) -> tuple[set[str], list[tuple[Node, Known]]]:
+    """The locals that a node reads, and its successors, each with those assigned on the way."""
+    flow, none = _Flow(every), Known()
+    assigned = [none] * len(node.edges())
+    match node:
+        case Run(successors, statements, handlers):
+            assigned = [flow.block(statements)] * len(successors)
+            assigned += [flow.block([one.classes]) | {one.name or ""} for one in handlers]
+        case Branch(statement=ast.If(test)):
+            assigned = [flow.block([test])] * 2
+        case Branch(statement=ast.Match(subject, cases)):
+            known = flow.block([subject])
+            assigned = [*(flow.block([one], known) for one in cases), known]
+        case Stop(until=until):
+            flow.block([until])
+    return flow.reads, list(zip(node.edges(), assigned, strict=False))
+
+
+def _settled(
+    found: dict[Node, set[str]], gains: Callable[[], Iterator[tuple[Node, set[str]]]]
+) -> None:
+    size = -1
+    while size != (size := sum(map(len, found.values()))):
+        for node, more in gains():
+            found[node] |= more
+
+
+def live_at_points(entry: Node, every: Known) -> dict[Stop, set[str]]:
+    """The live locals at each point. Raises RefusedError if one of them cannot be kept."""
+    nodes = [entry, *reachable(entry)]
+    effects = {node: _edges(node, every) for node in nodes}
+    edges = [(node, *edge) for node in nodes for edge in effects[node][1]]
+    live = {node: effects[node][0] for node in nodes}
+    _settled(live, lambda: ((node, live[to] - assigned) for node, to, assigned in edges[::-1]))
+    unset = {node: set(every if node is entry else ()) for node in nodes}
+    _settled(unset, lambda: ((to, unset[node] - assigned) for node, to, assigned in edges))
+    unfit = dict(_unfit(nodes))
+    found = {node: live[node] for node in nodes if isinstance(node, Stop)}
+    for stop, names in found.items():
+        for name in sorted(names & unfit.keys()):
+            message = f"{name} is {unfit[name]}, which cannot be kept across this point"
+            raise RefusedError(
+                stop.calls[-1], message, "keep plain values, or make it again after the point"
+            )
+        for name in sorted(names & unset[stop]):
+            message = f"{name} may have no value at this point, and is read later"
+            raise RefusedError(
+                stop.calls[-1], message, f"assign it on every way here: `{name} = None`"
+            )
+    return found
+
+
+def _unfit(nodes: list[Node]) -> Iterator[tuple[str, str]]:
+    """The locals whose values are no state, each with what it holds."""
+    for run in (one for one in nodes if isinstance(one, Run)):
+        yield from ((one.name, "an exception") for one in run.handlers if one.name)
+        for node in (part for one in run.statements for part in ast.walk(one)):
+            match node:
+                case ast.FunctionDef(name) | ast.Assign([ast.Name(name)], ast.Lambda()):
+                    yield name, "a function"
+                case ast.Assign([ast.Name(name)], ast.GeneratorExp()):
+                    yield name, "a generator"

@@ -1,0 +1,204 @@
+"""The actions, variables and helpers that one process becomes in one class."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import itertools
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from types import GenericAlias
+from typing import Any, Literal
+
+from ..base.kinds import Kind, Span
+from ..declare.declarations import each, require
+from ..declare.members import evaluated
+from ..declare.parts import written_in
+from ..declare.processes import ENDED, START, Place, ProcessTable
+from .graph import Graph
+from .liveness import live_at_points
+from .nodes import Node, Run, Stop, reachable
+from .source import MEMBERS, RefusedError, code, expression, origin, rebuilt, standing_for
+from .steps import Step, mentioned
+
+
+def _place(name: str, at: Span, action: str, kept: Collection[str]) -> Place:
+    return Place(name, written_in(at.file), at.line, action, tuple(sorted(kept)))
+
+
+class Translation:
+    """A process with names for its points, and the locals that each of them keeps.
+
+    Properties read the `watched` locals, so these never die. `initial` replaces the first value of
+    the program counter, unless it is empty.
+    """
+
+    def __init__(self, name: str, graph: Graph, watched: Collection[str], initial: str) -> None:
+        self.name, self.graph, self.own = name, graph, graph.own
+        self.main = graph.names.main
+        every = frozenset(graph.names.locals - {graph.own, *graph.parameters})
+        self.watched = {one for one in watched if one in every}
+        live = live_at_points(graph.entry, every)
+        first = graph.entry
+        passed = set[Node]()
+        while (
+            not mentioned(first)
+            and type(first) is not Stop
+            and len(first.successors) == 1
+            and not isinstance(first, Run)
+            and first not in passed
+        ):
+            passed.add(first)
+            (first,) = first.successors
+        if not isinstance(first, Stop):
+            first = Stop([graph.entry], name=START, calls=(self._span,))
+        self.first = first
+        stops = sorted(live, key=lambda one: [(at.line, at.column) for at in one.calls])
+        self.live = {one: live.get(one, set()) | self.watched for one in (first, *stops)}
+        self.locals = sorted(set().union(*self.live.values()))
+        self.counters: dict[Node, str] = {graph.end: ENDED}
+        self.table = ProcessTable(
+            name,
+            tuple(graph.parameters),
+            initial or next(self._places(initial))[0],
+            dict(self._places(initial)),
+            tuple(self.locals),
+        )
+
+    @property
+    def _span(self) -> Span:
+        found = origin(self.main.node)
+        assert found is not None
+        return found
+
+    def _places(self, initial: str) -> Iterator[tuple[str, Place]]:
+        unnamed: dict[str, list[Span]] = {}
+        taken, members = {ENDED}, {*MEMBERS, *self.locals}
+        for stop, names in self.live.items():
+            span = stop.calls[-1]
+            if stop.name == ENDED:
+                raise RefusedError(span, f"{ENDED!r} is the end of a process", "use another name")
+            if not (name := stop.name):
+                known = unnamed.setdefault(stop.helper, [])
+                known += [span] * (span not in known)
+                name = f"{stop.helper}_point{known.index(span) + 1}".lstrip("_")
+            numbered = itertools.chain([name], (f"{name}_{n}" for n in itertools.count(2)))
+            counter = next(one for one in numbered if one not in taken)
+            counter = self.counters[stop] = initial if stop is self.first and initial else counter
+            step = f"{counter}_step" if counter in members else counter
+            taken |= {counter, step}
+            yield counter, _place(name, span, f"{self.name}_{step}", names)
+        yield ENDED, _place(ENDED, replace(self._span, line=self._span.end_line), "", self.watched)
+
+    def slot(self, local: str = "pc", key: str = "") -> str:
+        """The source of the place in the state that holds a local of an instance."""
+        key = key or ", ".join(self.graph.parameters)
+        return f"{self.own}.{self.table.variable(local)}" + (f"[{key}]" if key else "")
+
+    def method(self, name: str, body: list[ast.stmt], *first: str) -> ast.FunctionDef:
+        """A method that takes the parameters of the process, after the `first` ones."""
+        made: Any = code(f"def {name}({', '.join([self.own, *first])}): pass")[0]
+        written = self.main.node.args.args[1:]
+        for own, one in zip(self.graph.parameters, written, strict=True):
+            made.args.args.append(standing_for(ast.arg(own, rebuilt(one.annotation)), one))
+        made.body = body
+        return made  # type: ignore[no-any-return]
+
+    def guard(self, test: ast.expr) -> ast.stmt:
+        """`require(test)`."""
+        (made,) = code(f"{self.graph.names.constant('require', require)}(TEST)", TEST=test)
+        assert isinstance(made, ast.Expr)
+        standing_for(made.value, test)
+        return standing_for(made, test)
+
+    def actions(self, kind: Kind, alive: list[str]) -> Iterator[tuple[ast.FunctionDef, Kind]]:
+        """An action for each point. `alive` are the conditions under which its node is up."""
+        for stop, live in self.live.items():
+            counter = self.counters[stop]
+            place = self.table.places[counter]
+            step = Step(self.graph.names, lambda to, used, live=live: self._arrive(live, to, used))  # type: ignore[misc]
+            body = [self.guard(rebuilt(stop.until))] if stop.until else []
+            body += step.code(stop.successors[0])
+            loaded = sorted(live & mentioned(Run([], body)))
+            loads = code("\n".join(f"{name} = {self.slot(name)}" for name in loaded))
+            tests = [f"{self.slot()} == {counter!r}", *alive]
+            about = ast.Expr(ast.Constant(f"The process {self.name} goes on from `{place.name}`."))
+            body = [about, *(self.guard(expression(one)) for one in tests), *loads, *body]
+            made = self.method(place.action, body)
+            vars(made)["origin"] = stop.calls[-1]
+            yield made, stop.kind or (kind if stop is self.first else Kind.INTERNAL)
+
+    def _arrive(self, before: set[str], node: Node, used: frozenset[str]) -> list[ast.stmt]:
+        after = self.live[node] if isinstance(node, Stop) else self.watched
+        lines = [f"{self.slot(name)} = {name}" for name in sorted(after & used)]
+        lines += [f"{self.slot(name)} = None" for name in sorted(before - after)]
+        made = code("\n".join([*lines, f"{self.slot()} = {self.counters[node]!r}", "return"]))
+        for one in made if isinstance(node, Stop) else ():
+            at = node.calls[-1]  # type: ignore[attr-defined]
+            vars(one)["origin"] = Span(at.file, at.line, at.column, at.line, at.column)
+        return made
+
+    def moved(self, counter: str, key: str = "") -> list[ast.stmt]:
+        """Statements that put an instance at a place where it has no locals."""
+        lines = [f"{self.slot(name, key)} = None" for name in self.locals]
+        return code("\n".join([*lines, f"{self.slot('pc', key)} = {counter!r}"]))
+
+    def helpers(self) -> Iterator[ast.FunctionDef]:
+        """The methods behind `self.worker.at` and its like."""
+        counters: dict[str, tuple[str, ...]] = {}
+        for counter, place in self.table.places.items():
+            counters[place.name] = (*counters.get(place.name, ()), counter)
+        name = self.graph.names.local("point", "point")
+        tests = (f"{one!r}: {self.slot()} in {those!r}" for one, those in counters.items())
+        yield self.method(f"{self.name}_at", code(f"return {{{', '.join(tests)}}}[{name}]"), name)
+        yield self.method(f"{self.name}_ended", code(f"return {self.slot()} == {ENDED!r}"))
+        yield self.method(f"{self.name}_stop", self.moved(ENDED))
+        yield self.method(f"{self.name}_reset", self.moved(self.table.initial))
+
+    @property
+    def can_end(self) -> bool:
+        """True if some way leads to the end."""
+        return self.graph.end in reachable(self.graph.entry)
+
+    def key_types(self) -> list[Any]:
+        """The annotations of the parameters."""
+        found = []
+        for one in self.main.node.args.args[1:]:
+            if one.annotation is None or ast.unparse(one.annotation) in ("int", "str"):
+                advice = (
+                    "annotate it with `Node`, an enumeration or `Annotated[int, between(0, 2)]`"
+                )
+                raise RefusedError(one, f"{one.arg} needs a type with a few values", advice)
+            try:
+                hint = self.main.python.__annotations__[one.arg]
+                found.append(evaluated(hint, self.main.python.__globals__, vars(self.main.owner)))
+            except Exception as error:  # noqa: BLE001 - whatever the annotation raises
+                message = f"the annotation of {one.arg} cannot be evaluated: {error}"
+                raise RefusedError(one, message, "define its type above the class") from None
+        return found
+
+    def annotated(self) -> dict[str, Any]:
+        """The types of those locals that have one annotation in the process."""
+        runs = (one for one in reachable(self.graph.entry) if isinstance(one, Run))
+        found: dict[str, Any] = {}
+        for node in (part for run in runs for one in run.statements for part in ast.walk(one)):
+            match node:
+                case ast.AnnAssign(ast.Name(name), annotation) if name in self.locals:
+                    with contextlib.suppress(Exception):  # Python does not evaluate it either.
+                        scope = self.main.python.__globals__
+                        found[name] = (
+                            evaluated(ast.unparse(annotation), scope, self.graph.names.enclosed)
+                            | None
+                        )
+        return found
+
+    def variables(self, counters: Collection[str]) -> Iterator[tuple[str, Any, Any]]:
+        """The name, annotation and initial value of each variable. `counters` are further ones."""
+        keys, hints = self.key_types(), self.annotated()
+        key = keys[0] if len(keys) == 1 else GenericAlias(tuple, tuple(keys))
+        hints["pc"] = Literal[tuple(dict.fromkeys([*self.table.places, *counters]))]
+        for local in ("pc", *self.locals):
+            hint, value = hints.get(local, Any), self.table.initial if local == "pc" else None
+            if keys:
+                hint, value = GenericAlias(dict, (key, hint)), each(value)
+            yield self.table.variable(local), hint, value
