@@ -64,10 +64,9 @@ def _lanes(operations: Sequence[Operation]) -> dict[Any, int]:
     return lanes
 
 
-def render(drawings: Sequence[dict[str, Any]]) -> str:
-    """The whole page. Users' text is only ever data of its script."""
+def render(drawings: Sequence[dict[str, Any]], *scripts: str) -> str:
+    """The whole page, with further scripts. Users' text is only ever data of its script."""
     data = json.dumps(drawings, separators=(",", ":")).replace("<", "\\u003c")
-    page, script = (
-        (_PAGE / f"histories.{kind}").read_text(encoding="utf-8") for kind in ("html", "js")
-    )
-    return page.replace("/* script */", script).replace("/* data */", data)
+    names = ("histories.html", "histories.js", *scripts)
+    page, *code = ((_PAGE / name).read_text(encoding="utf-8") for name in names)
+    return page.replace("/* script */", "".join(code)).replace("/* data */", data)

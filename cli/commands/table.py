@@ -26,6 +26,7 @@ _COMMANDS = {
     "histories": ("histories", "Check that clients' histories are linearizable."),
     "serve": ("serve", "Run one node of a protocol."),
     "cluster": ("cluster", "Run a cluster of nodes on this machine."),
+    "stress": ("stress", "Run a system as real processes under faults."),
     "report": ("report", "Write an HTML report."),
     "bisect": ("bisect", "Find the package versions that have a bug."),
     "export": ("export", "Export a model to TLA+, or a trace to another format."),

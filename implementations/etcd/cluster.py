@@ -6,7 +6,8 @@ import json
 import socket
 import subprocess
 import time
-from collections.abc import Iterator
+from base64 import b64encode
+from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager, suppress
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException
@@ -31,6 +32,35 @@ def attempts(goal: str) -> Iterator[None]:
     raise EtcdError(f"waited {PATIENCE} s for {goal}")
 
 
+def coded(text: str) -> str:
+    """A key or value as the gateway takes it."""
+    return b64encode(text.encode()).decode()
+
+
+def call(connection: HTTPConnection, path: str, **request: Any) -> Any:
+    """Call the v3 API. Raises EtcdError unless it succeeds."""
+    try:
+        connection.request("POST", f"/v3/{path}", json.dumps(request))
+        reply = json.loads(connection.getresponse().read())
+    except (OSError, HTTPException, ValueError) as error:
+        raise EtcdError(f"{path}: {error}") from error
+    if "error" in reply or "code" in reply:
+        raise EtcdError(f"{path}: {reply}")
+    return reply
+
+
+def arguments(name: str, client_port: int, peer_port: int, members: Mapping[str, int]) -> list[str]:
+    """The options of a member. `members` has the port by which the others reach each."""
+    urls = {one: f"http://{HOST}:{port}" for one, port in members.items()}
+    return [
+        f"--name={name}",
+        f"--initial-cluster={','.join(f'{one}={url}' for one, url in urls.items())}",
+        *(f"--{use}-client-urls=http://{HOST}:{client_port}" for use in ("listen", "advertise")),
+        f"--listen-peer-urls=http://{HOST}:{peer_port}",
+        f"--initial-advertise-peer-urls={urls[name]}",
+    ]
+
+
 @dataclass(frozen=True)
 class Member:
     """A process of etcd, and its port for clients."""
@@ -40,15 +70,8 @@ class Member:
 
     def call(self, path: str, **request: Any) -> Any:
         """Call the v3 API. Raises EtcdError unless it succeeds."""
-        try:
-            with closing(HTTPConnection(HOST, self.port, timeout=PATIENCE)) as connection:
-                connection.request("POST", f"/v3/{path}", json.dumps(request))
-                reply = json.loads(connection.getresponse().read())
-        except (OSError, HTTPException, ValueError) as error:
-            raise EtcdError(f"{path}: {error}") from error
-        if "error" in reply or "code" in reply:
-            raise EtcdError(f"{path}: {reply}")
-        return reply
+        with closing(HTTPConnection(HOST, self.port, timeout=PATIENCE)) as connection:
+            return call(connection, path, **request)
 
     def leads(self) -> bool:
         """True if the member is up, and takes itself for the leader."""
@@ -76,16 +99,11 @@ def cluster(program: str) -> Iterator[list[Member]]:
         ports = [
             stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(6)
         ]
-    urls = [f"http://{HOST}:{port}" for port in ports]
-    peers = ",".join(f"m{at}={urls[3 + at]}" for at in range(3))
+    peers = {f"m{at}": ports[3 + at] for at in range(3)}
     with TemporaryDirectory() as folder, ExitStack() as stack:
         members = []
         for at in range(3):
-            command = [program, f"--name=m{at}", f"--initial-cluster={peers}"]
-            command += [f"--{use}-client-urls={urls[at]}" for use in ("listen", "advertise")]
-            command += [
-                f"--{use}-peer-urls={urls[3 + at]}" for use in ("listen", "initial-advertise")
-            ]
+            command = [program, *arguments(f"m{at}", ports[at], ports[3 + at], peers)]
             # An inherited ETCD_DATA_DIR, for one, would point it at somebody's real data.
             process = subprocess.Popen(
                 command, cwd=folder, env={}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL

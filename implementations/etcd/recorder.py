@@ -3,19 +3,15 @@
 from __future__ import annotations
 
 import time
-from base64 import b64decode, b64encode
+from base64 import b64decode
 from concurrent.futures import Executor, Future
 from typing import Any
 
-from .cluster import EtcdError, Member, attempts, leader_of
+from .cluster import EtcdError, Member, attempts, coded, leader_of
 
 TTL = 5
 """The seconds of a lease. A tick of the spec is one second."""
 CLIENTS = "client1", "client2", "client3"
-
-
-def _coded(text: str) -> str:
-    return b64encode(text.encode()).decode()
 
 
 class Recorder:
@@ -30,7 +26,7 @@ class Recorder:
         self._members, self._name, self._pool = members, name, pool
         leader = leader_of(members)
         self._call = next(one for one in members if one is not leader).call
-        self._file = _coded(f"{name}/file")
+        self._file = coded(f"{name}/file")
         self._revision = int(self._range(0)["header"]["revision"])
         self._clock = time.monotonic()
         self._leases = {client: self._call("lease/grant", TTL=TTL)["ID"] for client in CLIENTS}
@@ -48,7 +44,7 @@ class Recorder:
     def ask(self, client: str) -> None:
         """Call Lock, and wait until the client is in etcd's queue."""
         self._renew()
-        name, lease = _coded(f"{self._name}/lock"), self._leases[client]
+        name, lease = coded(f"{self._name}/lock"), self._leases[client]
         self._calls[client] = self._pool.submit(self._call, "lock/lock", name=name, lease=lease)
         self._log("Lock", client)
         next(_ for _ in attempts("a lock key") if client in self._read())
@@ -81,7 +77,7 @@ class Recorder:
     def write(self, client: str, *, fenced: bool = True) -> bool:
         """A write reaches etcd. If `fenced`, a transaction compares its token with the last."""
         token = self._created[client]
-        newest = _coded(f"{token:020}")
+        newest = coded(f"{token:020}")
         newer = {"key": self._file, "target": "VALUE", "result": "GREATER", "value": newest}
         put = {"key": self._file, "value": newest}
         if fenced:
@@ -135,7 +131,7 @@ class Recorder:
         return sorted(created, key=created.__getitem__)
 
     def _range(self, revision: int) -> Any:
-        first, end = (_coded(f"{self._name}/lock{last}") for last in "/0")
+        first, end = (coded(f"{self._name}/lock{last}") for last in "/0")
         return self._call("kv/range", key=first, range_end=end, revision=revision)
 
     def _tick(self) -> None:

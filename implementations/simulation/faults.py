@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, fields, replace
 from random import Random
+from typing import ClassVar
 
 from ..sessions import Need
 
@@ -16,6 +17,8 @@ class Faults:
     `crash`, `partition` and `one_way` are how often that happens in 1000 units of time; the others
     but `skew` are chances: of each message, each crash or each step.
     """
+
+    RATES: ClassVar[tuple[str, ...]] = ("partition", "one_way", "crash")
 
     loss: float = 0.02
     """A message never arrives."""
@@ -41,7 +44,7 @@ class Faults:
     def __post_init__(self) -> None:
         """Raise ValueError for a probability or rate that is out of range."""
         for one in fields(self):
-            value, most = getattr(self, one.name), 1000 if one.name in _RATES else 1
+            value, most = getattr(self, one.name), 1000 if one.name in self.RATES else 1
             if not 0 <= value <= most:
                 raise ValueError(f"{one.name}={value}: allowed is 0 to {most}")
 
@@ -53,7 +56,7 @@ class Faults:
         changed = {}
         for one in fields(self):
             factor = random.choice((0, 0, 1, 1, 3, 10))
-            most = 1000 if one.name in _RATES else 0.5
+            most = 1000 if one.name in self.RATES else 0.5
             changed[one.name] = min(getattr(self, one.name) * factor, most)
         return replace(self, **changed)
 
@@ -68,7 +71,6 @@ _EXCLUDED = {
     Need.NO_LOSS: ("loss", "partition", "one_way"),
     Need.BOUNDED_DELAY: ("slow", "stale"),
 }
-_RATES = ("partition", "one_way", "crash")
 
 ALL_FAULTS = Faults(stale=0.02)
 NO_FAULTS = Faults(**dict.fromkeys((one.name for one in fields(Faults)), 0.0))

@@ -1,4 +1,4 @@
-"""A minimal ZooKeeper client: a server's mode, a session, and creating nodes."""
+"""A minimal ZooKeeper client: a server's mode, a session, and the data of nodes."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import struct
 HOST = "127.0.0.1"
 _PATIENCE = 30
 _SESSION_MS = 600_000
-_CREATE, _ALL_PERMISSIONS = 1, 31
+_CREATE, _GET, _SET, _ALL_PERMISSIONS = 1, 4, 5, 31
 
 
 def mode(port: int) -> str:
@@ -23,29 +23,57 @@ def mode(port: int) -> str:
     return found[1] if found else ""
 
 
+class ZooKeeperError(OSError):
+    """The server has answered with an error, whose code is `errno`."""
+
+
 class Client:
     """A session at one server. Its methods raise OSError if the server fails or refuses."""
 
-    def __init__(self, port: int) -> None:
-        self._link = socket.create_connection((HOST, port), _PATIENCE)
+    def __init__(self, port: int, timeout: float = _PATIENCE) -> None:
+        self._link = socket.create_connection((HOST, port), timeout)
         self._answers = self._link.makefile("rb")
         self._requests = 0
-        self._link.sendall(_sized(struct.pack(">iqiq", 0, 0, _SESSION_MS, 0) + _sized(bytes(16))))
-        self._answer()
+        try:
+            hello = struct.pack(">iqiq", 0, 0, _SESSION_MS, 0) + _sized(bytes(16))
+            self._link.sendall(_sized(hello))
+            self._answer()
+        except OSError:
+            self.close()
+            raise
 
-    def ask(self, path: str) -> None:
+    def ask(self, path: str, data: bytes = b"") -> None:
         """Ask for a new node, without waiting for the answer."""
-        self._requests += 1
-        header = struct.pack(">ii", self._requests, _CREATE)
         access = struct.pack(">ii", 1, _ALL_PERMISSIONS) + _sized(b"world") + _sized(b"anyone")
-        self._link.sendall(_sized(header + _sized(path.encode()) + _sized(b"") + access + bytes(4)))
+        self._send(_CREATE, path, _sized(data) + access + bytes(4))
 
-    def create(self, path: str) -> None:
+    def create(self, path: str, data: bytes = b"") -> None:
         """Create a node."""
-        self.ask(path)
-        _, _, error = struct.unpack_from(">iqi", self._answer())
-        if error:
-            raise OSError(f"ZooKeeper refuses to create {path}: error {error}")
+        self.ask(path, data)
+        self._reply(f"create {path}")
+
+    def get(self, path: str) -> tuple[bytes, int]:
+        """The data and the version of a node, as this server has them."""
+        self._send(_GET, path, b"\0")
+        reply = self._reply(f"get {path}")
+        end = 4 + max(0, int.from_bytes(reply[:4], "big", signed=True))
+        return reply[4:end], struct.unpack_from(">qqqqi", reply, end)[4]
+
+    def set(self, path: str, data: bytes, version: int = -1) -> None:
+        """Replace the data of a node that has this version, or any."""
+        self._send(_SET, path, _sized(data) + struct.pack(">i", version))
+        self._reply(f"set {path}")
+
+    def _send(self, kind: int, path: str, rest: bytes) -> None:
+        self._requests += 1
+        header = struct.pack(">ii", self._requests, kind)
+        self._link.sendall(_sized(header + _sized(path.encode()) + rest))
+
+    def _reply(self, doing: str) -> bytes:
+        answer = self._answer()
+        if error := struct.unpack_from(">iqi", answer)[2]:
+            raise ZooKeeperError(error, f"ZooKeeper refuses to {doing}: error {error}")
+        return answer[16:]
 
     def close(self) -> None:
         """Close the connection. The session stays until it expires."""

@@ -8,7 +8,7 @@ import signal
 import socket
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import ExitStack, closing
 from pathlib import Path
 
@@ -39,6 +39,32 @@ def missing() -> str:
     return f"{absent[0]} is missing: {advice}" if absent else ""
 
 
+def configure(
+    data: Path, server: int, port: int, members: Mapping[int, tuple[int, int]], *settings: str
+) -> None:
+    """Make a server's folder, and its settings beside it. A member has two ports."""
+    data.mkdir()
+    (data / "myid").write_text(f"{server}\n")
+    lines = [
+        *settings,
+        *("admin.enableServer=false", "preAllocSize=64", f"dataDir={data}"),
+        *(f"clientPortAddress={HOST}", f"clientPort={port}"),
+        *(f"server.{one}={HOST}:{quorum}:{votes}" for one, (quorum, votes) in members.items()),
+    ]
+    data.with_suffix(".cfg").write_text("\n".join(lines) + "\n")
+
+
+def command_of(data: Path, logging: Mapping[str, str]) -> list[str]:
+    """The command of a server whose folder has been configured."""
+    return [
+        *("java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"),
+        *("-XX:-UsePerfData", "-cp", class_path()),
+        *(f"-Dorg.slf4j.simpleLogger.{key}={value}" for key, value in logging.items()),
+        "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+        str(data.with_suffix(".cfg")),
+    ]
+
+
 class Ensemble:
     """Servers that keep their data, and their logs `serverN.log`, in a folder."""
 
@@ -47,17 +73,10 @@ class Ensemble:
         self._running: dict[int, subprocess.Popen[bytes]] = {}
         ports = _free_ports(3 * len(SERVERS))
         self.ports = {server: ports.pop() for server in SERVERS}
-        members = [f"server.{one}={HOST}:{ports.pop()}:{ports.pop()}" for one in SERVERS]
+        members = {one: (ports.pop(), ports.pop()) for one in SERVERS}
+        times = "tickTime=1000", "initLimit=30", "syncLimit=30", "maxSessionTimeout=600000"
         for server in SERVERS:
-            data = folder / f"server{server}"
-            data.mkdir()
-            (data / "myid").write_text(f"{server}\n")
-            settings = [
-                *("tickTime=1000", "initLimit=30", "syncLimit=30", "maxSessionTimeout=600000"),
-                *("admin.enableServer=false", "preAllocSize=64", f"dataDir={data}"),
-                *(f"clientPortAddress={HOST}", f"clientPort={self.ports[server]}", *members),
-            ]
-            data.with_suffix(".cfg").write_text("\n".join(settings) + "\n")
+            configure(folder / f"server{server}", server, self.ports[server], members, *times)
 
     def log(self, server: int) -> Path:
         """The file with all that a server has logged."""
@@ -66,13 +85,7 @@ class Ensemble:
     def start(self, *servers: int) -> None:
         """Start servers, without waiting for them."""
         for server in servers:
-            command = [
-                *("java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"),
-                *("-XX:-UsePerfData", "-cp", class_path()),
-                *(f"-Dorg.slf4j.simpleLogger.{key}={value}" for key, value in _LOGGING.items()),
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-                str(self.log(server).with_suffix(".cfg")),
-            ]
+            command = command_of(self.log(server).with_suffix(""), _LOGGING)
             with self.log(server).open("ab") as log:
                 self._running[server] = subprocess.Popen(
                     command, stdin=subprocess.DEVNULL, stdout=log, stderr=log

@@ -7,6 +7,7 @@ const WORDS = ["answered", "failed", "outcome unknown", "never returned"];
 const COLOURS = ["#b6d7ff", "#e1e4e8", "#ffe08a", "#ffe08a"];
 const canvas = $("bars");
 let whole, shown, lanes, conflict, left, span, row, picked, dragged;
+let onDraw = () => {}; // for a script that draws more on the same axis
 
 const endOf = (one) => (one[END] < 0 ? shown.events : one[END]);
 const where = (one) => (one[END] < 0 ? `line ${one[LINE]}` : `lines ${one[LINE]}-${one[END_LINE]}`);
@@ -142,6 +143,7 @@ function draw() {
     pen.setLineDash([5, 4]);
     pen.strokeRect(x(shown.right), -2, 0.1, height + 4);
   }
+  onDraw();
 }
 
 function under(event) {

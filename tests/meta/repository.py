@@ -28,7 +28,7 @@ MAX_VOCABULARY = 60  # of a language, and of a core: its events, effects, messag
 
 EVERYTHING = None
 SHARED = {"implementations.contract", "implementations.storage"}
-ADAPTERS = {"adapter", "adapters", "log_map", "wire"}
+ADAPTERS = {"adapter", "adapters", "log_map", "stress", "wire"}
 LAYERS: dict[str, set[str] | None] = {
     "moved": set(),
     "language": set(),
@@ -45,7 +45,9 @@ LAYERS: dict[str, set[str] | None] = {
     # The runtime knows no protocol. A protocol's `serving.py` puts it there.
     "implementations.runtime": SHARED,
     "serving": {"implementations", "implementations.runtime", *SHARED},
+    "implementations.stress": {"checkers", "traces", "language", "implementations.simulation"},
     "adapters": {
+        "implementations.stress",
         "traces",
         "models",
         "language",
@@ -430,7 +432,8 @@ def dead_modules(root: Path) -> list[str]:
     for name, path in files.items():
         wanted = {i.target.removeprefix("quorate.") for i in imports_of(root, path)}
         used |= wanted - {name}
-    for path in [*root.glob("models/*/*manifest.toml"), root / "pyproject.toml", root / "Makefile"]:
+    named = [*root.glob("models/*/*manifest.toml"), *root.glob("implementations/*/*stress.toml")]
+    for path in [*named, root / "pyproject.toml", root / "Makefile"]:
         if path.exists():
             for word in re.findall(r"[\w.]+", path.read_text(encoding="utf-8")):
                 word = word.removeprefix("quorate.")

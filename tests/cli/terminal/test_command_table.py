@@ -20,6 +20,7 @@ from quorate.cli.commands import (
     replay,
     report,
     serve,
+    stress,
     validate,
 )
 from quorate.cli.commands.table import load_command

@@ -1,0 +1,98 @@
+"""Finds the target of a fault run by its name, and applies the options to it."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ...implementations.stress.loopback import require_text
+from ...implementations.stress.maelstrom import maelstrom_target
+from ...implementations.stress.target import (
+    MOST_CLIENTS,
+    MOST_NODES,
+    Target,
+    read_target,
+    workload_named,
+)
+from ...language.base.failures import UsageError
+from ..terminal.suggest import unknown
+from .built_in import SUITE
+from .loading import is_file, load_module, member, split
+
+_FILE = "stress.toml"
+_NUMBERS = {"clients": MOST_CLIENTS, "nodes": MOST_NODES}
+_REALS = ("rate", "timeout", "lasts", "patience")
+
+
+def built_in_targets() -> dict[str, Path]:
+    """`raft/stress.toml` is the target `raft`, and `raft/lease.stress.toml` `raft-lease`."""
+    files = sorted(SUITE.glob(f"implementations/*/*{_FILE}"))
+    names = (f"{one.parent.name}-{one.name.removesuffix(_FILE)}".rstrip("-.") for one in files)
+    return {name.replace("_", "-"): file for name, file in zip(names, files, strict=True)}
+
+
+def _load(folder: Path, name: str) -> Any:
+    place, wanted = split(name)
+    return member(load_module(str(folder / place) if is_file(place) else place), wanted, "name")
+
+
+def find_target(name: str | None, maelstrom: str | None, workload: str | None) -> Target:
+    """A built-in target, a file or a Maelstrom node. Raises UsageError, SpecErrors."""
+    if (name is None) == (maelstrom is None):
+        names = ", ".join(built_in_targets())
+        raise UsageError(f"give either a target ({names}, or FILE.toml) or --maelstrom COMMAND")
+    chosen = workload_named(workload or "lin-kv", partial(_load, Path()))
+    if name is None:
+        return maelstrom_target(str(maelstrom), chosen)
+    if (path := built_in_targets().get(name)) is None:
+        if not (name.endswith(".toml") or is_file(name)):
+            raise unknown("target", name, built_in_targets(), "or give the path of a TOML file")
+        path, name = Path(name), Path(name).stem
+    target = read_target(path, name, partial(_load, path.parent))
+    return replace(target, workload=chosen) if workload else target
+
+
+def with_settings(target: Target, settings: Sequence[str], flaws: Sequence[str]) -> Target:
+    """Apply `--set` and `--flaw`. Raises UsageError."""
+    commands = [one.command for one in target.groups]
+    text = " ".join(word for one in commands if not callable(one) for word in one)
+    values = target.parameters
+    for name, _, value in (one.partition("=") for one in settings):
+        if name == "nodes":
+            first = replace(target.groups[0], count=_number(name, value))
+            target = replace(target, groups=[first, *target.groups[1:]])
+        elif name in (*_NUMBERS, *_REALS):
+            target = replace(target, **{name: _number(name, value)})
+        elif name in values or "{setting}" in text:
+            require_text(value, f"--set {name}")
+            values[name] = value
+        else:
+            raise unknown("setting", name, [*_NUMBERS, *_REALS, *values])
+    if flaws and "{flaw}" not in text:
+        raise UsageError(f"{target.name} takes no --flaw: its command has no {{flaw}}")
+    lists = {"flaw": flaws, "setting": [f"{name}={value}" for name, value in values.items()]}
+    return replace(target, values={**target.values, **values, **lists})
+
+
+def _number(name: str, text: str) -> Any:
+    most = _NUMBERS.get(name, 1e6)
+    try:
+        number = int(text) if name in _NUMBERS else float(text)
+    except ValueError:
+        number = math.nan
+    if not 0 < number <= most:
+        raise UsageError(f"{name}={text}: allowed is more than 0, up to {most:g}")
+    return number
+
+
+def faults_named(text: str) -> Mapping[str, float | None]:
+    """The faults in `crash=0.1,partition`, or in `none`. Raises UsageError."""
+    items = [] if text == "none" else [one.strip().partition("=") for one in text.split(",")]
+    try:
+        return {name: float(rate) if equals else None for name, equals, rate in items}
+    except ValueError:
+        raise UsageError(f"--faults {text}: write it like crash=0.1,partition") from None

@@ -1,0 +1,202 @@
+"""`quorate stress`: runs real processes under faults, and judges what their clients saw."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import time
+from itertools import count
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from ...implementations.stress import summary
+from ...implementations.stress.run import Outcome, Setup
+from ...implementations.stress.search import Found, search
+from ...implementations.stress.target import Target
+from ...implementations.stress.workloads import WORKLOADS
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+from ...reports.timeline import page, timeline
+from ..catalog.targets import faults_named, find_target, with_settings
+from ..terminal import interrupts, stages
+from ..terminal.options import (
+    FlawOption,
+    JsonOption,
+    MaxMemoryOption,
+    int_option,
+    output_option,
+    path_option,
+    seconds_option,
+    text_option,
+)
+from ..terminal.outputs import (
+    DEFAULT_TRACE_DIR,
+    JsonOutput,
+    Output,
+    require_writable,
+    stdout_is_ours,
+)
+from ..terminal.status import Status, guarded, tell, unread
+
+EPILOG = "Exit status: 1 violated, 2 wrong input, 3 no violation found or nothing shown."
+
+_TARGET = "A built-in name, such as raft, etcd or zookeeper, or a TOML file."
+_WORKLOAD = f"{', '.join(WORKLOADS)}, or file.py:Class. Default: the target's, or lin-kv."
+_FAULTS = "Only these faults, such as crash=0.1,partition; or none. Default: the target's."
+_ONLY = "Repeat only the seed's faults with these numbers, such as 3,7; or none."
+_SET = "Set nodes, clients, rate, timeout, lasts, patience, or a parameter of the target."
+_MOST_FAULTS = 12
+
+
+def _on_interrupt(json: str | None = None, **_: Any) -> None:
+    JsonOutput(json).write({"verdict": "showed nothing", "interrupted": True})
+
+
+@guarded(interrupted=_on_interrupt, doing="starting the nodes")
+def command(
+    target: Annotated[str | None, typer.Argument(metavar="[TARGET]", help=_TARGET)] = None,
+    maelstrom: Annotated[
+        str | None, text_option("COMMAND", "A node that speaks Maelstrom's protocol.")
+    ] = None,
+    workload: Annotated[str | None, text_option("NAME", _WORKLOAD)] = None,
+    faults: Annotated[str | None, text_option("LIST", _FAULTS)] = None,
+    seed: Annotated[int, int_option("Random seed of the faults.", 0)] = 0,
+    only: Annotated[str | None, text_option("NUMBERS", _ONLY)] = None,
+    set_: Annotated[list[str] | None, text_option("NAME=VALUE", _SET, "--set")] = None,
+    flaw: FlawOption = None,
+    time_limit: Annotated[
+        float | None, seconds_option("End within this time, shrinking included. Default: 60.")
+    ] = None,
+    max_memory: MaxMemoryOption = None,
+    trace_dir: Annotated[
+        Path | None, path_option("DIR", "Folder for the history, the logs and the report.")
+    ] = None,
+    html: Annotated[str | None, output_option("Write the report here instead.")] = None,
+    json: JsonOption = None,
+) -> Status:
+    """Run a system as real processes under faults, and judge what its clients saw."""
+    limit = time_limit or 60.0
+    spent = time.perf_counter() - interrupts.began() if interrupts.ours() else 0.0
+    deadline = time.monotonic() - spent + 0.97 * limit - 0.4  # The rest is for the report.
+    data, report = JsonOutput(json), Output(html, "--html")
+    if html is not None and html == json:
+        raise UsageError("--html and --json need different targets")
+    with stdout_is_ours():
+        chosen = with_settings(find_target(target, maelstrom, workload), set_ or (), flaw or ())
+        chosen = chosen if faults is None else chosen.with_faults(faults_named(faults))
+        numbers, folder = _numbers(only), _new_folder(trace_dir, [chosen.name, *(flaw or ())], seed)
+        setup = Setup(chosen, seed, deadline, max_memory, lambda x: stages.shown(x, read=False))
+        found = search(setup, folder, numbers)
+    given = {"--maelstrom": maelstrom, "--workload": workload, "--faults": faults}
+    words = ["quorate", "stress", *([target] if target else []), "--seed", str(seed)]
+    words += [word for name, value in given.items() if value for word in (name, value)]
+    words += [word for one in set_ or () for word in ("--set", one)]
+    words += [word for one in flaw or () for word in ("--flaw", one)]
+    again = {"run again": [*words, *(["--only", only] if only else [])]}
+    if found.shrunk:
+        again["only these"] = [
+            *words,
+            "--only",
+            ",".join(str(x.number) for x in found.faults) or "none",
+        ]
+    html = html or str(folder / "report.html")
+    where = {label: shlex.join(one) for label, one in again.items()} | {"report": html}
+    title = " ".join([chosen.name, *(set_ or ()), *(f"+{x}" for x in flaw or ()), f"seed={seed}"])
+    (report if report.wanted else Output(html, "--html")).write_text(_page(found, chosen, title))
+    if not (data.on_stdout or report.on_stdout):
+        with unread():
+            _print(found, chosen, title, where)
+    if data.wanted:
+        known = {"target": chosen.name, "seed": seed, "nodes": chosen.nodes, "rates": chosen.rates}
+        known |= {"report": html, "commands": [shlex.join(one) for one in again.values()]}
+        data.write(known | summary.document(found, chosen))
+    return Status.VIOLATED if found.first.violated else Status.INCONCLUSIVE
+
+
+def _numbers(text: str | None) -> set[int] | None:
+    if text is None or text == "none":
+        return None if text is None else set()
+    if not re.fullmatch(r"[1-9][0-9]{0,4}(,[1-9][0-9]{0,4})*", text):
+        raise UsageError(f"--only {text}: write numbers of faults, such as 3,7; or none")
+    return set(map(int, text.split(",")))
+
+
+def _new_folder(parent: Path | None, names: list[str], seed: int) -> Path:
+    """A folder that no other run has: two that wrote one history would make it wrong."""
+    parent = parent or DEFAULT_TRACE_DIR
+    require_writable(parent, f"--trace-dir {parent}", create=True)
+    name = re.sub(r"[^\w.-]", "_", ".".join(["stress", *names]))[:150] + f".seed-{seed}"
+    for number in count(1):
+        folder = parent / (name if number == 1 else f"{name}.{number}")
+        try:
+            folder.mkdir(parents=True)
+        except FileExistsError:
+            continue
+        break
+    return folder
+
+
+def _page(found: Found, target: Target, title: str) -> str:
+    runs = {"the fewest faults": found.shrunk, "the whole run": found.first}
+    return page(
+        [
+            timeline(
+                f"{title}{f', {which}' if found.shrunk else ''}: {summary.headline(one)}",
+                summary.run_document(one, target),
+                [f"{label}: {text}" for label, text in summary.facts(one, target)],
+                one.judgement,
+            )
+            for which, one in runs.items()
+            if one
+        ]
+    )
+
+
+def _print(found: Found, target: Target, title: str, where: dict[str, str]) -> None:
+    first, least = found.first, found.shrunk or found.first
+    tell(title)
+    tell(summary.headline(first), fg="red" if first.violated else "yellow", bold=True)
+    _table([*summary.facts(first, target), *[("note", "interrupted")] * first.interrupted], "  ")
+    if first.violated:
+        _print_faults(found)
+        _print_violation(least)
+    if least.validated and least.validated.verdict != "valid" and least.validated.command:
+        where = {"validate": least.validated.command, **where}
+    model = least.judgement is not None and least.judgement.model
+    judge = f"quorate histories {shlex.quote(str(least.history))} --model {model}"
+    tell()
+    _table(
+        [(f"{a}:", b) for a, b in {"history": judge if model else least.history, **where}.items()]
+    )
+
+
+def _table(rows: list[tuple[str, Any]], indent: str = "") -> None:
+    width = max(len(label) for label, _ in rows)
+    for label, text in rows:
+        tell(f"{indent}{label:<{width}}  {text}")
+
+
+def _print_faults(found: Found) -> None:
+    size, runs = len(found.faults), counted(found.runs, "run")
+    if not size:
+        tell("\nit needs no fault")
+    elif found.minimal:
+        tell(f"\n{counted(size, 'fault')} to show it; in {runs}, it never showed with fewer")
+    else:
+        tell(f"\n{counted(size, 'fault')} to show it; fewer may do")
+    for one in found.faults[-_MOST_FAULTS:]:
+        lasts = f", for {one.lasts:.1f} s" if one.nodes and one.lasts else ""
+        tell(f"  {one.number:>3}  {one}{lasts}")
+
+
+def _print_violation(outcome: Outcome) -> None:
+    tell()
+    for text in outcome.complaints:
+        tell(f"  {text}")
+    if outcome.judgement is not None and outcome.judgement.conflict:
+        for line in outcome.judgement.lines():
+            tell(line)
+    if not outcome.is_wrong:
+        tell((outcome.folder / "events.txt").read_text(encoding="utf-8", errors="replace")[:4000])

@@ -1,0 +1,65 @@
+"""Validates the event logs of a run against a spec."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import subprocess
+import sys
+import time
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from .cluster import Cluster
+from .processes import Tree
+from .target import Events
+
+_QUORATE = "from quorate.cli.main import main; main()"
+
+
+@dataclass(frozen=True)
+class Validated:
+    """The verdict of `quorate validate`: `valid`, `not valid` or `not decided`."""
+
+    verdict: str
+    detail: str
+    command: str = ""
+
+
+def collect(cluster: Cluster, events: Events, path: Path) -> None:
+    """Join the logs of dead nodes in one file, without the lines that a crash has cut."""
+    with path.open("wb") as joined:
+        for node in cluster.served:
+            files = node.place.data.glob(events.files)
+            for file in sorted(files, key=lambda one: (len(str(one)), one)):
+                with file.open("rb") as lines:
+                    joined.writelines(line for line in lines if line.endswith(b"\n"))
+
+
+def validate(path: Path, arguments: list[str], until: float) -> Validated:
+    """Run `quorate validate` until a monotonic time at most, in a process that can be killed."""
+    words = ["validate", str(path), *arguments]
+    command, result = shlex.join(["quorate", *words]), path.with_suffix(".json")
+    with path.with_suffix(".txt").open("wb") as text:
+        program = [sys.executable, "-c", _QUORATE, *words, "--json", str(result)]
+        tree = Tree(program, output=text, errors=text)
+    try:
+        with suppress(subprocess.TimeoutExpired):
+            tree.keeper.wait(max(0.0, until - time.monotonic()))
+        status = tree.keeper.returncode
+    finally:
+        tree.kill()
+        tree.keeper.wait()
+    if status is None:
+        return Validated("not decided", "the time limit was reached", command)
+    said = path.with_suffix(".txt").read_text(encoding="utf-8", errors="replace").strip()
+    if status not in (0, 1, 3) or not result.exists():
+        return Validated("not decided", said[-300:], command)
+    found = json.loads(result.read_text(encoding="utf-8"))
+    detail = f"{found.get('passed', 0):,} of {found.get('events', 0):,} events fit {found['model']}"
+    if stuck := found.get("next"):
+        detail += f"; next is {stuck['event']} in line {stuck['line']:,}"
+    if status == 3:
+        detail += f"; {found['limit']}"
+    return Validated({0: "valid", 1: "not valid", 3: "not decided"}[status], detail, command)

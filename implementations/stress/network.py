@@ -1,0 +1,55 @@
+"""The state of the links between nodes, kept by an event loop in a thread of its own."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from collections.abc import Coroutine
+from typing import Any, TypeVar
+
+from .schedule import Fault, Link
+
+T = TypeVar("T")
+
+
+class Network:
+    """Knows the faults that are on. Subclasses carry bytes or messages, and obey them."""
+
+    def __init__(self) -> None:
+        self.loop = asyncio.new_event_loop()
+        self.faults: list[Fault] = []
+        self.changed = asyncio.Event()
+        """Set and replaced whenever a fault begins or ends."""
+        self._thread = threading.Thread(target=self.loop.run_forever, daemon=True)
+        self._thread.start()
+
+    def run(self, work: Coroutine[Any, Any, T]) -> T:
+        """Run a coroutine in the network's thread, and wait for it."""
+        return asyncio.run_coroutine_threadsafe(work, self.loop).result()
+
+    async def switch(self, fault: Fault, *, on: bool) -> None:
+        """Begin or end a fault."""
+        (self.faults.append if on else self.faults.remove)(fault)
+        self.changed.set()
+        self.changed = asyncio.Event()
+
+    def is_cut(self, link: Link) -> bool:
+        """True if nothing passes."""
+        return any(link in one.links and one.kind != "delay" for one in self.faults)
+
+    def delay(self, link: Link) -> float:
+        """The seconds by which all is late."""
+        return sum(one.amount for one in self.faults if link in one.links)
+
+    def close(self) -> None:
+        """End all tasks, and the thread."""
+        self.run(self._cancel())
+        self.loop.call_soon_threadsafe(self.loop.stop)
+        self._thread.join()
+        self.loop.close()
+
+    async def _cancel(self) -> None:
+        while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)

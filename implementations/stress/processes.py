@@ -1,0 +1,97 @@
+"""A command with all that it starts, which cannot outlive this process."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import IO
+
+from . import keeper
+
+Stream = IO[bytes] | int
+
+
+class Tree:
+    """The processes below a `keeper`, whose pipe closes with `kill` or with this process."""
+
+    def __init__(
+        self,
+        command: Sequence[str],
+        *,
+        output: Stream,
+        errors: Stream,
+        source: Stream = subprocess.DEVNULL,
+        folder: Path | None = None,
+        environment: Mapping[str, str] | None = None,
+        user: str = "",
+    ) -> None:
+        # A proxy from the environment would take the requests of a node off this machine.
+        inherited = {k: v for k, v in os.environ.items() if not k.lower().endswith("_proxy")}
+        watched, held = os.pipe()
+        self._lifeline = open(held, "wb")  # noqa: SIM115 - `kill` closes it
+        try:
+            self.keeper = subprocess.Popen(
+                [sys.executable, "-I", "-S", keeper.__file__, str(watched), user, *command],
+                stdin=source,
+                stdout=output,
+                stderr=errors,
+                cwd=folder,
+                env={**inherited, **(environment or {})},
+                pass_fds=[watched],
+                start_new_session=True,
+            )
+        finally:
+            os.close(watched)
+
+    def members(self) -> list[int]:
+        """The processes that exist now."""
+        return keeper.descendants(self.keeper.pid) if self.keeper.poll() is None else []
+
+    def pause(self) -> None:
+        """Stop all, also those that were being forked meanwhile."""
+        stopped: set[int] = set()
+        while fresh := [one for one in self.members() if one not in stopped]:
+            keeper.send(fresh, signal.SIGSTOP)
+            stopped.update(fresh)
+
+    def resume(self) -> None:
+        """Let all go on."""
+        keeper.send(self.members(), signal.SIGCONT)
+
+    def kill(self) -> None:
+        """Have all killed with SIGKILL. `keeper.wait` returns when they are gone."""
+        self._lifeline.close()
+
+    def memory(self) -> int:
+        """Resident bytes."""
+        pages = 0
+        for one in self.members():
+            with suppress(OSError, IndexError):
+                pages += int(Path(f"/proc/{one}/statm").read_bytes().split()[1])
+        return pages * os.sysconf("SC_PAGE_SIZE")
+
+    def holds(self, socket: int) -> bool:
+        """True if one of the processes has the socket with this inode open."""
+        for one in self.members():
+            with suppress(OSError):
+                for entry in os.scandir(f"/proc/{one}/fd"):
+                    with suppress(OSError):
+                        if os.readlink(entry) == f"socket:[{socket}]":
+                            return True
+        return False
+
+
+def socket_between(port: int, remote: int) -> int:
+    """The inode of the local TCP socket from one port to another; 0 if there is none."""
+    ends = f":{port:04X}", f":{remote:04X}"
+    for table in ("tcp", "tcp6"):
+        with suppress(OSError), open(f"/proc/net/{table}", encoding="ascii") as lines:
+            for words in (line.split() for line in lines if ends[0] in line):
+                if (words[1][-5:], words[2][-5:]) == ends and words[9] != "0":
+                    return int(words[9])
+    return 0

@@ -1,0 +1,122 @@
+"""A TCP proxy in every link. Like TCP, a cut link loses nothing: its bytes wait, or are reset."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import struct
+from collections.abc import Callable
+from contextlib import suppress
+
+from .calls import HOST
+from .network import Network
+from .schedule import Link
+
+_PIECE = 1 << 16
+_ABORT = struct.pack("ii", 1, 0)  # SO_LINGER: close with RST
+
+
+class Proxies(Network):
+    """Ports that lead to those of nodes."""
+
+    def __init__(self, caller: Callable[[int, int], str | None]) -> None:
+        """`caller` names the node that has connected from one port to another."""
+        super().__init__()
+        self._caller = caller
+        self._ports: dict[tuple[str | None, str, int], socket.socket] = {}
+        self._tasks: dict[asyncio.Task[None], tuple[str, ...]] = {}
+        self._silenced: set[str] = set()
+
+    def port(self, source: str | None, node: str, port: int) -> int:
+        """The port by which `source` reaches one of a node; without `source`, any node does."""
+        if (route := (source, node, port)) not in self._ports:
+            self._ports[route] = listener = socket.create_server((HOST, 0), backlog=512)
+            listener.setblocking(False)
+            self.loop.call_soon_threadsafe(
+                self.loop.add_reader, listener, self._accept, listener, *route
+            )
+        return int(self._ports[route].getsockname()[1])
+
+    def destinations(self) -> dict[int, int]:
+        """The port of a node behind each proxy."""
+        return {one.getsockname()[1]: port for (_, _, port), one in self._ports.items()}
+
+    async def silence(self, node: str) -> None:
+        """Hold back all that a node sends from now on."""
+        self._silenced.add(node)
+
+    async def revive(self, node: str) -> None:
+        """End the silence of a node that is dead, and drop all that it has left in the proxies."""
+        for route, listener in [*self._ports.items()]:
+            self._accept(listener, *route)
+        await self.reset(node)
+        self._silenced.discard(node)
+
+    async def reset(self, node: str) -> None:
+        """Reset the connections of a node at both ends."""
+        tasks = [task for task, ends in self._tasks.items() if node in ends]
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def _cancel(self) -> None:
+        for listener in self._ports.values():
+            self.loop.remove_reader(listener)
+            listener.close()
+        await super()._cancel()
+
+    def _accept(self, listener: socket.socket, source: str | None, node: str, port: int) -> None:
+        with suppress(OSError):
+            while True:
+                near, (_, remote) = listener.accept()
+                caller = source or self._caller(remote, listener.getsockname()[1])
+                self._join(near, caller, node, port)
+
+    def _join(self, near: socket.socket, source: str | None, node: str, port: int) -> None:
+        ends = near, socket.socket()
+        for end in ends:
+            end.setblocking(False)
+            end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            end.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _ABORT)
+
+        def close(task: asyncio.Task[None] | None = None) -> None:
+            if task is not None:
+                del self._tasks[task]
+            for end in ends:
+                end.close()
+
+        if source is None:  # It is gone, and may have been behind a partition.
+            return close()
+        task = self.loop.create_task(self._connect(*ends, (source, node), port))
+        self._tasks[task] = source, node
+        return task.add_done_callback(close)
+
+    async def _connect(
+        self, near: socket.socket, far: socket.socket, link: Link, port: int
+    ) -> None:
+        with suppress(OSError, ExceptionGroup):
+            await self._passage(link)
+            await self.loop.sock_connect(far, (HOST, port))
+            async with asyncio.TaskGroup() as both:
+                both.create_task(self._carry(near, far, link))
+                both.create_task(self._carry(far, near, link[::-1]))
+            for end in (near, far):
+                end.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, bytes(len(_ABORT)))
+
+    async def _carry(self, source: socket.socket, sink: socket.socket, link: Link) -> None:
+        while True:
+            try:
+                data = await self.loop.sock_recv(source, _PIECE)
+            finally:  # Neither does a reset cross a partition.
+                if not (task := asyncio.current_task()) or not task.cancelling():
+                    await self._passage(link)
+            if not data:
+                return sink.shutdown(socket.SHUT_WR)
+            await self.loop.sock_sendall(sink, data)
+            await asyncio.sleep(0)  # a sender that never pauses must not starve the others
+
+    async def _passage(self, link: Link) -> None:
+        if delay := self.delay(link):
+            await asyncio.sleep(delay)
+        while self.is_cut(link) or link[0] in self._silenced:
+            await self.changed.wait()
