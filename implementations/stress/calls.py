@@ -33,6 +33,8 @@ class Endpoint:
     routes: Mapping[int, int] = field(default_factory=dict)
     """The port to connect to, for each port that a node may name in a redirection."""
     parameters: Mapping[str, str] = field(default_factory=dict)
+    memory: dict[str, Any] = field(default_factory=dict)
+    """For what the client keeps from one connection to the next."""
     host: str = HOST
 
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 from shutil import chown
+from typing import Any
 
 from ...language.base.failures import UsageError
 from .calls import HOST, Endpoint
@@ -60,7 +61,7 @@ class Cluster:
         scratch = tempfile.TemporaryDirectory(prefix="quorate-stress-", ignore_cleanup_errors=True)
         root, places = Path(stack.enter_context(scratch)), list[Place]()
         root.chmod(0o711)  # for nodes that run as another user
-        values = {"here": str(target.folder), "flaw": (), "setting": (), **target.values}
+        values = {"here": str(target.folder), "target": target.name, **target.values}
         for group in target.groups:
             for index in range(1, group.count + 1):
                 name, ports = f"{group.name}{index}", {one: self._port() for one in group.ports}
@@ -204,6 +205,7 @@ class Servers(Cluster):
         self.network = Proxies(self._caller)
         stack.callback(self.network.close)
         super().__init__(target, logs, stack)
+        self._memories: dict[int, dict[str, Any]] = {}
         self._doors = {
             name: {key: self._proxy(CLIENTS, name, port) for key, port in one.place.ports.items()}
             for name, one in self.nodes.items()
@@ -217,19 +219,10 @@ class Servers(Cluster):
             for key, port in one.place.ports.items()
         }
         routes |= {proxy: routes[port] for proxy, port in self.network.destinations().items()}
-        name, timeout = node.place.name, self.target.timeout
-        assert self.target.connect
-        return self.target.connect(
-            Endpoint(
-                name,
-                self._doors[name],
-                timeout,
-                client,
-                self._doors,
-                routes,
-                self.target.parameters,
-            )
-        )
+        name, target, memory = node.place.name, self.target, self._memories.setdefault(client, {})
+        own = name, self._doors[name], target.timeout, client
+        assert target.connect
+        return target.connect(Endpoint(*own, self._doors, routes, target.parameters, memory))
 
     def begin(self, fault: Fault) -> bool:
         """Also reset connections, and tear writes."""

@@ -98,7 +98,7 @@ class Router(Network):
             protocol = asyncio.StreamReaderProtocol(lines)
             stack.callback((await self.loop.connect_read_pipe(lambda: protocol, stdout))[0].close)
             pipe = (await self.loop.connect_write_pipe(asyncio.Protocol, stdin))[0]
-            stack.callback(lambda: pipe.is_closing() or pipe.abort())
+            stack.callback(lambda: None if pipe.is_closing() else pipe.abort())
             self._inputs[node] = pipe
             self.ready.discard(node)
             stack.callback(asyncio.create_task(greet()).cancel)

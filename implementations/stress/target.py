@@ -13,7 +13,7 @@ from typing import Any, Protocol
 from ...language.base.failures import UsageError
 from .calls import Call, Endpoint, Workload
 from .loopback import require_text
-from .places import FIELD, Listing, Place
+from .places import Listing, Place
 from .schedule import CLIENTS, OF_MESSAGES, USUAL, RealFaults, only
 from .web import FIELDS, Request, Web
 from .workloads import WORKLOADS
@@ -183,13 +183,21 @@ def _named(kind: Any) -> str:
     return " or ".join(names[one] for one in getattr(kind, "__args__", [kind]))
 
 
-def read_target(path: Path, name: str, load: Loader) -> Target:
-    """Read and check a target. Raises UsageError, SpecErrors."""
+def _read(path: Path, *, extends: bool = True) -> dict[str, Any]:
+    """The keys of a file, and those that it lacks from the file that it `extends`."""
     try:
         with path.open("rb") as stream:
             data = tomllib.loads(stream.read(1 << 20).decode())
     except (OSError, ValueError, RecursionError) as error:
         raise UsageError(f"{path}: {getattr(error, 'strerror', None) or error}") from None
+    if extends and isinstance(data.get("extends"), str):
+        return _read(path.parent / data.pop("extends"), extends=False) | data
+    return data
+
+
+def read_target(path: Path, name: str, load: Loader) -> Target:
+    """Read and check a target. Raises UsageError, SpecErrors."""
+    data = _read(path)
     _require_loopback(data, str(path))  # before any of its Python runs
     top = _Table(data, str(path))
     listed = top.take("nodes", list | dict)
@@ -297,9 +305,7 @@ def _request(table: _Table, refused: Sequence[int]) -> Request:
     table.done()
     if not request.path.startswith("/"):
         raise table.error("`path` begins with /: the run chooses host and port")
-    for name in FIELD.findall(
-        " ".join([request.path, request.body or "", *request.headers.values()])
-    ):
+    for name in request.fields:
         if name not in FIELDS:
             raise table.error(f"unknown placeholder {{{name}}} (allowed: {', '.join(FIELDS)})")
     return request

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from http.client import HTTPConnection, HTTPException, HTTPResponse
+from itertools import count
 from typing import Any
 from urllib.parse import quote, urlsplit
 
@@ -16,10 +17,10 @@ from .calls import Call, Endpoint, Refused
 from .loopback import require_host
 from .places import FIELD
 
-FIELDS = ("key", "value", "old", "new", "client")
+FIELDS = ("key", "value", "old", "new", "client", "session", "sequence")
 
 _MOST_BYTES = 1 << 24
-_REDIRECTS = 4
+_REDIRECTS = _RETRIES = 4
 
 
 @dataclass(frozen=True)
@@ -37,22 +38,61 @@ class Request:
     refused: Sequence[int] = ()
     """Statuses with which the operation has certainly not happened."""
 
+    @property
+    def fields(self) -> list[str]:
+        """The names of the placeholders."""
+        return FIELD.findall(" ".join([self.path, self.body or "", *self.headers.values()]))
+
 
 class Web:
-    """One connection, which is kept. A request is sent again only where it is redirected."""
+    """One connection, which is kept. Only a request with a `{sequence}` is ever sent twice."""
 
     def __init__(self, requests: Mapping[str, Request], port: str, node: Endpoint) -> None:
         self._requests, self._node = requests, node
+        self._ports = [one[port] for one in node.others.values() if port in one]
         self._link = HTTPConnection(node.host, node.ports[port], timeout=node.timeout)
         self._link.connect()
 
     def perform(self, call: Call) -> Any:
         """The result. Raises Refused, and other errors if the outcome is unknown."""
-        request = self._requests[call.f]
-        values = {"key": call.key, "value": call.value, "client": self._node.client}
+        request, client = self._requests[call.f], self._node.client
+        values = {"key": call.key, "value": call.value, "client": client}
         if isinstance(call.value, tuple):
             values.update(zip(("old", "new"), call.value, strict=False))
+        if "sequence" not in request.fields:
+            return self._attempt(request, values)
+        if "session" not in self._node.memory:
+            self._node.memory["session"] = self._open_session(), count(1)
+        session, numbers = self._node.memory["session"]
+        values.update(session=session, sequence=next(numbers))
+        try:
+            return self._attempt(request, values)
+        except (OSError, HTTPException):
+            return self._again(request, values)
 
+    def _open_session(self) -> Any:
+        if "session" not in self._requests:
+            return self._node.client
+        try:
+            return self._attempt(self._requests["session"], {"client": self._node.client})
+        except (OSError, HTTPException) as error:
+            self.close()
+            raise Refused(f"no session: {error}") from None
+
+    def _again(self, request: Request, values: Mapping[str, Any]) -> Any:
+        """Repeat a request at the other nodes. A refusal says nothing of the first attempt."""
+        for _ in range(_RETRIES):
+            time.sleep(self._node.timeout / _RETRIES)
+            self._switch(self._ports[(self._ports.index(self._link.port) + 1) % len(self._ports)])
+            with suppress(Refused, OSError, HTTPException):
+                return self._attempt(request, values)
+        raise HTTPException(f"no answer in {_RETRIES + 1} attempts")
+
+    def _switch(self, port: int) -> None:
+        self.close()
+        self._link = HTTPConnection(self._node.host, port, timeout=self._node.timeout)
+
+    def _attempt(self, request: Request, values: Mapping[str, Any]) -> Any:
         def fill(template: str, form: Callable[[Any], str]) -> str:
             return FIELD.sub(lambda found: form(values.get(found[1])), template)
 
@@ -63,7 +103,7 @@ class Web:
             headers["Content-Type"] = "application/json"
         status, data = self._exchange(request.method, path, body, headers)
         if status in request.missing:
-            return None if call.value is None else False
+            return None if values.get("value") is None else False
         if 200 <= status < 300 and status not in request.refused:
             return _result(data.decode(), request.result)
         problem = f"HTTP {status} {data[:80].decode(errors='replace')}"
@@ -89,8 +129,7 @@ class Web:
             require_host(url.hostname or "", "a redirection")
             if (port := self._node.routes.get(url.port or 80)) is None:
                 raise HTTPException(f"redirected to {location}, which is no node")
-            self.close()
-            self._link = HTTPConnection(self._node.host, port, timeout=self._node.timeout)
+            self._switch(port)
         return url._replace(scheme="", netloc="").geturl()
 
     def close(self) -> None:

@@ -39,6 +39,7 @@ MODULES = (
     histories,
     serve,
     cluster,
+    stress,
     report,
     bisect,
     export,
