@@ -12,7 +12,8 @@ from __future__ import annotations
 
 import dataclasses
 import json
-from collections.abc import Mapping
+import sys
+from collections.abc import Iterable, Mapping
 from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Any, Protocol
@@ -48,6 +49,29 @@ class EventLog:
         line = {"node": self.node, "event": event, **told, "clock": self.clock}
         self._stream.write(json.dumps(as_json(line), separators=(",", ":")) + "\n")
         return dict(self.clock)
+
+
+def consistent_cut(lines: Iterable[tuple[int, dict[str, Any]]]) -> list[tuple[int, dict[str, Any]]]:
+    """The numbered lines of served nodes, up to the first that depends on a missing line.
+
+    Lines are missing once an event log is full, or if it was copied while its node ran. The rest
+    is noted on stderr. Raises ValueError if a whole log is missing.
+    """
+    found = list(lines)
+    last: dict[str, int] = {}
+    for number, line in found:
+        node, time = line.get("node"), line.get("time")
+        if not isinstance(node, str) or not isinstance(time, int) or "event" not in line:
+            raise ValueError(f"line {number} is not an event of a served node")
+        last[node] = max(time, last.get(node, 0))
+    heard = [(line["time"], *line["heard"]) for _, line in found if "heard" in line]
+    if absent := sorted({sender for _, sender, _ in heard} - last.keys()):
+        raise ValueError(f"the events of {', '.join(absent)} are missing")
+    end = min((time for time, sender, sent in heard if sent > last[sender]), default=None)
+    kept = [one for one in found if end is None or one[1]["time"] < end]
+    if len(kept) < len(found) or any(line["event"] == "Cut" for _, line in found):
+        sys.stderr.write(f"note: a log ends early, so only the first {len(kept):,} lines count\n")
+    return kept
 
 
 def as_json(value: Any) -> Any:

@@ -20,6 +20,7 @@ from .core import Raft
 from .effects import Apply, Restore
 from .events import AddServer, ClientRequest, Compact, ReadRequest, RemoveServer, TransferLeadership
 from .messages import Command
+from .served_events import Describer
 
 _DEFAULTS = {
     "reads": "read_index",
@@ -65,6 +66,7 @@ class RaftStore(KeyValue):
         self.hosted = node.host(_Raft, options={**_DEFAULTS, **node.options, **_FIXED})
         self.hosted.on_effect = self._on_effect
         self.core = self.hosted.core
+        self.hosted.describe = Describer(self.core)
         self._numbers = count(1)
         self._saved: Compact | None = None
         self._changing = asyncio.Lock()

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-import http.client
 import json
 import socket
+import ssl
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
+from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
 from typing import Any, Self
 
@@ -29,6 +30,8 @@ class LocalNode:
     arguments: list[str]
     """The arguments of `quorate serve`."""
     process: subprocess.Popen[bytes] | None = None
+    context: ssl.SSLContext | None = None
+    """The client's certificate, if the node runs with TLS."""
 
     @property
     def output(self) -> Path:
@@ -64,12 +67,15 @@ class LocalNode:
         self, method: str, path: str, body: object = None, timeout: float = 10
     ) -> tuple[int, Any]:
         """The status and JSON of an answer; 0 and None if there is none."""
+        link = HTTPConnection(_HOST, self.port, timeout=timeout)
+        if self.context is not None:
+            link = HTTPSConnection(_HOST, self.port, timeout=timeout, context=self.context)
         try:
-            with closing(http.client.HTTPConnection(_HOST, self.port, timeout=timeout)) as link:
+            with closing(link):
                 link.request(method, path, None if body is None else json.dumps(body))
                 answer = link.getresponse()
                 return answer.status, json.loads(answer.read())
-        except (OSError, ValueError, http.client.HTTPException):
+        except (OSError, ValueError, HTTPException):
             return 0, None
 
 

@@ -31,23 +31,29 @@ class Events:
         """`writes` is the durable log's count, and `most` the bytes that all files may have."""
         self.time = 0
         """A hybrid logical clock in microseconds: it runs ahead of every message received."""
+        self.written = 0
+        """The time of the last line in the file, which travels with each frame."""
+        self.heard: tuple[str, int] | None = None
+        """The sender and the time of the frame that is being handled."""
         self._folder, self._node, self._most = folder, node, most
         self._lines: list[dict[str, Any]] = []
         self._file = open(folder / "events.ndjson", "a+b", buffering=0)  # noqa: SIM115
         self._room = most // 2
         self._is_cut = False
         last = self._take_back(writes)
-        self.time = last.get("time", 0)
+        self.time = self.written = last.get("time", 0)
         if last.get("event") == CUT:
             self._turn(keep=True)
         elif self._has_lost_power() or last.get("write", 0) != writes:
-            self._cut(writes)
+            self._cut()
         (folder / "running").write_bytes(_boot())
 
     def add(self, line: dict[str, Any]) -> None:
         """Note an event."""
         self.time = line["time"] = max(self.time + 1, time_ns() // 1000)
         line["node"] = self._node
+        if self.heard:
+            line["heard"] = self.heard
         self._lines.append(line)
 
     def write(self, writes: int) -> None:
@@ -59,9 +65,9 @@ class Events:
         if self._room <= 0 and self._is_cut:
             self._turn(keep=False)
         elif self._room <= 0:
-            self._cut(0, self._lines[0]["time"] - 1)
+            self._cut()
         self._put(_ENCODER.encode_lines(self._lines))
-        self._lines = []
+        self._lines, self.written = [], self._lines[-1]["time"]
 
     def close(self) -> None:
         """Make the lines durable."""
@@ -96,8 +102,8 @@ class Events:
         mark = self._folder / "running"
         return mark.exists() and mark.read_bytes() != _boot()
 
-    def _cut(self, writes: int, time: int | None = None) -> None:
-        line = {"event": CUT, "time": time or self.time, "node": self._node, "write": writes}
+    def _cut(self) -> None:
+        line = {"event": CUT, "time": self.written, "node": self._node, "write": 0}
         self._put(_ENCODER.encode_lines([line]))
         self._turn(keep=True)
 

@@ -182,8 +182,8 @@ class Node:
 
     @property
     def time(self) -> int:
-        """The time of the latest event, which travels with each frame."""
-        return self.driver.events.time
+        """The time of the latest event in the event log."""
+        return self.driver.events.written
 
     def connected(self, peer: str, up: bool) -> None:
         """See `Receiver`."""
@@ -194,9 +194,11 @@ class Node:
 
     def receive(self, sender: str, time: int, items: list[Item]) -> None:
         """See `Receiver`."""
-        self.driver.events.time = max(self.time, time)
+        events = self.driver.events
+        events.time, events.heard = max(events.time, time), (sender, time)
         for item in items:
             self.driver.guarded(self._receive, sender, *item)
+        events.heard = None
 
     def _receive(self, sender: str, source: str, part: str, data: bytes) -> None:
         try:
