@@ -23,6 +23,8 @@ from .messages import Command, Entry, NoOp, Payload, Snapshot
 WHOLE = (1, 1)
 """The `part` of a record that is a complete write."""
 
+_ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), check_circular=False)
+
 
 @dataclass(frozen=True)
 class TermRecord:
@@ -83,7 +85,7 @@ def encode(record: Record) -> bytes:
     """The record as canonical JSON in UTF-8. Raises LocalError if `decode` would refuse it."""
     record = storable(record, Record)
     try:
-        return json.dumps(_fields(record), sort_keys=True, separators=(",", ":")).encode()
+        return _ENCODER.encode(_fields(record)).encode()
     except (TypeError, ValueError) as error:
         raise LocalError(f"cannot store the record: {error}") from error
 

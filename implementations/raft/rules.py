@@ -58,6 +58,8 @@ class Rules(Election, Compaction, MembershipChanges, MessageChecks):
                 if now < self.now:
                     raise LocalError(f"the clock went back from {self.now} to {now}")
                 self.now = now
+                if not self.reads:
+                    return ()  # Only leases depend on time.
             case ApplyCommitted():
                 if not self.options.lazy_apply or not self.can_apply():
                     raise LocalError("nothing waits for being applied")

@@ -40,7 +40,7 @@ class Describer:
         core = self._core
         sent = [one for one in effects if type(one) is Send]
         lines = list(self._reaction(event, sent))
-        if not isinstance(getattr(event, "message", None), AppendEntries | InstallSnapshot):
+        if not isinstance(getattr(event, "message", None), (AppendEntries, InstallSnapshot)):
             lines += _appended(event, effects)
         if core.history.base_index != self._base:
             lines.append({"event": "Compact", "index": core.history.base_index})
@@ -106,7 +106,7 @@ def _appended(event: Any, effects: Sequence[Any]) -> Iterator[Line]:
     for effect in effects:
         if type(effect) is Persist and type(effect.record) is EntriesRecord:
             for entry in effect.record.entries:
-                if isinstance(request, AddServer | RemoveServer):
+                if isinstance(request, (AddServer, RemoveServer)):
                     name = type(request).__name__
                     yield {"event": name, "peer": request.name, "entry": _entry(entry)}
                 else:

@@ -98,7 +98,8 @@ class RaftStore(KeyValue):
             if (data := self.snapshot_if_due()) is not None:
                 self._compact(waits=False)
                 self._saved = Compact(effect.index, data)
-            self._compact(waits=True)
+            elif self._saved is not None:
+                self._compact(waits=True)
         elif isinstance(effect, Restore):
             self.restore(effect.snapshot.data)
 

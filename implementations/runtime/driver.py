@@ -5,10 +5,13 @@ from __future__ import annotations
 import asyncio
 import secrets
 from collections.abc import Callable, Coroutine, Hashable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from itertools import count
 from random import Random
 from time import monotonic
 from typing import Any, Generic, TypeVar
+
+import msgspec
 
 from ..contract import (
     BaseCore,
@@ -42,6 +45,15 @@ Done = Callable[[Reply | Refusal], None]
 Line = dict[str, Any]
 
 _STATUS = {Reason.INVALID: 409, Reason.BUSY: 503, Reason.UNKNOWN: 504}
+_pack, _unpack = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder().decode
+_Deferred = tuple[Callable[[Any], None], Any]
+
+
+@dataclass(slots=True)
+class _Timer:
+    handle: asyncio.TimerHandle
+    rings: float
+    due: float
 
 
 class Driver:
@@ -66,7 +78,8 @@ class Driver:
         """The seconds in one millisecond of the cores."""
         self.ended: asyncio.Future[BaseException | None] = self.loop.create_future()
         self._metrics = metrics
-        self._waiting: list[tuple[Hosted[Any], Sequence[Any]]] = []
+        self._waiting: list[_Deferred] = []
+        self._is_due = False
         self._tasks: set[asyncio.Task[Any]] = set()
 
     def end(self, error: BaseException | None) -> None:
@@ -92,18 +105,16 @@ class Driver:
         task.add_done_callback(lambda _: None if task.cancelled() else self.guarded(task.result))
         return task
 
-    def defer(self, hosted: Hosted[Any], effects: Sequence[Any]) -> None:
-        """Add the effects of an event to the group."""
-        if not self._waiting:
+    def defer(self, work: list[_Deferred]) -> None:
+        """Add effects to the group. Lines alone need no write of their own: nothing leaves."""
+        self._waiting += work
+        if not self._is_due and (work or self.disk.must_force):
+            self._is_due = True
             self.loop.call_soon(self.guarded, self.commit)
-        self._waiting.append((hosted, effects))
 
     def commit(self) -> None:
         """Write the group's lines and records, then carry out its other effects."""
-        group, self._waiting = self._waiting, []
-        for hosted, effects in group:
-            if records := [one for one in effects if isinstance(one, Persist | Discard)]:
-                hosted.journal.write(records)
+        group, self._waiting, self._is_due = self._waiting, [], False
         log = self.disk.log
         forces, self.disk.must_force = self.disk.must_force and log.unforced > 0, False
         self.events.write(log.writes + forces)
@@ -111,9 +122,8 @@ class Driver:
             began = monotonic()
             log.force()
             self._metrics.syncs.observe(monotonic() - began)
-        for hosted, effects in group:
-            for effect in effects:
-                hosted.carry_out(effect)
+        for carry_out, effect in group:
+            carry_out(effect)
 
 
 class Hosted(Generic[C]):
@@ -136,7 +146,7 @@ class Hosted(Generic[C]):
         self.describe: Callable[[Any, Sequence[Any]], Iterable[Line]] = self._describe
         """Gives the event log's lines for an event and its effects, right after the step."""
         self._driver, self._part = driver, name.partition("/")[2]
-        self._timers: dict[Hashable, asyncio.TimerHandle] = {}
+        self._timers: dict[Hashable, _Timer] = {}
         self._calls: dict[Hashable, Done] = {}
         self._ids = count()
         self._now = int(monotonic() / driver.tick)
@@ -189,42 +199,67 @@ class Hosted(Generic[C]):
         return answer.result
 
     def receive(self, sender: str, data: bytes) -> None:
-        """Give the core an encoded message. Raises a ProtocolError."""
-        self.handle(Received(sender, self.core.interface.codec.decode(data)))
+        """Give the core an encoded message. Raises a ProtocolError or msgspec's DecodeError."""
+        codec = self.core.interface.codec
+        message = codec.decode(data) if data[:1] == b"[" else codec.from_plain(_unpack(data))
+        self.handle(Received(sender, message))
 
-    def carry_out(self, effect: Any) -> None:
-        """Carry out an effect whose records are durable."""
-        if isinstance(effect, Send):
-            data = self.core.interface.codec.encode(effect.message)
-            self._driver.send(self._part, effect.to, data)
-        elif isinstance(effect, Reply | Refusal):
+    def _note(self, event: object, effects: Sequence[Any]) -> None:
+        for line in self.describe(event, effects):
+            self._driver.events.add(line)
+        records, work = [], []
+        for effect in effects:
+            if isinstance(effect, Send):
+                work.append((self._send, effect))
+            elif isinstance(effect, (Persist, Discard)):
+                records.append(effect)
+            # Timers do not wait for the write: a cancelled one must not expire meanwhile.
+            elif isinstance(effect, SetTimer):
+                duration = self._driver.random.uniform(*self.core.duration(effect))
+                self._set_timer(effect.timer, monotonic() + duration * self._driver.tick)
+            elif isinstance(effect, CancelTimer):
+                if running := self._timers.pop(effect.timer, None):
+                    running.handle.cancel()
+            else:
+                work.append((self._carry_out, effect))
+        if records:
+            self.journal.write(records)
+        self._driver.defer(work)
+
+    def _send(self, effect: Any) -> None:
+        codec = self.core.interface.codec
+        try:
+            data = _pack(codec.to_plain(effect.message))
+        except (OverflowError, UnicodeError):  # MessagePack holds less than JSON.
+            data = codec.encode(effect.message)
+        self._driver.send(self._part, effect.to, data)
+
+    def _carry_out(self, effect: Any) -> None:
+        if isinstance(effect, (Reply, Refusal)):
             if done := self._calls.pop(effect.id, None):
                 done(effect)
         elif isinstance(effect, Continue):
             self.handle(effect.event)
-        elif isinstance(effect, Persist | Discard | SetTimer | CancelTimer):
-            return
         elif work := self.on_effect(effect):
             self._driver.spawn(work)
 
-    def _note(self, event: object, effects: Sequence[Any]) -> None:
+    def _set_timer(self, key: Hashable, due: float) -> None:
+        """Start a timer. Most are put off again and again, which need not trouble the loop."""
+        if (running := self._timers.get(key)) and running.rings <= due:
+            running.due = due
+            return
+        if running:
+            running.handle.cancel()
         driver = self._driver
-        for line in self.describe(event, effects):
-            driver.events.add(line)
-        # Timers do not wait for the write: a cancelled one must not expire meanwhile.
-        for effect in effects:
-            if isinstance(effect, SetTimer | CancelTimer):
-                if running := self._timers.pop(effect.timer, None):
-                    running.cancel()
-                if isinstance(effect, SetTimer):
-                    seconds = driver.random.uniform(*self.core.duration(effect)) * driver.tick
-                    timer = driver.loop.call_later(seconds, driver.guarded, self._expire, effect)
-                    self._timers[effect.timer] = timer
-        driver.defer(self, effects)
+        handle = driver.loop.call_later(due - monotonic(), driver.guarded, self._ring, key)
+        self._timers[key] = _Timer(handle, due, due)
 
-    def _expire(self, effect: SetTimer[Any]) -> None:
-        del self._timers[effect.timer]
-        self.handle(TimedOut(effect.timer))
+    def _ring(self, key: Hashable) -> None:
+        # The loop counts whole milliseconds, and may ring early.
+        if (due := self._timers.pop(key).due) > (now := monotonic()):
+            self._set_timer(key, max(due, now + 0.001))
+        else:
+            self.handle(TimedOut(key))
 
     def _describe(self, event: Any, effects: Sequence[Any]) -> Iterable[Line]:
         line: Line = {"core": self._part} if self._part else {}

@@ -3,26 +3,22 @@
 from __future__ import annotations
 
 import secrets
-from collections import deque
-from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import count
-from typing import Annotated, Any, Generic, TypeVar
+from typing import Annotated, Any
 
 import msgspec
 
 from ..contract import Refusal, Reply
+from .batching import Batcher
 from .config import Settings
-from .driver import Done, error_for
+from .driver import Done
 from .flaws import store_with
 from .node import Node
 from .request import Elsewhere, HttpError, Request
 from .service import Service, route
 from .store import NULL, Batch, Kind, Operation
 
-T = TypeVar("T")
-
-_BATCH_BYTES = 256 << 10
 _SNAPSHOT_BYTES = 4 << 20  # of commands, after which a snapshot is due however few they are
 _CANONICAL = msgspec.json.Encoder(order="sorted")
 _Number = Annotated[int, msgspec.Meta(ge=1, le=(1 << 63) - 1)]
@@ -61,8 +57,8 @@ class KeyValue(Service):
         assert isinstance(node.settings, StoreSettings)
         self.settings = node.settings
         self.store = store_with(node.config.flaws)
-        self._writes = _Batcher[Operation](node, self._propose_writes)
-        self._reads = _Batcher[str](node, self._confirm_reads)
+        self._writes = Batcher[Operation](node, self._propose_writes)
+        self._reads = Batcher[str](node, self._confirm_reads)
         self._ids = count(secrets.randbits(62) + 1)
         self._proposed: tuple[int, list[Request]] = -1, []
         self._commands = self._bytes = self._snapshot_bytes = 0
@@ -175,49 +171,3 @@ class KeyValue(Service):
             done(answer)
 
         self.confirm(confirmed)
-
-
-class _Batcher(Generic[T]):
-    """Keeps one call to the core open, and gathers the requests that arrive meanwhile.
-
-    The cost of consensus is for each call, so throughput grows with the load. A leader that is cut
-    off adds nothing more to its log.
-    """
-
-    def __init__(self, node: Node, begin: Callable[[list[Request], list[T], Done], None]) -> None:
-        self._node = node
-        self._begin = begin
-        self._waiting: deque[tuple[Request, T]] = deque()
-        self._open: list[Request] = []
-        self._busy = False
-
-    def add(self, request: Request, item: T) -> None:
-        while self._waiting and self._waiting[0][0].done:
-            self._waiting.popleft()
-        self._waiting.append((request, item))
-        if not self._busy:
-            self._go_on()
-
-    def _go_on(self) -> None:
-        self._busy = True
-        self._node.driver.loop.call_soon(self._node.driver.guarded, self._next)
-
-    def _next(self) -> None:
-        self._open, items, room = [], [], _BATCH_BYTES
-        while self._waiting and room > 0:
-            request, item = self._waiting.popleft()
-            if not request.done:
-                self._open.append(request)
-                items.append(item)
-                room -= len(request.path) + len(request.body)
-        self._busy = bool(items)
-        if items:
-            self._begin(self._open, items, self._done)
-
-    def _done(self, answer: Reply | Refusal) -> None:
-        if isinstance(answer, Refusal):
-            for request in self._open:
-                self._node.refuse(request, error_for(answer))
-        self._busy = False
-        if self._waiting:
-            self._go_on()

@@ -10,6 +10,7 @@ import traceback
 from collections.abc import Callable, Coroutine, Iterable, Mapping
 from itertools import count
 from time import monotonic
+from types import CoroutineType
 from typing import Any
 from urllib.parse import unquote
 
@@ -133,7 +134,7 @@ class Node:
             self._failed(request, error)
             outcome = None
         task = None
-        if isinstance(outcome, Coroutine):
+        if isinstance(outcome, CoroutineType):
             task = self.driver.spawn(self._finish(request, outcome))
         elif outcome is not None:
             request.answer(outcome)
@@ -212,8 +213,8 @@ class Node:
                     self._forwarded.pop(number)[1].finish(status, body)
             else:
                 raise ProtocolError(f"no core {part!r} runs here")
-        except (ProtocolError, msgspec.DecodeError) as error:
-            self.metrics.refused.inc()
+        except (ProtocolError, msgspec.DecodeError, UnicodeError, RecursionError) as error:
+            self.metrics.messages_refused += 1
             self.warn(f"refused a message of {sender}: {error}")
 
     def _take_request(self, sender: str, number: int, method: str, path: str, body: bytes) -> None:

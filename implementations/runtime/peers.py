@@ -148,7 +148,7 @@ class Peers:
         """Queue a message, or drop it. Never waits."""
         link, size = self._links.get(to), len(item[2]) + _OVERHEAD
         if link is None or (link.writer is None and not link.fresh):
-            self._metrics.dropped.inc()
+            self._metrics.messages_dropped += 1
         elif size > self._settings.max_message_bytes:
             self._node.warn(f"a message for {to} is larger than max_message_bytes")
             self._reset(link)
@@ -251,7 +251,7 @@ class Peers:
                 try:
                     time, items = _FRAME.decode(frame)
                 except ValueError:
-                    self._metrics.refused.inc()
+                    self._metrics.messages_refused += 1
                     return
                 self._node.receive(link.name, time, items)
 
@@ -281,14 +281,14 @@ class Peers:
             items.append(link.queue.popleft())
             link.queued -= size
             room -= size
-        self._metrics.sent.inc(len(items))
-        self._metrics.frames.inc()
+        self._metrics.messages_sent += len(items)
+        self._metrics.frames_sent += 1
         return msgspec.msgpack.encode((self._node.time, items))
 
     def _reset(self, link: _Link) -> None:
         if link.writer is not None:
             link.writer.cancel()
-        self._metrics.dropped.inc(len(link.queue))
+        self._metrics.messages_dropped += len(link.queue)
         link.queue.clear()
         link.writer, link.queued, link.fresh = None, 0, False
         self._note(link)

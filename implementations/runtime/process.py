@@ -128,6 +128,7 @@ class _Process:
             await asyncio.sleep(min(0.25, self.node.settings.request_seconds / 4))
             self.node.expire(now := monotonic())
             self.http.expire(now)
+            self.node.driver.commit()
 
     def _status(self) -> dict[str, Any]:
         node = self.node
