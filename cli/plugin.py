@@ -27,15 +27,48 @@ T = TypeVar("T")
 
 _MARKER = "quorate"
 _CASE = "check_instance"
+_INTERLEAVE = "interleave"
+_FUNCTION = pytest.StashKey[Any]()
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the marker."""
+    """Register the markers."""
     config.addinivalue_line(
         "markers",
         f"{_MARKER}(manifest, ..., slow=False): a test for each instance of the manifests, "
         f"which it checks with the fixture {_CASE}",
     )
+    config.addinivalue_line(
+        "markers",
+        f"{_INTERLEAVE}(time_limit=10, schedules=None, seed=0, faults=(), max_delay=None, "
+        "workers=None, schedule=None): run an async test under many schedules",
+    )
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Keep the async function of a marked test, before another plugin wraps it."""
+    if isinstance(item, pytest.Function) and item.get_closest_marker(_INTERLEAVE):
+        item.stash[_FUNCTION] = item.obj
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
+    """Run a marked test under many schedules."""
+    if (mark := pyfuncitem.get_closest_marker(_INTERLEAVE)) is None:
+        return None
+    from .testing import interleaved
+
+    function, options = pyfuncitem.stash.get(_FUNCTION, pyfuncitem.obj), dict(mark.kwargs)
+    names = pyfuncitem._fixtureinfo.argnames
+    if "schedule" in options:
+        options["schedule"] = _from_root(pyfuncitem.config, options["schedule"])
+    folder = _from_root(pyfuncitem.config, "quorate-traces")
+    fixtures = {name: pyfuncitem.funcargs[name] for name in names}
+    run = _failing_plainly(interleaved)
+    if skipped := run(function, fixtures, pyfuncitem.nodeid, folder, *mark.args, **options):
+        pytest.skip(skipped)
+    return True
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:

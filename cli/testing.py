@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import inspect
+import os
+import re
+import shutil
 import warnings
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -166,6 +170,51 @@ def replayed(paths: Sequence[Path], *, against: str | None, fixed: bool = False)
     if wrong:
         raise NotAsExpected("\n".join(wrong))
     return len(traces)
+
+
+def interleaved(
+    function: Callable[..., Any],
+    fixtures: Mapping[str, Any],
+    test: str,
+    folder: Path,
+    *unnamed: object,
+    schedule: Path | None = None,
+    **options: Any,
+) -> str:
+    """Run an async test under many schedules. Return the reason if it skips itself.
+
+    Raises NotAsExpected if it fails or cannot be scheduled, and saves a failure in the folder.
+    """
+    from ..checkers.interleaving import interleave
+    from ..checkers.interleaving.result import Saved
+
+    allowed = "time_limit", "schedules", "seed", "faults", "max_delay", "workers"
+    if unnamed or options.keys() - allowed:
+        raise UsageError(f"the marker interleave takes only {'=, '.join(allowed)}= and schedule=")
+    if not inspect.iscoroutinefunction(inspect.unwrap(function)):
+        raise UsageError("the marker interleave needs an `async def`")
+
+    async def program() -> None:
+        if "tmp_path" not in fixtures:
+            return await function(**fixtures)  # type: ignore[no-any-return]
+        own = Path(f"{fixtures['tmp_path']}.{os.getpid()}")  # runs must not share files
+        shutil.rmtree(own, ignore_errors=True)
+        try:
+            await function(**{**fixtures, "tmp_path": shutil.copytree(fixtures["tmp_path"], own)})
+        finally:
+            shutil.rmtree(own, ignore_errors=True)
+
+    program.__qualname__ = function.__name__
+    found = interleave(program, saved=Saved.read(schedule) if schedule else None, **options)
+    if found.ending is not None and found.ending.signature.startswith("Skipped "):
+        return found.reason.partition("Skipped: ")[2] or found.reason
+    if found:
+        return ""
+    lines = [str(found)]
+    if found.saved is not None and schedule is None:
+        path = folder / (re.sub(r"[^\w.-]+", ".", test).strip(".")[-150:] + ".schedule.json")
+        lines.append(found.save(path, test) or f'again: @pytest.mark.interleave(schedule="{path}")')
+    raise NotAsExpected("\n".join(lines))
 
 
 def linearized(history: Any, model: Any, folder: Path, options: Mapping[str, Any]) -> Judgement:

@@ -9,8 +9,8 @@ SQLite connections.
 Methods may be coroutines (`AsyncAdapter`): they run on one event loop, which stands still between
 calls, and a call that takes too long is cancelled.
 
-Steps never overlap. A task or thread of the session that raises fails the run, and those that are
-pending at the end of a step are named.
+Steps overlap only with `Control.SCHEDULED`. A task or thread of the session that raises fails the
+run, and those that are pending at the end of a step are named.
 """
 
 from __future__ import annotations
@@ -33,12 +33,14 @@ class Control(Enum):
     """An adapter's degree of control over the implementation, which limits what a replay proves.
 
     IN_PROCESS: every event, one at a time. PROCESS_NETWORK: processes and the messages between
-    them. CLIENT_ONLY: requests of clients; all else happens by itself.
+    them. CLIENT_ONLY: requests of clients; all else happens by itself. SCHEDULED: asyncio code on
+    Quorate's event loop, where time is virtual, steps overlap and processes are steered.
     """
 
     IN_PROCESS = "in_process"
     PROCESS_NETWORK = "process_network"
     CLIENT_ONLY = "client_only"
+    SCHEDULED = "scheduled"
 
 
 class StepRefused(Exception):
@@ -251,8 +253,8 @@ def foreign(adapter: object, variables: Collection[str]) -> str:
 class AsyncSession(Protocol):
     """A `Session` whose methods are coroutines; those of the optional protocols may be, too."""
 
-    async def apply(self, label: Label, before: Named, after: Named) -> None:
-        """See `Session.apply`."""
+    async def apply(self, label: Label, before: Named, after: Named) -> object:
+        """See `Session.apply`. With `Control.SCHEDULED`, return what the spec's action returns."""
 
     async def project(self) -> Named:
         """See `Session.project`."""

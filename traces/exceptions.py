@@ -7,8 +7,12 @@ import traceback
 from functools import cache
 from pathlib import Path
 
-_CALLERS = Path(__file__).with_name("replaying") / "run.py", Path(__file__).with_name("awaiting")
+_CALLERS = [Path(__file__).with_name(one) for one in ("awaiting", "replaying", "scheduling")]
 """Places whose frames only forward an adapter's exceptions."""
+
+
+class TaskRaised(Exception):
+    """A task, callback or thread of a session has raised, and nobody has handled it."""
 
 
 def told(error: BaseException) -> str:

@@ -269,9 +269,14 @@ class _Implementation:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
         calls = Apart(self.limit)
         run = Run(
-            self.adapter, self.trace.variables, calls, self.limit, texts=with_strings(self.ir)
+            self.adapter,
+            self.trace.variables,
+            calls,
+            self.limit,
+            texts=with_strings(self.ir),
+            processes=self.trace.meta.processes,
         )
-        with strict_awaiting():
+        with strict_awaiting(self.adapter):
             try:
                 result = self._finished(run, self._steps(run, flaws), wait)
                 result = changed(result, compared=run.compared)

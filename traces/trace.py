@@ -89,6 +89,20 @@ class TrapStep:
 
 
 @dataclass(frozen=True)
+class Overlap:
+    """Steps that code has run at the same time, from the state with the index `start`.
+
+    The steps of each of the `lanes` follow each other. With `strict`, a forbidden step had to be
+    refused. `schedule` is the saved schedule, as JSON.
+    """
+
+    start: int
+    lanes: tuple[tuple[Label, ...], ...]
+    strict: bool
+    schedule: Mapping[str, Any]
+
+
+@dataclass(frozen=True)
 class TraceMeta:
     """The origin and claim of a trace.
 
@@ -101,6 +115,7 @@ class TraceMeta:
     2. `property_kind` is one of `PROPERTY_KINDS`.
     3. With `trap`, the kind is `bounds` or `assertion`; without one, `note` says what fails.
     4. `forbidden` is a step that the spec does not have after the last state, and code has taken.
+    5. With `overlap`, the steps after its start are one order of those that overlapped in the code.
     """
 
     model: str
@@ -118,6 +133,7 @@ class TraceMeta:
     explored: int | None = None
     forbidden: Label | None = None
     processes: tuple[ProcessTable, ...] = dataclasses.field(default=(), compare=False)
+    overlap: Overlap | None = None
 
     def validate(self) -> None:
         """Raise TraceError unless the invariants hold."""
@@ -233,4 +249,6 @@ class Trace:
                 )
         if self.loop is not None and not 0 <= self.loop < len(self.states):
             raise TraceError(f"the loop returns to state {self.loop}, which does not exist")
+        if self.meta.overlap is not None and self.meta.overlap.start >= len(self.states):
+            raise TraceError(f"steps overlap from state {self.meta.overlap.start}, which is none")
         self.meta.validate()

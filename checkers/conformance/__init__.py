@@ -26,11 +26,14 @@ def conform(
     time_limit: float | None = None,
     step_limit: float = 10.0,
     progress: Callable[[str], None] = lambda _: None,
+    schedules: int | None = None,
+    seed: int = 0,
 ) -> Conformance:
     """Drive an implementation along few runs of the spec that together cover its state graph.
 
-    Steps never overlap, and states are compared after each. Each run is one session. If a step
-    fails, the rest of its run is covered by other routes where possible.
+    States are compared after each step. Each run is one session. If a step fails, the rest of its
+    run is covered by other routes where possible. If all agree and the adapter is `SCHEDULED`,
+    steps then overlap in that many `schedules`, which `seed` decides.
 
     `flaws` are enabled in the implementation (None: those of the instance). With `beyond`, each
     step that the spec forbids in a state, except the environment's, is tried on a copy of the
@@ -50,5 +53,5 @@ def conform(
             raise UsageError(f"{name} is {limit}; it has to be above 0")
     chosen = instance.flaws if flaws is None else flaws
     limits = max_states, time_limit, step_limit
-    options = Options(cover, chosen, beyond, roomy, workers, *limits, progress)
+    options = Options(cover, chosen, beyond, roomy, workers, *limits, progress, schedules, seed)
     return run(instance, adapter, options)

@@ -123,6 +123,7 @@ class Drive:
         self._under_way: tuple[Walk, int, int | None] = Walk(0, ()), 0, None
         self._run: Run | None = None
         self._unclosed = False
+        self._processes = self.ground.graph.instance.processes
         self._passive = is_passive(self.ground.graph.instance.ir)
 
     def __call__(self, walks: Iterable[Walk]) -> None:
@@ -223,7 +224,13 @@ class Drive:
         """Start a new session. Copying one would hide state that sessions share by mistake."""
         compared = self.done.compared
         run = Run(
-            self.adapter, self.ground.names, self.calls, self.patience, compared, self.ground.texts
+            self.adapter,
+            self.ground.names,
+            self.calls,
+            self.patience,
+            compared,
+            self.ground.texts,
+            self._processes,
         )
         self._run = run
         try:

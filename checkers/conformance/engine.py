@@ -12,7 +12,7 @@ import numpy as np
 from ...language.base.plurals import counted
 from ...language.instance import Instance
 from ...language.ir.bounds import bounds
-from ...traces.adapter import Adapter, Trusts
+from ...traces.adapter import Adapter, Control, Trusts
 from ...traces.awaiting import strict_awaiting
 from ...traces.claims.lassos import unjudged
 from ...traces.claims.verification import variables_read
@@ -48,6 +48,8 @@ class Options:
     time_limit: float | None
     step_limit: float
     progress: Callable[[str], None]
+    schedules: int | None = None
+    seed: int = 0
 
 
 def run(instance: Instance, adapter: Adapter, options: Options) -> Conformance:
@@ -57,9 +59,34 @@ def run(instance: Instance, adapter: Adapter, options: Options) -> Conformance:
     explored = graph_of if instance.compiled else python_graph
     graph = explored(instance, max_states=options.max_states, time_limit=options.time_limit)
     engine = _Engine(graph, adapter, options, started)
-    with strict_awaiting():
+    with strict_awaiting(adapter):
         engine.drive()
-        return engine.result()
+        result = engine.result()
+        scheduled = adapter.control is Control.SCHEDULED and instance.spec is not None
+        if not scheduled or result.divergences or engine.ended is Ended.INTERRUPTED:
+            return result
+        return _with_overlaps(result, engine)
+
+
+def _with_overlaps(result: Conformance, engine: _Engine) -> Conformance:
+    """Let steps overlap. A search that was hindered makes the result inconclusive."""
+    from .overlap.running import SCHEDULES, SECONDS, Overlapping
+
+    options, left = engine.options, 1e9
+    if options.time_limit is not None:
+        left = max(1, options.time_limit - (time.perf_counter() - engine.started))
+    overlaps, group = Overlapping(engine.graph.instance, engine.adapter, options.flaws).searched(
+        engine.ground,
+        options.schedules or SCHEDULES,
+        left if options.schedules else min(left, SECONDS),
+        seed=options.seed,
+        workers=options.workers,
+        progress=lambda runs: options.progress(f"overlapping steps: {runs}"),
+    )
+    if group is not None:
+        return replace(result, overlaps=overlaps, divergences=(group.first,), groups=(group,))
+    reasons = [f"while steps overlapped: {one}" for one in overlaps.search.hindrances]
+    return replace(result, overlaps=overlaps, reasons=(*result.reasons, *reasons))
 
 
 @dataclass
@@ -218,6 +245,8 @@ class _Engine:
         wanted, covered = self.moves.number, int(done.covered.sum())
         if self.options.cover is Cover.ACTIONS:
             wanted, covered = sum(map(bool, there)), sum(map(bool, taken))
+        own = graph.instance.process_variables - done.compared.times.keys()
+        shown = [name for name in self.ground.names if name not in own]
         findings = Findings(self.ground, self.parameters, self._again, done.steps)
         return Conformance(
             cover=self.options.cover,
@@ -239,7 +268,7 @@ class _Engine:
             refused={one.action: done.refused[one.action] for one in self.ground.others},
             bounded=done.excused.total(),
             excused=done.excused,
-            compared={name: done.compared.times.get(name, 0) for name in self.ground.names},
+            compared={name: done.compared.times.get(name, 0) for name in shown},
             hidden=tuple(sorted(set().union(*done.compared.hidden.values()))),
             reasons=tuple(self._reasons()),
             not_driven=(*bounds(ir), *([BEYOND_CONSTRAINT] if ir.constraint else [])),

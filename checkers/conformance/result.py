@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum
+from typing import TYPE_CHECKING
 
 from ...language.values.core import State
 from ...language.values.labels import Label
@@ -13,6 +14,9 @@ from ...traces.adapter import Control
 from ...traces.replay import IMPLEMENTATION, SPEC
 from ...traces.replaying.compare import Difference, unified
 from ...traces.trace import Outcome, Trace
+
+if TYPE_CHECKING:
+    from ..interleaving import Interleaving
 
 
 class Cover(Enum):
@@ -78,12 +82,26 @@ class Group:
     """Divergences of the same action, outcome and variables: how many, and one of them.
 
     `trace` is a run to it: the shortest that shows it. A step beyond the spec is not in it, but
-    comes after its last state.
+    comes after its last state. If steps overlapped, `race` has their delays and their table.
     """
 
     first: Divergence
     count: int
     trace: Trace
+    race: Interleaving | None = None
+
+
+@dataclass(frozen=True)
+class Overlaps:
+    """The search through schedules of overlapping steps, in a sample of `cases`.
+
+    `left_out` counts the cases that the code fails even one step at a time, because one step
+    disables another and the adapter relies on that guard.
+    """
+
+    search: Interleaving
+    cases: int
+    left_out: int
 
 
 @dataclass(frozen=True)
@@ -107,6 +125,7 @@ class Conformance:
        state that the spec cannot judge.
     11. `not_checked` names the claims that agreement on every step does not carry over.
     12. `pending` names the tasks, timers and threads that were unfinished at the end of a step.
+    13. `overlaps` is None unless the adapter is `SCHEDULED` and single steps have agreed.
     """
 
     cover: Cover
@@ -137,6 +156,7 @@ class Conformance:
     halfway: Mapping[str, int] = field(default_factory=dict)
     not_checked: tuple[str, ...] = ()
     pending: tuple[str, ...] = ()
+    overlaps: Overlaps | None = None
 
     @property
     def never_shown(self) -> tuple[str, ...]:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Self
 
 from ...language.base.failures import UsageError
-from ...language.base.files import read_text
+from ...language.base.files import read_text, write_whole
 from ...language.base.plurals import counted
 from ...traces.scheduling.schedule import Schedule, duration
 from ...traces.scheduling.scheduler import Ending, Kind
@@ -67,6 +67,7 @@ class Interleaving:
     2. `obstacle` kept the program from being searched at all.
     3. `schedules` counts the runs, and `different` their different orders of events.
     4. `faults` counts the injected faults by kind. `notes` say what the search left out.
+    5. `hindrances` are the reasons why a failure may have been seen, but not reported.
     """
 
     failure: Run | None = None
@@ -78,6 +79,7 @@ class Interleaving:
     max_delay: float = 0.0
     faults: Mapping[str, int] = field(default_factory=dict)
     notes: tuple[str, ...] = ()
+    hindrances: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
         return self.verdict == NOTHING_FOUND
@@ -128,6 +130,17 @@ class Interleaving:
             faults = ", ".join(f"{kind} {count:,} times" for kind, count in self.faults.items())
             yield f"delays of up to {duration(self.max_delay)} a run; {faults or 'no faults'}"
         yield from (f"note: {one}" for one in self.notes)
+
+    def save(self, path: Path, program: str) -> str:
+        """Write the failing schedule to a file. Return the reason if that fails."""
+        assert self.saved is not None
+        about = {"program": program, "failure": self.reason, **self.saved.document()}
+        try:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            write_whole(path, json.dumps(about, indent=2) + "\n")
+        except OSError as error:
+            return f"the schedule was not saved in {path.parent}: {error.strerror}"
+        return ""
 
     def __str__(self) -> str:
         return "\n".join((f"{self.verdict}: {self.reason}", *self.lines()))

@@ -187,7 +187,7 @@ def _alarm(loop: Loop, seconds: float) -> Iterator[None]:
         raise Over
 
     signal.signal(signal.SIGALRM, ring)
-    signal.setitimer(signal.ITIMER_REAL, seconds, 0.1)
+    signal.setitimer(signal.ITIMER_REAL, min(seconds, 1e7), 0.1)
     try:
         yield
     finally:

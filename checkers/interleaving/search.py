@@ -7,16 +7,16 @@ that one forks a process for each batch. So a run in a new process starts from t
 from __future__ import annotations
 
 import gc
-import logging
 import math
 import multiprocessing
 import os
+import re
 import sys
 import time
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
@@ -41,8 +41,10 @@ TIME_LIMIT, MAX_DELAY = 10.0, 120.0
 _PATIENT = 1.0
 """Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
 _BATCH = 0.25  # seconds
+_OTHERS = 200  # runs in which a smaller failure is looked for
 _GRACE = 5.0  # seconds that a process gets beyond its runs' own limits
 _FAILURES = Kind.RAISED, Kind.STUCK, Kind.ENDLESS
+_HINDERED = re.compile(r"^[\d,]+ of the runs|^interrupted")
 
 
 def interleave(
@@ -63,7 +65,10 @@ def interleave(
     `faults` are `KIND` or `KIND=FUNCTION`. `max_delay` bounds the seconds of a run's delays.
     Raises UsageError.
     """
-    _require(faults, time_limit=time_limit, schedules=schedules, max_delay=max_delay)
+    faults = [faults] if isinstance(faults, str) else faults
+    _require(
+        faults, time_limit=time_limit, schedules=schedules, max_delay=max_delay, workers=workers
+    )
     plain = Schedule(seed=seed << 32, faults=tuple(faults))
     shared = multiprocessing.RawArray("q", 2)  # the runs so far; 1 after Ctrl-C
     cores = workers or usable_cores()
@@ -146,7 +151,7 @@ class _Search:
     def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
         """Do work in a new process. Raises ProcessDied, Overdue, KeyboardInterrupt."""
         pool = Pool(time_limit=lambda _: seconds + _GRACE, on_wait=self._require_wanted)
-        (finished,) = pool.run(partial(_quietly, lambda _: work(), loud=loud), [None])
+        (finished,) = pool.run(partial(quietly, lambda _: work(), loud=loud), [None])
         return finished.result()
 
     def _require_wanted(self) -> None:
@@ -232,7 +237,7 @@ class _Search:
                 return self._ended(
                     obstacle=Ending(Kind.ESCAPED, f"{text} one fails: {_text(failed)}")
                 )
-            if (confirmed := self._confirmed(self._shrunk(failed))) is not None:
+            if (confirmed := self._confirmed(self._smallest(failed))) is not None:
                 return self._ended(confirmed)
             start = failed.schedule.seed - self.plain.seed + 1
         return self._ended()
@@ -274,7 +279,7 @@ class _Search:
         )
         if not (shape.events or shape.durations or shape.timers or self.plain.faults):
             self.most = min(self.most, 200)  # only `random` and the clock can differ
-        with closing(pool.run(partial(_quietly, self._batch), self._batches(start))) as batches:
+        with closing(pool.run(partial(quietly, self._batch), self._batches(start))) as batches:
             for one in batches:
                 if isinstance(one.error, ProcessDied | Overdue):
                     self.tally.notes[f"were lost: {_lost(one.error).text}"] += 1
@@ -285,17 +290,44 @@ class _Search:
                     return tally.failed
         return None
 
-    def _shrunk(self, failed: Run) -> Run:
-        deadline = time.monotonic() + max(TIME_LIMIT, self.time_limit)
-        signature = failed.course[0]
+    def _smallest(self, failed: Run) -> Run:
+        """Shrink a failure. If it keeps several decisions, a like one may need fewer."""
+        best, first = self._shrunk(failed), failed.schedule.seed - self.plain.seed + 1
+        if len(best.schedule.decisions) < 2 or self.isolated or best.course[0] == "endless":
+            return best
+
+        def other() -> Run:
+            found, budget = best, self.max_delay or MAX_DELAY
+            deadline = time.monotonic() + 4 * _BATCH
+            for seed in range(first, first + _OTHERS):
+                schedule = replace(self.plain, seed=self.plain.seed + seed)
+                one = self._run(strategy(schedule, self.first.shape, budget))
+                if self._fails(one) and one.course[0] == best.course[0]:
+                    one = replace(one, schedule=shrunk(one.schedule, self._like(one, deadline)))
+                    found = min(found, one, key=lambda each: len(each.schedule.decisions))
+                if len(found.schedule.decisions) < 2 or time.monotonic() > deadline:
+                    break
+            return found
+
+        with suppress(ProcessDied, Overdue):
+            return self._apart(other, self.limit)
+        return best
+
+    def _like(self, failed: Run, deadline: float) -> Callable[[Schedule], Schedule | None]:
+        """The test for shrinking: does a schedule fail in the same way?"""
 
         def fails(schedule: Schedule) -> Schedule | None:
             if time.monotonic() > deadline:
                 return None
             found = self._fresh(schedule) if self.isolated else self._run(Chooser(schedule))
-            return found.schedule if self._fails(found) and found.course[0] == signature else None
+            is_like = self._fails(found) and found.course[0] == failed.course[0]
+            return found.schedule if is_like else None
 
-        work = partial(shrunk, failed.schedule, fails)
+        return fails
+
+    def _shrunk(self, failed: Run) -> Run:
+        deadline = time.monotonic() + max(TIME_LIMIT, self.time_limit)
+        work = partial(shrunk, failed.schedule, self._like(failed, deadline))
         try:
             seconds = deadline - time.monotonic() + self.limit
             schedule = work() if self.isolated else self._apart(work, seconds)
@@ -331,7 +363,10 @@ class _Search:
         if once.ending is None:
             wanted, taken = saved.schedule.decisions, once.schedule.decisions
             note = f"{len(taken)} of its {counted(len(wanted), 'decision')} took effect"
-            return Interleaving(schedules=1, different=1, seconds=once.seconds, notes=(note,))
+            notes = [note] * bool(wanted)
+            if saved.hash_seed != os.environ.get("PYTHONHASHSEED", ""):
+                notes.append(f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}")
+            return Interleaving(schedules=1, different=1, seconds=once.seconds, notes=tuple(notes))
         if self._fresh(saved.schedule, traced=True).course != once.course:
             return Interleaving(
                 obstacle=Ending(Kind.ESCAPED, f"this did not repeat: {_text(once)}")
@@ -359,6 +394,7 @@ class _Search:
             self.max_delay or MAX_DELAY,
             kinds,
             tuple(notes),
+            (obstacle.text,) if obstacle else tuple(filter(_HINDERED.search, notes)),
         )
 
 
@@ -372,7 +408,7 @@ def _lost(error: Exception) -> Ending:
     return Ending(Kind.ESCAPED, f"its process ended with {error}")
 
 
-def _quietly(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> T:
+def quietly(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> T:
     """Do work in a worker, without input. Its output is dropped, or with `loud` goes to stderr."""
     null = os.open(os.devnull, os.O_RDWR)
     for number, target in enumerate((null, 2, 2) if loud else (null, null, null)):
@@ -380,5 +416,4 @@ def _quietly(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> T:
     sys.stdout = sys.stderr = open(2, "w", buffering=1 if loud else -1, closefd=False)  # noqa: SIM115
     sys.unraisablehook = lambda _: None  # of tasks that a failed run leaves behind
     warnings.simplefilter("ignore")
-    logging.getLogger("concurrent.futures").disabled = True
     return work(task)

@@ -134,6 +134,6 @@ class ByPriority(Randomly):
 
 
 def strategy(schedule: Schedule, shape: Shape, budget: float) -> Randomly:
-    """The chooser for a seed: every third goes by priorities."""
-    by_priority = schedule.seed % 3 == 2 and shape.events > 1
+    """The chooser for a seed: one in three goes by priorities."""
+    by_priority = Random(schedule.seed).random() < 1 / 3 and shape.events > 1
     return (ByPriority if by_priority else Randomly)(schedule, shape, budget)

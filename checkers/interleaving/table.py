@@ -103,7 +103,9 @@ class Table:
     def _stretch(self, began: float, who: str, waits: list[Line]) -> None:
         lines = [one for one in own(waits) if one[0] in self._moved]
         shown = lines or ([self._last] if self._last else [])
-        for depth, (frame, line) in enumerate(shown if self.open else ()):
+        for depth, (frame, line) in enumerate(
+            shown if self.open and not self._scheduler.calm else ()
+        ):
             file, text = frame.f_code.co_filename, _source(frame, line)
             self.rows.append(Row(began - self._scheduler.began, who, file, line, text, depth))
         self._moved, self._last = set(), None

@@ -161,7 +161,7 @@ class Stretch:
                 if known is not None and any(self._key(one) not in known for one in done.failures):
                     return
 
-        with strict_awaiting(), closing(drive.calls):
+        with strict_awaiting(drive.adapter), closing(drive.calls):
             drive(walks())
         return done.failures
 

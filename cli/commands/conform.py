@@ -26,12 +26,14 @@ from ..terminal.options import (
     TimeLimitOption,
     TraceDirOption,
     WorkersOption,
+    int_option,
     text_option,
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir
 from ..terminal.status import Status, guarded, unread
 
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
+_SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 2,000, within 10 s."
 
 
 def _on_interrupt(model: str, against: str, cover: str, **options: Any) -> None:
@@ -47,6 +49,8 @@ def command(
     set_: SetOption = None,
     flaw: FlawOption = None,
     beyond: Annotated[bool, typer.Option("--beyond", help="Also try forbidden steps.")] = False,
+    schedules: Annotated[int | None, int_option(_SCHEDULES_HELP)] = None,
+    seed: Annotated[int, int_option("Seed of those schedules.", 0, (1 << 31) - 1)] = 0,
     workers: WorkersOption = 1,
     max_states: MaxStatesOption = None,
     time_limit: TimeLimitOption = None,
@@ -60,7 +64,9 @@ def command(
         instance = small_instance(named, against)
     found, settings = select(named, instance, set_, flaw)
     against = counterpart(against, named, found)
-    asked = Asked(against, cover, beyond, workers, max_states, time_limit, by_itself)
+    asked = Asked(
+        against, cover, beyond, workers, max_states, time_limit, by_itself, schedules, seed
+    )
     return conform(found, settings, asked, trace_dir=trace_dir, json=json)
 
 
@@ -101,4 +107,4 @@ def interrupted(model: str, asked: Asked, json: str | None) -> None:
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
     about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
-    JsonOutput(json).write({**about, "least_steps": None, "command": None})
+    JsonOutput(json).write({**about, "least_steps": None, "overlaps": None, "command": None})

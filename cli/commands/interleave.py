@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import inspect
-import json as json_text
 import os
 import re
 import shlex
@@ -19,7 +18,6 @@ from ...checkers.interleaving.result import Saved
 from ...checkers.interleaving.running import Program
 from ...checkers.interleaving.search import TIME_LIMIT
 from ...language.base.failures import UsageError
-from ...language.base.files import write_whole
 from ..catalog.loading import load_module, member, split
 from ..catalog.packages import installed
 from ..terminal.interrupts import ours
@@ -130,12 +128,8 @@ def _save(found: Interleaving, program: str, folder: Path) -> Path | None:
         return None
     place, name = split(program)
     path = folder / f"{Path(place).name.removesuffix('.py')}.{name}.schedule.json"
-    about = {"program": program, "failure": found.reason, **found.saved.document()}
-    try:
-        folder.mkdir(parents=True, exist_ok=True)
-        write_whole(path, json_text.dumps(about, indent=2) + "\n")
-    except OSError as error:
-        say(f"error: the schedule was not saved in {folder}: {error.strerror}")
+    if problem := found.save(path, program):
+        say(f"error: {problem}")
         return None
     return path
 

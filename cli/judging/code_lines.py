@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Awaitable, Mapping
 from contextlib import suppress
 from types import FrameType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...checkers.mutation.trials import implementation_modules
 from ...language.base.failures import UsageError
@@ -14,11 +14,15 @@ from ...language.instance import Instance
 from ...language.values.labels import Label
 from ...reports.judged import SourceLine
 from ...traces.adapter import Adapter, Control, Named, Session
+from ...traces.display.events import derive
 from ...traces.replay import follow
 from ...traces.trace import Setting, Trace
 from ..catalog.registry import Model
 from ..terminal.outputs import stdout_is_ours
-from .locations import place_of
+from .locations import place_of, relative
+
+if TYPE_CHECKING:
+    from ...checkers.interleaving import Interleaving
 
 _MOST = 12
 """Maximum functions per step, to keep reports readable."""
@@ -47,6 +51,18 @@ def code_lines(
     return tuple(tuple(step) for step in watched.steps)
 
 
+def raced_lines(race: Interleaving, trace: Trace) -> tuple[tuple[SourceLine, ...], ...]:
+    """List for each step the lines at which its client ran, while the steps overlapped."""
+    rows = [one for one in (race.failure.rows if race.failure else ()) if one.who]
+    start = trace.meta.overlap.start if trace.meta.overlap else 0
+    found: list[tuple[SourceLine, ...]] = [()] * start
+    for label in trace.labels[start:]:
+        own = [one for one in rows if derive(label).target in one.who] or rows
+        lines = dict.fromkeys(SourceLine(relative(one.file), one.line) for one in own)
+        found.append(tuple(lines)[-_MOST:])
+    return tuple(found)
+
+
 class _Watched:
     """An adapter whose sessions record the calls into `files` during each step."""
 
@@ -62,19 +78,27 @@ class _Watched:
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Session:
         """See `Adapter`."""
         session = self._adapter.start(parameters, flaws)
-        apply = session.apply
+        apply: Any = getattr(session, "apply", None)
 
-        def watched(label: Label, before: Named, after: Named) -> None:
+        def watched(label: Label, before: Named, after: Named) -> Any:
             self.steps.append({})
             sys.setprofile(self._note)
             try:
-                return apply(label, before, after)
+                found = apply(label, before, after)
             finally:
                 sys.setprofile(None)
+            return self._awaited(found) if isinstance(found, Awaitable) else found
 
         with suppress(AttributeError):  # a session with slots cannot be patched
             session.apply = watched  # type: ignore[method-assign]
         return session
+
+    async def _awaited(self, step: Awaitable[Any]) -> Any:
+        sys.setprofile(self._note)
+        try:
+            return await step
+        finally:
+            sys.setprofile(None)
 
     def _note(self, frame: FrameType, event: str, _: Any) -> None:
         code, step = frame.f_code, self.steps[-1]

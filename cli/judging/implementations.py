@@ -33,7 +33,7 @@ from ..running.engines import EXPLORE, Limits
 from ..running.instances import CORRECT
 from ..running.lifts import lift_of
 from ..running.saving import in_memory
-from .code_lines import code_lines
+from .code_lines import code_lines, raced_lines
 from .locations import entry_in
 from .specs import actions
 
@@ -161,13 +161,13 @@ def _keep(key: str, judged: Judged) -> None:
     """
     document = judged.document
     control = document.get("control") or document.get("with_flaws", {}).get("control")
-    if judged.standing is not Standing.EXPECTED or judged.counterexamples or control != _HERE:
+    if judged.standing is not Standing.EXPECTED or judged.counterexamples or control not in _HERE:
         return
     readings = [(one.mark.value, one.text) for one in judged.readings]
     keep_answer(key, {"document": dict(document), "readings": readings})
 
 
-_HERE = Control.IN_PROCESS.value
+_HERE = Control.IN_PROCESS.value, Control.SCHEDULED.value
 
 
 def _key(case: CodeCase, model: Model, limits: Limits, source: str) -> str:
@@ -221,7 +221,11 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
         unsaved=unsaved,
         in_memory={case.code.name: in_memory(group.trace, instance)} if saved is None else {},
     )
-    return _with_lines(found, model, case, instance, group.trace)
+    if group.race is None:
+        return _with_lines(found, model, case, instance, group.trace)
+    code = raced_lines(group.race, group.trace)
+    last = next((step[-1] for step in reversed(code) if step), None)
+    return replace(found, actions=actions(model), code={case.code.name: code}, place=last)
 
 
 def differs(report: conform.ConformanceReport) -> Iterator[str]:
@@ -235,6 +239,7 @@ def differs(report: conform.ConformanceReport) -> Iterator[str]:
         yield f"{what} at {where}: {first.reason}"
         if number == 0:
             yield from first.diff
+        yield from filter(None, () if group.race is None else group.race.course())
 
 
 # -- tried on the counterexamples of flaws --------------------------------------------------------

@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from rich.console import Console
 
     from ...checkers.conformance import Conformance, Group
+    from ...checkers.conformance.result import Overlaps
     from ...language.instance import Instance
 
 ENGINE = "conform"
@@ -57,6 +58,8 @@ class Asked:
     time_limit: float | None = None
     by_itself: bool = False
     """True if the instance was chosen automatically; default limits then apply."""
+    schedules: int | None = None
+    seed: int = 0
 
     @property
     def limits(self) -> tuple[int | None, float | None]:
@@ -114,6 +117,8 @@ def run(
             time_limit=time_limit,
             step_limit=STEP_LIMIT,
             progress=progress.say,
+            schedules=asked.schedules,
+            seed=asked.seed,
         )
     parameters = stored(instance.parameters)
     command = _command(model, settings, asked, parameters)
@@ -155,7 +160,9 @@ def _roomy(model: Model, settings: Settings, instance: Instance) -> Instance | N
 def _named(group: Group) -> str:
     """The part of a file name that identifies a group of divergences."""
     first = group.first
-    what = "beyond" if first.beyond else first.outcome.value
+    what = (
+        "overlap" if group.race is not None else "beyond" if first.beyond else first.outcome.value
+    )
     action = first.label.action if first.label else "start"
     return re.sub(r"_", "-", ".".join([action, what, *first.fields]))
 
@@ -170,6 +177,8 @@ def _command(
     words += ["--beyond"] if asked.beyond else []
     words += ["--max-states", str(asked.max_states)] if asked.max_states else []
     words += ["--time-limit", f"{asked.time_limit:g}"] if asked.time_limit else []
+    words += ["--schedules", str(asked.schedules)] if asked.schedules else []
+    words += ["--seed", str(asked.seed)] if asked.seed else []
     return shlex.join(words)
 
 
@@ -193,7 +202,7 @@ def status_of(result: Conformance) -> Status:
 
 def document(report: ConformanceReport) -> dict[str, Any]:
     """The JSON object of a report."""
-    result, entry = report.result, report.settings.entry
+    result, entry, overlaps = report.result, report.settings.entry, report.result.overlaps
     return {
         "model": report.model.name,
         "instance": entry.name if entry else None,
@@ -222,7 +231,8 @@ def document(report: ConformanceReport) -> dict[str, Any]:
         "refused_halfway": dict(result.halfway),
         "compared": dict(result.compared),
         "never_shown": list(result.never_shown),
-        "steps_overlapped": False,
+        "steps_overlapped": bool(overlaps and overlaps.cases),
+        "overlaps": overlaps and _overlaps(overlaps),
         "about_the_spec": list(report.standing),
         "pending": list(result.pending),
         "effects_not_looked_at": list(result.overlooked),
@@ -234,6 +244,10 @@ def document(report: ConformanceReport) -> dict[str, Any]:
         "groups": [_described(report, number) for number in range(len(result.groups))],
         "command": report.command,
     }
+
+
+def _overlaps(overlaps: Overlaps) -> dict[str, Any]:
+    return {"cases": overlaps.cases, "left_out": overlaps.left_out, **overlaps.search.document()}
 
 
 def _described(report: ConformanceReport, number: int) -> dict[str, Any]:
@@ -282,7 +296,7 @@ def present(report: ConformanceReport) -> None:
     line.append(f": {_summary(report)}", style="default not bold")
     console.print(line)
     coverage, *figures = _figures(result)
-    limits = NO_OVERLAP, *pending_lines(result.pending)
+    limits = *_overlapped(result.overlaps), *pending_lines(result.pending)
     first = (*limits, coverage) if told == "conforms" else (coverage, *limits)
     for text in (*report.standing, *first, *figures, *_unseen(report), "", *_actions(result)):
         console.print(Text(text))
@@ -291,6 +305,19 @@ def present(report: ConformanceReport) -> None:
     if report.asked.by_itself:
         console.print(Text(f"\n{_left_out(report)}"))
     console.print(Text(f"\nagain: {report.command}"))
+
+
+def _overlapped(overlaps: Overlaps | None) -> Iterator[str]:
+    """Say how far races were looked for."""
+    if overlaps is None or not overlaps.cases:
+        yield NO_OVERLAP
+    else:
+        search, cases = overlaps.search, counted(overlaps.cases, "combination")
+        runs = f"{counted(search.schedules, 'run')} ({search.different:,} different)"
+        yield f"steps overlapped in {runs} of {cases}; that is a sample of the schedules"
+    if overlaps is not None and overlaps.left_out:
+        cases = counted(overlaps.left_out, "combination")
+        yield f"not overlapped: {cases} in which a step disables another that the code then takes"
 
 
 def _left_out(report: ConformanceReport) -> str:
@@ -405,6 +432,7 @@ def _show(report: ConformanceReport, number: int, console: Console) -> None:
     group = report.result.groups[number]
     first, trace = group.first, group.trace
     what = "a step that the spec does not allow" if first.beyond else first.outcome.value
+    what = what if group.race is None else "a race"
     if first.is_untried:
         what = f"{first.outcome.value} on {what}"
     place = step_text(first.label) if first.label else "the start"
@@ -412,6 +440,9 @@ def _show(report: ConformanceReport, number: int, console: Console) -> None:
     console.print(Text(f", {_times(group.count)} in this way"))
     for line in (first.reason, *first.diff):
         console.print(Text(f"  {line}"))
+    if group.race is not None:
+        course = group.race.course(console.width if console.is_terminal else 120)
+        console.print(Text("\n".join(("", *course))))
     if number == 0:
         console.print()
         render(replace(trace, meta=replace(trace.meta, note="")), console)

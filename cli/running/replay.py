@@ -14,7 +14,7 @@ from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.retries import with_room
 from ...traces import itf
-from ...traces.adapter import Adapter
+from ...traces.adapter import Adapter, Control
 from ...traces.claims.continuation import goes_on, way_out
 from ...traces.claims.lifted import Lifted
 from ...traces.formatting import step_text
@@ -124,6 +124,8 @@ def _run(loaded: Loaded, against: str | None) -> ReplayResult:
     if against is not None:
         adapter, flaws = implementation(loaded.model, against, flaws)
     with stdout_is_ours():
+        if adapter is not None and loaded.trace.meta.overlap is not None:
+            return _overlapped(loaded, adapter, flaws)
         result = replay(
             loaded.trace,
             loaded.instance.reference(),
@@ -145,6 +147,29 @@ def _run(loaded: Loaded, against: str | None) -> ReplayResult:
         if about.flaws and result.outcome in PARTED:
             return replace(result, allowed=_allowed(loaded, result.step))
         return result
+
+
+def _overlapped(loaded: Loaded, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
+    """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
+    from ...checkers.conformance.overlap.running import Overlapping
+
+    ended = _run(loaded, None)
+    if ended.outcome is not Outcome.REPRODUCED:
+        return ended
+    if adapter.control is not Control.SCHEDULED:
+        raise UsageError(f"{loaded.path}: its steps overlap, which needs `Control.SCHEDULED`")
+    try:
+        found, group = Overlapping(loaded.instance, adapter, flaws).repeated(loaded.trace)
+    except ValueError as error:
+        raise TraceError(f"{loaded.path}: #meta, overlap, schedule: {error}") from None
+    ended = replace(ended, on=IMPLEMENTATION, control=adapter.control, notes=found.notes)
+    if found.obstacle is not None:
+        return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=found.obstacle.text)
+    if group is None:
+        return replace(ended, reason="the steps overlap, and the spec explains what the code does")
+    first, notes = group.first, tuple(filter(None, found.course()))
+    ended = replace(ended, outcome=first.outcome, differences=first.differences)
+    return replace(ended, reason=first.reason, notes=notes)
 
 
 def _blind(trace: Trace, result: ReplayResult, correct: Instance) -> str:

@@ -13,10 +13,11 @@ import time
 import warnings
 from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterator
 from concurrent.futures import Future
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from types import TracebackType
 from typing import Any, Self, cast
 
+from ..adapter import Control
 from .background import adopt, watching
 
 __all__ = ["Waiter", "lacks_loop", "never_ran", "strict_awaiting", "with_loop"]
@@ -37,10 +38,11 @@ def never_ran(result: object) -> str:
 
 
 @contextmanager
-def strict_awaiting() -> Iterator[None]:
+def strict_awaiting(adapter: object = None) -> Iterator[None]:
     """Make a call of a `Waiter` fail if it drops a coroutine, of which Python only warns.
 
-    The background work of sessions is watched meanwhile, for the same reason.
+    The background work of sessions is watched meanwhile, for the same reason. For an `adapter` on
+    the scheduled loop, the standard library stays intercepted from one session to the next.
     """
     show = warnings.showwarning
 
@@ -50,13 +52,21 @@ def strict_awaiting() -> Iterator[None]:
         else:
             show(message, category, filename, lineno, *more)
 
-    with warnings.catch_warnings(), watching():
+    with warnings.catch_warnings(), _watching(adapter):
         warnings.filterwarnings("always", f"coroutine .* {_UNAWAITED}", RuntimeWarning)
         warnings.showwarning = cast(Any, note)
         try:
             yield
         finally:
             _dropped.clear()
+
+
+def _watching(adapter: object) -> AbstractContextManager[None]:
+    if getattr(adapter, "control", None) is not Control.SCHEDULED:
+        return watching()
+    from ..scheduling.intercepting import intercepting
+
+    return intercepting()
 
 
 def _require_awaited() -> None:

@@ -10,11 +10,12 @@ import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import cast
 
 from ...language.base.files import read_text
 from ...language.ir.nodes import TrapKind
 from ...language.values.labels import Label, Trap
-from ..trace import PROPERTY_KINDS, Outcome, Setting, TraceError, TraceMeta, TrapStep
+from ..trace import PROPERTY_KINDS, Outcome, Overlap, Setting, TraceError, TraceMeta, TrapStep
 from .processes import decode_processes
 from .values import Json, fail
 
@@ -63,7 +64,22 @@ class Document:
         if "forbidden" in self.meta:
             step = label(self.meta["forbidden"], f"{self.path}: #meta, forbidden")
             header = replace(header, forbidden=step)
+        if "overlap" in self.meta:
+            where = f"{self.path}: #meta, overlap"
+            header = replace(header, overlap=_overlap(self.meta["overlap"], where, label))
         return header
+
+
+def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> Overlap:
+    item = object_at(found, where)
+    start, lanes = item.get("start"), item.get("lanes")
+    if not is_index(start):
+        raise fail(f"{where}, start", "the index of a state", start)
+    if not (lanes and type(lanes) is list and all(one and type(one) is list for one in lanes)):
+        raise fail(f"{where}, lanes", "lists of steps", lanes)
+    steps = tuple(tuple(label(one, f"{where}, lanes") for one in lane) for lane in lanes)
+    schedule = object_at(item.get("schedule"), f"{where}, schedule")
+    return Overlap(cast(int, start), steps, item.get("strict") is True, schedule)
 
 
 def _trap(item: Mapping[str, Json], where: str) -> Trap:

@@ -84,6 +84,9 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
         item["trap"] = {"step": step, **about, "line": trap.line}
     if meta.forbidden is not None:
         item["forbidden"] = _encode_label(meta.forbidden, ir, codec)
+    if (overlap := meta.overlap) is not None:
+        lanes = [[_encode_label(one, ir, codec) for one in lane] for lane in overlap.lanes]
+        item["overlap"] = {**vars(overlap), "lanes": lanes}
     if isinstance(ir, Outline):  # Its values describe themselves.
         return item | {UNTYPED: True}
     item["varTypes"] = {one.name: apalache_type(one.type) for one in ir.variables}

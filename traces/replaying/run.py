@@ -6,13 +6,14 @@ import itertools
 import queue
 import threading
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future, wait
 from contextlib import suppress
 from copy import deepcopy
-from typing import Any, Protocol, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast
 
 from ...language.base.plurals import counted
+from ...language.declare.processes import ProcessTable
 from ...language.ir.nodes import Kind, SpecIR
 from ...language.ir.types import is_string
 from ...language.ir.walk import types_of
@@ -21,6 +22,7 @@ from ..adapter import (
     Adapter,
     AnyAdapter,
     Begins,
+    Control,
     Forks,
     HasTimers,
     JudgesProperty,
@@ -37,12 +39,15 @@ from ..adapter import (
 )
 from ..awaiting import Waiter, lacks_loop, never_ran, with_loop
 from ..awaiting.background import Background, listed
-from ..exceptions import told
+from ..exceptions import TaskRaised, told
 from ..formatting import step_text
 from ..trace import Outcome, Setting
 from .compare import Difference, first_text, state_differences
 from .coverage import Compared
 from .torn_steps import described, is_covered
+
+if TYPE_CHECKING:
+    from .scheduled import Scheduled
 
 T = TypeVar("T")
 
@@ -180,6 +185,7 @@ class Run:
     `Settles` session to become quiet. `compared` records the variables it shows. `texts` are the
     variables that may hold strings. `background` has the session's tasks, timers and threads;
     `has_raised` is set once one of them has failed the run, which may be as late as `close`.
+    `processes` are those of the spec, which a session on the scheduled loop has steered.
     """
 
     def __init__(
@@ -190,8 +196,10 @@ class Run:
         patience: float,
         compared: Compared | None = None,
         texts: frozenset[str] = frozenset(),
+        processes: Sequence[ProcessTable] = (),
     ) -> None:
-        self._texts = texts
+        self._texts, self._processes = texts, processes
+        self._scheduled: Scheduled | None = None
         # `Waiter` awaits coroutines, so asynchronous sessions need no special handling.
         self._adapter = cast(Adapter, adapter)
         self._variables = variables
@@ -223,12 +231,13 @@ class Run:
         if reason := foreign(self._adapter, self._variables):
             raise Stopped(Outcome.ADAPTER_ERROR, reason)
         self.background.enter()
-        made = self._calls(
-            "start", lambda: with_loop(lambda: self._adapter.start(dict(parameters), flaws))
-        )
+        own = made = self._calls("start", lambda: self._made(parameters, flaws))
         self.background.keep()
-        if missing := [one for one in _METHODS if not callable(getattr(made, one, None))]:
-            reason = f"start returned {made!r}, which has no {', '.join(missing)}"
+        needed = _METHODS[bool(self._scheduled and self._processes) :]
+        if self._scheduled is not None:
+            self._session, own = made, self._scheduled.session
+        if missing := [one for one in needed if not callable(getattr(own, one, None))]:
+            reason = f"start returned {own!r}, which has no {', '.join(missing)}"
             raise Stopped(Outcome.ADAPTER_ERROR, reason)
         self._hold(made)
         begins: Begins | None = _having(made, "begin")
@@ -236,6 +245,14 @@ class Run:
             self._work("begin", lambda: begins.begin(dict(initial)))
         self._settle("the start")
         return self._compare(initial, tuple)
+
+    def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
+        if self._adapter.control is not Control.SCHEDULED:
+            return with_loop(lambda: self._adapter.start(dict(parameters), flaws))
+        from .scheduled import Scheduled
+
+        self._scheduled = Scheduled(self._adapter, parameters, flaws, self._processes)
+        return self._scheduled
 
     def step(self, label: Label, before: Named, after: Named) -> Named:
         """Take a step of the spec; the state, which agrees with the one after it."""
@@ -257,8 +274,12 @@ class Run:
         Raises Stopped if that work raises, or changes the state though the spec is `passive`. Only
         then is the wait long: other specs have steps for the passing of time.
         """
+        if (scheduled := self._scheduled) is not None and not self._calls.stuck:
+            pending = listed(scheduled.pending())
+            self._calls("a pending task", scheduled.linger)
+            return self._require_same(last, pending) if passive else None
         if self.background.is_empty or self._calls.stuck:
-            return
+            return None
         self.background.enter()
         self._require_sound()
         pending = listed(self.background.pending())
@@ -267,7 +288,10 @@ class Run:
         self._wait(min(seconds, timers + SHORT_WAIT), self.background.raised)
         self.background.excuse(TimeoutError)  # of waiting for a step that is no longer driven
         self._require_sound()
-        if agreed and (found := state_differences(last, self.project())):
+        return self._require_same(last, pending) if agreed else None
+
+    def _require_same(self, last: Named, pending: str) -> None:
+        if found := state_differences(last, self.project()):
             fields = ", ".join(one.field for one in found)
             reason = f"{fields} changed after the step had ended; still pending then: {pending}"
             raise Stopped(Outcome.UNEXPECTED_EFFECT, reason, found)
@@ -452,6 +476,8 @@ class Run:
         """End a step: wait until a `Settles` session is quiet, and look at its background."""
         if self._settles is not None:
             self._await_quiet(self._settles, what)
+        if self._scheduled is not None:
+            self.compared.pending.update(self._scheduled.pending())
         if not self.background.is_empty:
             self._require_sound()
             self.compared.pending.update(self.background.pending())
@@ -555,6 +581,8 @@ def _stopped(what: str, error: BaseException) -> Stopped:
         case StepRefused():
             reason = str(error) or "no reason given"
             return Stopped(Outcome.STEP_REFUSED, reason, partly=error.partly)
+        case TaskRaised():
+            return Stopped(Outcome.RAISED, str(error))
         case NondeterministicStep():
             return Stopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
     # Whatever else an adapter raises is its own fault: one line, no traceback.

@@ -27,7 +27,7 @@ class Faults:
     def __init__(self, network: Network, loop: Any) -> None:
         self._network, self._loop, self._scheduler = network, loop, network.scheduler
         self._asked = [one.partition("=")[::2] for one in self._scheduler.chooser.schedule.faults]
-        self._hosts: dict[str, Callable[[float], None]] = {}  # kills each one that is up
+        self._hosts: dict[str, tuple[Party, asyncio.Future[float]]] = {}  # those that are up
         self._parties: dict[asyncio.Task[Any], Party] = {}
         self._cancelled: set[str] = set()
         self._starting = False
@@ -60,7 +60,7 @@ class Faults:
             self._starting = True
             life = self._loop.create_task(call(), context=context)
             self._starting, life.label = False, name
-            self._hosts[name] = partial(self._kill, party, died)
+            self._hosts[name] = party, died
             try:
                 await asyncio.wait([life, died], return_when=asyncio.FIRST_COMPLETED)
             except asyncio.CancelledError:
@@ -73,10 +73,10 @@ class Faults:
                 return await life
             await asyncio.sleep(died.result())
 
-    def _kill(self, party: Party, died: asyncio.Future[float], seconds: float) -> None:
-        """Stop a host as `kill -9` does: no `finally` runs, and its sockets are closed."""
+    def kill(self, party: Party) -> None:
+        """Stop a party as `kill -9` does: no `finally` runs, and its sockets are closed."""
         loop, party.dead = self._loop, True
-        loop.parked = loop.parked or []
+        loop.parks = True
         for timer in loop._scheduled:
             if timer._context.get(PARTY) is party:
                 timer.cancel()
@@ -87,7 +87,6 @@ class Faults:
         for thread in loop.threads.alive.values():
             if thread.party is party and thread.name == thread.actor:  # a job is a request sent
                 thread.party = Party(party.name, held=True)
-        died.set_result(seconds)
 
     def started(self, task: asyncio.Task[Any], context: Context | None) -> None:
         """Note the party of a new task."""
@@ -136,7 +135,9 @@ class Faults:
             scheduler.cuts[name] = scheduler.now + decision.seconds
         else:
             text = f"{name} dies, and is down"
-            self._hosts.pop(name)(decision.seconds)
+            party, died = self._hosts.pop(name)
+            self.kill(party)
+            died.set_result(decision.seconds)
         scheduler.take(decision, text)
 
 

@@ -13,6 +13,7 @@ from typing import Any
 from ..exceptions import is_users, place
 
 Line = tuple[FrameType, int]
+IN_PYTHON = "in Python's library"
 _OURS = Path(__file__).parents[2]
 _INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}-{sys.platform}"}
 """Folders of libraries. The last has the releases that Quorate itself installs."""
@@ -21,10 +22,13 @@ _INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}
 @cache
 def is_own(file: str) -> bool:
     """True for a file of the program itself: not Python's, an installed library's, or ours."""
-    path = Path(file)
-    ours = any(path.is_relative_to(_OURS / one) for one in ("checkers", "cli", "traces"))
-    installed = not _INSTALLED.isdisjoint(path.parts)
-    return is_users(file) and not (ours or installed or file.startswith("<"))
+    return _is_foreign(file) and _INSTALLED.isdisjoint(Path(file).parts)
+
+
+@cache
+def _is_foreign(file: str) -> bool:
+    ours = any(Path(file).is_relative_to(mark.parent) for mark in _OURS.glob("*/py.typed"))
+    return is_users(file) and not (ours or file.startswith("<"))
 
 
 def awaiting(coroutine: Any) -> list[Line]:
@@ -50,8 +54,8 @@ def own(lines: Iterable[Line]) -> list[Line]:
 
 def where(lines: list[Line]) -> str:
     """The innermost line of the program, or else of a library."""
-    found = own(lines) or [one for one in lines if is_users(one[0].f_code.co_filename)]
-    return place(found[-1][0].f_code.co_filename, found[-1][1]) if found else "in Python's library"
+    found = own(lines) or [one for one in lines if _is_foreign(one[0].f_code.co_filename)]
+    return place(found[-1][0].f_code.co_filename, found[-1][1]) if found else IN_PYTHON
 
 
 def caller() -> str:

@@ -70,6 +70,9 @@ def _escapes(what: str) -> Callable[..., None]:
 
 
 def _install() -> None:
+    if gc.get_freeze_count():  # the collector would not tell of frozen objects
+        gc.unfreeze()
+        _undo.callback(gc.freeze)
     program, real_socket = _escapes("it starts a subprocess"), _escapes("it uses a real socket")
     methods: list[tuple[Any, str, Callable[..., Any]]] = [
         (threading.Thread, "start", threads.start),

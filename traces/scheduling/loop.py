@@ -6,7 +6,7 @@ import asyncio
 import math
 import selectors
 import traceback
-from collections.abc import Callable, Coroutine, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from select import POLLIN, POLLOUT
 from typing import Any
@@ -14,13 +14,14 @@ from typing import Any
 from ..exceptions import place
 from . import threads
 from .faults import Faults
-from .frames import awaiting, function_name, is_own, own, where
+from .frames import IN_PYTHON, awaiting, function_name, is_own, own, where
 from .schedule import STALL
-from .scheduler import NEVER, PARTY, Chooser, Ending, Kind, Over, Scheduler, Stuck, here
+from .scheduler import NEVER, PARTY, Chooser, Ending, Kind, Over, Party, Scheduler, Stuck, here
 from .sockets import FIRST_FD, Network
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
+_SPINNING = 2000  # turns
 
 
 class Task(asyncio.Task[Any]):
@@ -81,10 +82,9 @@ class Loop(asyncio.SelectorEventLoop):
         self.durations: dict[float, None] = {}
         """The times for which timers were set."""
         self.before_turn: Callable[[], None] | None = None
-        self.rest_until = math.inf
-        """The loop stops rather than let the clock pass this time."""
-        self.parked: list[asyncio.Handle] | None = None
-        """The callbacks of dead and held parties; None while there can be none."""
+        self._idlers: list[asyncio.Future[None]] = []
+        self.parks = False
+        """True once there is a dead or a held party."""
         self._timer_keys: dict[int, str] = {}
         super().__init__(_Selector(self))
         self.set_debug(False)  # it would read the clock, and so change the run
@@ -108,6 +108,8 @@ class Loop(asyncio.SelectorEventLoop):
         scheduler.since += 1
         if not self._restless % 100:
             scheduler.now += 100 * _TURN
+            if not self._restless % _SPINNING:
+                self._rest()
         if self.before_turn is not None:
             self.before_turn()
         self._decide(f"{scheduler.last} +{scheduler.since}", timer=False)
@@ -116,24 +118,34 @@ class Loop(asyncio.SelectorEventLoop):
             timer = self._scheduled[0] if self._scheduled else None
             fires = timer is not None and timer.when() <= scheduler.now
             if fires:
-                self.timers += 1
+                self.timers += not scheduler.calm
                 scheduler.happened(self._timer_keys[id(timer)])
                 self._decide(scheduler.last, timer=True)
-            if self.parked is not None:
-                self._park(self.parked)
+            if self.parks:
+                self._park()
             found = ready() if self.network.stirred else []
             if found or fires or self._ready or self._stopping:
                 return found
-            deadline = math.inf if timer is None else timer.when()
-            if min(deadline, scheduler.wake_at) > max(self.rest_until, scheduler.now):
-                self.stop()
+            if self._idlers and scheduler.wake_at == math.inf:
+                self._rest()
                 return []
             self._restless *= scheduler.wake_at <= scheduler.now
-            scheduler.advance(deadline)
+            scheduler.advance(math.inf if timer is None else timer.when())
+
+    def idle(self) -> asyncio.Future[None]:
+        """A future that is done once only a timer can change anything, or the loop only spins."""
+        self._idlers.append(self.create_future())
+        self._restless = 0
+        return self._idlers[-1]
+
+    def _rest(self) -> None:
+        while self._idlers:
+            if not (idler := self._idlers.pop()).done():
+                idler.set_result(None)
 
     def _decide(self, key: str, *, timer: bool) -> None:
         scheduler = self.scheduler
-        if (decision := scheduler.chooser.turn(key, timer)) is None:
+        if scheduler.calm or (decision := scheduler.chooser.turn(key, timer)) is None:
             return
         if decision.kind != STALL:
             self.faults.strike(decision)
@@ -141,13 +153,26 @@ class Loop(asyncio.SelectorEventLoop):
         scheduler.take(decision, f"{key} fires" if timer else "the loop goes on")
         scheduler.now += decision.seconds
 
-    def _park(self, parked: list[asyncio.Handle]) -> None:
+    def _park(self) -> None:
         for handle in [*self._ready]:
             party = handle._context.get(PARTY)
             steps = isinstance(getattr(handle._callback, "__self__", None), asyncio.Task)
-            if party is not None and (party.dead or (party.held and steps)):
+            if party is not None and party.passes and steps:
+                party.passes -= 1
+            elif party is not None and (party.dead or (party.held and steps)):
                 self._ready.remove(handle)
-                parked.append(handle)
+                party.parked.append(handle)
+
+    def release(self, party: Party, most: int) -> None:
+        """Let some of the callbacks that a held party has missed run in the next turn."""
+        released, party.parked = party.parked[:most], party.parked[most:]
+        party.passes += len(released)
+        self._ready.extend(released)
+
+    def has_timer(self, party: Party) -> bool:
+        """True if a task of a party has set a timer that is running."""
+        timers: list[Any] = self._scheduled
+        return any(one._context.get(PARTY) is party and not one.cancelled() for one in timers)
 
     def deadlines(self) -> list[float]:
         """The times at which timers fire."""
@@ -173,7 +198,7 @@ class Loop(asyncio.SelectorEventLoop):
             if self.is_running():
                 self.scheduler.escape("a thread that began before the run calls the loop")
         elif threads.local.thread is not None:
-            threads.local.thread.pause("calls the loop")
+            threads.local.thread.pause("calls the loop", acts=False)
         return super().call_soon_threadsafe(callback, *args, **options)
 
     def create_task(self, coro: Any, **options: Any) -> Any:
@@ -242,18 +267,17 @@ class Loop(asyncio.SelectorEventLoop):
         """Describe the unfinished tasks and threads, with the program's line of each."""
         alive = (one for one in self.tasks if not one.done() and self.faults.lives(one))
         lines = {label(one): awaiting(one.get_coro()) for one in alive}
-        mine = {name: found for name, found in lines.items() if own(found)} or lines
+        mine = {name: found for name, found in lines.items() if own(found)}
+        mine = mine or {name: one for name, one in lines.items() if where(one) != IN_PYTHON}
         tasks = [f"{name} ({where(found)})" for name, found in mine.items()]
         return [*tasks, *self.threads.waiting()]
 
-    def cancel_all(self) -> Coroutine[Any, Any, Any]:
+    async def cancel_all(self) -> None:
         """Wind up as `asyncio.run` does."""
-        left = [one for one in self.tasks if not one.done() and self.faults.lives(one)]
-        for task in left:
+        others = (one for one in self.tasks if one is not asyncio.current_task())
+        cancelled = [one for one in others if not one.done() and self.faults.lives(one)]
+        for task in cancelled:
             task.cancel()
-        return self._wound_up(left)
-
-    async def _wound_up(self, cancelled: list[Task]) -> None:
         if cancelled:
             await asyncio.wait(cancelled)
         await self.shutdown_asyncgens()

@@ -7,7 +7,7 @@ import threading
 from collections import Counter
 from collections.abc import Callable, Hashable
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum
 from operator import attrgetter
 from random import Random
@@ -44,6 +44,8 @@ class Ending:
     details: tuple[str, ...] = ()
     timed_out: bool = False
     """True if a time-out of the program caused the exception."""
+    data: Any = None
+    """Further facts, of a program that has judged itself."""
 
 
 class Over(BaseException):
@@ -65,6 +67,10 @@ class Party:
     name: str
     dead: bool = False
     held: bool = False
+    parked: list[Any] = field(default_factory=list)
+    """The callbacks that it has missed."""
+    passes: int = 0
+    """The number of its callbacks that run though it is held."""
 
 
 PARTY: ContextVar[Party | None] = ContextVar("party", default=None)
@@ -138,6 +144,8 @@ class Scheduler:
         """Called in every pass, for the threads that wait. Each gives its deadline."""
         self.note: Callable[[Decision, str], None] = lambda decision, text: None
         """Is told of each decision at once."""
+        self.calm = False
+        """While it is set, there are no decisions, and events are not counted."""
         self.wake_at = math.inf
         """The time at which the next event completes, as of the last pass."""
         self._fresh: list[Event] = []
@@ -206,8 +214,10 @@ class Scheduler:
 
     def _decide(self, event: Event) -> bool:
         """Give a new event its time; False if it is lost."""
-        self.events += 1
         event.due = self.now
+        if self.calm:
+            return True
+        self.events += 1
         if (decision := self.chooser.event(event)) is not None:
             self.take(decision, event.text)
             event.due += decision.seconds

@@ -98,6 +98,7 @@ class Socket(socket.socket):
         self.remote: Any = None
         self.peer: Socket | None = None
         self._listens = self._connecting = self._eof = self._shut = self._broken = False
+        self._finished = False  # the peer has sent all
         self._data, self._queue = bytearray(), deque[Any]()  # bytes; datagrams or connections
         self._unread = self._sent = self._error = 0
         self._timeout = socket.getdefaulttimeout()
@@ -138,13 +139,13 @@ class Socket(socket.socket):
             self._stir()
 
     def _ended(self) -> None:
-        self._eof = True
+        self._eof = self._finished = True
         self._stir()
 
     def reset(self) -> None:
         """Break the connection at this end."""
-        if not self._broken:
-            self._broken, self._error = True, errno.EPIPE if self._eof else errno.ECONNRESET
+        if not (self._broken or (self._shut and self._finished)):
+            self._broken, self._error = True, errno.EPIPE if self._finished else errno.ECONNRESET
             self._stir()
 
     def _wait(self, flag: int) -> None:
@@ -262,10 +263,13 @@ class Socket(socket.socket):
 
     def shutdown(self, how: int, /) -> None:
         """End one direction, or both."""
-        if self.peer is None or self._broken:
+        if self._fd < 0:
+            raise _error(errno.EBADF)
+        if self.peer is None or self._broken or (self._shut and self._finished):
             raise _error(errno.ENOTCONN)
         if how != socket.SHUT_WR:
-            self._ended()
+            self._eof = True
+            self._stir()
         if how != socket.SHUT_RD and not self._shut:
             self._shut = True
             self._transfer("the end of the stream", self.peer, self.peer._ended)
@@ -284,7 +288,7 @@ class Socket(socket.socket):
             if self._data or (linger[:1] == b"\1" and not any(linger[1:])):
                 self._broken = True
                 self._transfer("a reset", peer, peer.reset)
-            else:
+            elif not self._shut:
                 self.shutdown(socket.SHUT_WR)
         self._fd, self._broken = -1, self._broken or peer is None
 

@@ -7,6 +7,7 @@ reports to the loop. Each of these stops is an event, which can be late.
 from __future__ import annotations
 
 import _thread
+import logging
 import math
 import sys
 import threading
@@ -53,9 +54,11 @@ class Threads:
 
     def end(self) -> None:
         """Unwind the threads that are left, unless one of them does not yield."""
-        self.ended = True
+        self.ended, log = True, logging.getLogger("concurrent.futures")
+        disabled, log.disabled = log.disabled, True  # a pool would report its unwound threads
         while self.alive and self.running is None:
             next(iter(self.alive.values())).resume()
+        log.disabled = disabled
 
 
 class Thread:
@@ -105,19 +108,24 @@ class Thread:
         if self.threads.ended:
             raise SystemExit
 
-    def later(self, doing: str) -> None:
-        """Have it resumed by an event. An idle thread of a pool needs none."""
+    def later(self, doing: str, *, acts: bool = True) -> None:
+        """Have it resumed by an event. An idle thread of a pool needs none.
+
+        It is held with its party only if it `acts` then, rather than report to the loop.
+        """
         scheduler = self.threads.scheduler
         if self.name:
             key, text = scheduler.numbered(f"{self.name} step "), f"{self.name} {doing}"
-            scheduler.issue(Event(key, self.actor, text, self.resume, party=self.party))
+            scheduler.issue(
+                Event(key, self.actor, text, self.resume, party=self.party if acts else None)
+            )
         else:
             self.resume()
 
-    def pause(self, doing: str) -> None:
+    def pause(self, doing: str, *, acts: bool = True) -> None:
         """Let others run first."""
         if self.name:
-            self.later(doing)
+            self.later(doing, acts=acts)
             self.stop()
 
     def watch(self, until: Callable[[], object], deadline: float) -> None:
@@ -217,7 +225,7 @@ def submit(
             return function(*args, **options)
         finally:
             if not threads.ended:
-                thread.pause("is reported done")
+                thread.pause("is reported done", acts=False)
             thread.name = ""
 
     if not any(one in threads.alive for one in pool._threads):  # it may be older than the run
