@@ -80,6 +80,8 @@ class Kept:
                 self._save(variable, scope.value(value), node)
             return True
         match value:
+            case ast.Constant(None) if isinstance(target, ast.Name):
+                return self._place(node).is_empty
             case ast.List([ast.Starred(iterated)]) if text_of(target) in self._loops:
                 for source in sources(iterated):
                     live = (
@@ -114,8 +116,11 @@ class Kept:
             self._refuse(node, message, advice)
         self._slots[variable].add(values)
 
+    def _place(self, node: ast.stmt) -> Span:
+        return original(Span(self._file, node.lineno, 1, node.lineno, 2))
+
     def _refuse(self, node: ast.stmt, message: str, advice: str) -> None:
-        span = original(Span(self._file, node.lineno, 0, node.lineno, 0))
+        span = self._place(node)
         self.errors.setdefault(span, Diagnostic(Code.ALIAS, message, span, advice))
 
 

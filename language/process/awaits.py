@@ -59,7 +59,9 @@ class Awaits:
                 for holder, field in _operands(target):
                     holder[field] = self._kept(holder[field], out)
                 old = self._temporary(target, "old")
-                out.append(assignment(old, expression(ast.unparse(target))))
+                read = rebuilt(target)
+                read.ctx = ast.Load()
+                out.append(assignment(old, read))
                 value = self._value(value, out)
                 update = ast.AugAssign(ast.Name(old, ast.Store()), operator, value)
                 store = ast.Assign([target], expression(old), lineno=0)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -18,6 +18,7 @@ from .source import (
     Function,
     Names,
     RefusedError,
+    binding_field,
     code,
     expression,
     name_of,
@@ -113,8 +114,9 @@ class Graph:
         return self._run(plain, then, context)
 
     def _run(self, statements: list[ast.stmt], then: Node, context: Context) -> Node:
-        harmless = ast.Assign | ast.Name | ast.Constant | ast.expr_context
-        safe = all(isinstance(part, harmless) for one in statements for part in ast.walk(one))
+        harmless = ast.Assign | ast.Name | ast.Constant
+        parts = (part for one in statements for part in ast.walk(one))
+        safe = all(isinstance(part, harmless) or not origin(part) for part in parts)
         return Run([then], statements, () if safe else context.handlers) if statements else then
 
     def _statement(self, node: ast.stmt, then: Node, context: Context) -> Node:
@@ -175,12 +177,23 @@ class Graph:
         if context.handlers and not isinstance(subject, ast.Name):
             name = self.names.local((origin(node), "subject"), "subject")
             first, subject = [*first, assignment(name, subject)], expression(name)
-        cases = [ast.match_case(one.pattern, one.guard, []) for one in node.cases]
-        arms = [self.block(one.body, then, context) for one in node.cases]
+        cases = [ast.match_case(rebuilt(one.pattern), one.guard, []) for one in node.cases]
+        arms = [
+            self.block([*self._captures(case), *one.body], then, context)
+            for case, one in zip(cases, node.cases, strict=True)
+        ]
         last = cases[-1].pattern
         always = isinstance(last, ast.MatchAs) and not last.pattern and not cases[-1].guard
         statement = standing_for(ast.Match(subject, cases), node)
         return self.block(first, Branch(arms + [then] * (not always), statement=statement), context)
+
+    def _captures(self, case: ast.match_case) -> Iterator[ast.stmt]:
+        """Capture into other names, and assign from those: compiled code ends them with the case."""
+        for one in () if case.guard else ast.walk(case.pattern):
+            if field := binding_field(one):
+                name = getattr(one, field)
+                setattr(one, field, caught := self.names.local((name, "case"), f"{name}_case"))
+                yield assignment(name, expression(caught))
 
     def _loop(self, node: ast.For | ast.While, then: Node, context: Context) -> Node:
         if isinstance(node, ast.For) and waits(node.iter):
@@ -189,13 +202,13 @@ class Graph:
             return self.block([*first, standing_for(again, node)], then, context)
         if not waits(*node.body, getattr(node, "test", None)):
             return self.block(loops.without_jumps(node, self.names, context.result), then, context)
-        first, test, taking = loops.as_while(node, self.names, self._is_stable, self.loops)
-        after = Node([then])
-        head = Loop(statement=node, after=after, outer=context.heads)
-        inner = replace(context, breaks=after, continues=head, heads=(*context.heads, head))
+        first, test, taking, rounds, rest = loops.as_while(node, self.names, self._is_stable)
+        self.loops.add(rest)
+        head = Loop(statement=node, outer=context.heads, rounds=rounds)
+        inner = replace(context, breaks=then, continues=head, heads=(*context.heads, head))
         body = self.block(node.body, head, inner)
-        arms = [self.block(taking, body, inner), self.block(node.orelse, after, context)]
-        head.successors = [self._branch(test, arms, context)]
+        arms = [self.block(taking, body, inner), self.block(node.orelse, then, context)]
+        head.successors = [self._branch(test, arms, inner)]
         return self.block(first, head, context)
 
     def _try(self, node: ast.Try, then: Node, context: Context) -> Node:
@@ -221,7 +234,8 @@ class Graph:
             Handler(one.type, one.name, self.block(one.body, then, replace(inner, handling=one)))
             for one in node.handlers
         )
-        catching = replace(inner, handlers=own + inner.handlers)
+        everything = any(one.type is None for one in node.handlers)
+        catching = replace(inner, handlers=own if everything else own + inner.handlers)
         return self.block(node.body, self.block(node.orelse, then, inner), catching)
 
     def _raise_again(self, node: ast.stmt, context: Context) -> Node:

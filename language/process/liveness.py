@@ -126,8 +126,11 @@ def _settled(
             found[node] |= more
 
 
-def live_at_points(entry: Node, every: Known) -> dict[Stop, set[str]]:
-    """The live locals at each point. Raises RefusedError if one of them cannot be kept."""
+def live_locals(entry: Node, every: Known) -> dict[Node, set[str]]:
+    """The live locals that surely have a value at each node.
+
+    Raises RefusedError for a local that cannot be kept at a point.
+    """
     nodes = [entry, *reachable(entry)]
     effects = {node: _edges(node, every) for node in nodes}
     edges = [(node, *edge) for node in nodes for edge in effects[node][1]]
@@ -136,19 +139,14 @@ def live_at_points(entry: Node, every: Known) -> dict[Stop, set[str]]:
     unset = {node: set(every if node is entry else ()) for node in nodes}
     _settled(unset, lambda: ((to, unset[node] - assigned) for node, to, assigned in edges))
     unfit = dict(_unfit(nodes))
-    found = {node: live[node] for node in nodes if isinstance(node, Stop)}
-    for stop, names in found.items():
-        for name in sorted(names & unfit.keys()):
+    for stop in (one for one in nodes if isinstance(one, Stop)):
+        for name in sorted(live[stop] & unfit.keys()):
             message = f"{name} is {unfit[name]}, which cannot be kept across this point"
-            raise RefusedError(
-                stop.calls[-1], message, "keep plain values, or make it again after the point"
-            )
-        for name in sorted(names & unset[stop]):
+            raise RefusedError(stop.calls[-1], message, "keep the plain values that you need of it")
+        for name in sorted(live[stop] & unset[stop]):
             message = f"{name} may have no value at this point, and is read later"
-            raise RefusedError(
-                stop.calls[-1], message, f"assign it on every way here: `{name} = None`"
-            )
-    return found
+            raise RefusedError(stop.calls[-1], message, f"assign it first: `{name} = None`")
+    return {node: live[node] - unset[node] for node in nodes}
 
 
 def _unfit(nodes: list[Node]) -> Iterator[tuple[str, str]]:

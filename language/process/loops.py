@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import ast
+import re
 from collections.abc import Callable, Iterator
+from typing import NamedTuple
 
 from .awaits import assignment, waits
 from .source import (
@@ -89,42 +91,54 @@ def without_jumps(node: ast.For | ast.While, names: Names, result: str) -> list[
     return [*first, loop, *later]
 
 
-def as_while(
-    node: ast.For | ast.While, names: Names, is_stable: Callable[[ast.expr], bool], rests: set[str]
-) -> tuple[list[ast.stmt], ast.expr, list[ast.stmt]]:
-    """The statements before a loop, its test, and the statements that begin each round.
+class While(NamedTuple):
+    """A loop as the statements before it, a test, and the statements that begin each round."""
 
-    A `for` counts through a `range`, or else keeps what is left in a local, which joins `rests`.
-    """
+    first: list[ast.stmt]
+    test: ast.expr
+    taking: list[ast.stmt]
+    rounds: ast.expr | None = None  # a constant that bounds their number
+    rest: str = ""  # the local with the elements that are left
+
+
+def as_while(
+    node: ast.For | ast.While, names: Names, is_stable: Callable[[ast.expr], bool]
+) -> While:
+    """Make a loop's progress a value: a `for` counts through a `range`, or keeps what is left."""
     if isinstance(node, ast.While):
-        return [], node.test, []
+        return While([], node.test, [])
     if waits(node.target):
         raise RefusedError(node.target, "`await` cannot stand in the target of a loop")
     word = next(filter(None, map(name_of, ast.walk(node.target))), "").strip("_") or "round"
-
-    def local(role: str) -> str:
-        return names.local((origin(node), role), f"{word}_{role}")
-
-    def taken(value: str) -> ast.stmt:
-        return ast.Assign([node.target], expression(value), lineno=0)
-
-    match node.iter:
-        case ast.Call(called, [*given], []) if names.value(called) is range and 0 < len(given) < 4:
-            step = ast.unparse(given[2]) if given[2:] else "1"
-            plain = not any(isinstance(one, ast.Starred) for one in given)
-            if plain and step.removeprefix("-").isdigit() and int(step):
-                low, high = given[:2] if given[1:] else (ast.Constant(0), given[0])
-                first = [assignment(at := local("next"), low)]
-                if not is_stable(high):
-                    first.append(assignment(local("end"), high))
-                    high = expression(local("end"))
-                test = expression(f"{at} {'<' if int(step) > 0 else '>'} HIGH", HIGH=high)
-                return first, test, [taken(at), *code(f"{at} = {at} + {step}")]
+    at, end, rest, item = (
+        names.local((origin(node), role), f"{word}_{role}")
+        for role in ("next", "end", "left", "item")
+    )
+    target = ast.Assign([node.target], expression(item), lineno=0)
+    if counted := _range(node.iter, names):
+        low, high, step = counted
+        length = expression(f"{names.constant('abs', abs)}(A - B)", A=high, B=low)
+        rounds = length if is_stable(low) and is_stable(high) else None
+        first = [assignment(at, low)]
+        if not is_stable(high):
+            first, high = [*first, assignment(end, high)], expression(end)
+        test = expression(f"{at} {'<' if step > 0 else '>'} HIGH", HIGH=high)
+        return While(first, test, [*code(f"{item} = {at}; {at} = {at} + {step}"), target], rounds)
     _require_snapshot(node)
-    rests.add(rest := local("left"))
     first = [assignment(rest, standing_for(expression("[*ALL]", ALL=node.iter), node.iter))]
-    item = local("item")
-    return first, expression(rest), [*code(f"{item} = {rest}[0]; {rest} = {rest}[1:]"), taken(item)]
+    taking = [*code(f"{item} = {rest}[0]; {rest} = {rest}[1:]"), target]
+    return While(first, expression(rest), taking, rest=rest)
+
+
+def _range(node: ast.expr, names: Names) -> tuple[ast.expr, ast.expr, int] | None:
+    """The ends and the step of a `range` whose step is a literal."""
+    match node:
+        case ast.Call(called, [_, *_] as given, []) if names.value(called) is range:
+            step = ", ".join(map(ast.unparse, given[2:])) or "1"
+            if re.fullmatch(r"-?[1-9]\d*", step) and ast.Starred not in map(type, given):
+                low, high = given[:2] if given[1:] else (ast.Constant(0), given[0])
+                return low, high, int(step)
+    return None
 
 
 _LAZY = {"map", "filter", "iter", "count", "cycle", "repeat", "takewhile", "dropwhile", "groupby"}

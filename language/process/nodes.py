@@ -50,11 +50,14 @@ class Branch(Node):
 
 @dataclass(eq=False, kw_only=True)
 class Loop(Node):
-    """The head of a loop, inside the `outer` ones. `after` follows the loop."""
+    """The head of a loop, inside the `outer` ones.
+
+    `rounds` is a constant that bounds the number of its rounds, if one is known.
+    """
 
     statement: ast.stmt
-    after: Node
     outer: tuple[Node, ...]
+    rounds: ast.expr | None
 
 
 @dataclass(eq=False, kw_only=True)

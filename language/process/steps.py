@@ -1,110 +1,174 @@
-"""Writes the code of one step: all that may run from a point until the next."""
+"""Writes the code of one step: all that may run from a point until the next.
+
+Python has no `goto`. So a node that several ways lead to is written once, further down, and each
+way leaves that node's number in a local. Any other node is written where its way arrives.
+"""
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Callable
-from typing import NamedTuple
+from collections import Counter
+from collections.abc import Callable, Collection
+from functools import cached_property
+from graphlib import TopologicalSorter
+from typing import Any
 
 from .loops import ADD_POINT, NO_POINT
 from .nodes import Branch, Loop, Node, Run, Stop, reachable
 from .source import Names, RefusedError, code, expression, rebuilt, standing_for
 
-MOST_NODES = 3_000
-"""Nodes in one step, at most. The code after a branch is written once for each way to it."""
+Used = frozenset[str]
 
-
-class _Open(NamedTuple):
-    """A `while` that is being written, and the nodes that a `break` out of it leads to."""
-
-    head: Loop
-    exits: list[Node]
-    way: str
+DEEPEST = 24
+"""Nodes that are written one inside the other, at most: Python limits the nesting of blocks."""
 
 
 class Step:
-    """Writes statements that all end in `return` or `raise`, or go round a loop.
+    """`arrive` gives the statements for reaching a point or the end, from the names used so far."""
 
-    `arrive` gives the statements for reaching a point or the end, given the names used on the way.
-    """
+    def __init__(self, names: Names, arrive: Callable[[Node, Used], list[ast.stmt]]) -> None:
+        self.names, self.arrive = names, arrive
+        self.next = names.local("next", "next_block")
+        self._numbers: dict[Node, int] = {}
+        self.targets: set[Node] = set()  # the nodes that come after a test of a number
+        self._cycles: dict[Node, set[Node]] = {}
 
-    def __init__(self, names: Names, arrive: Callable[[Node, frozenset[str]], list[ast.stmt]]):
-        self._names, self._arrive = names, arrive
-        self._open: list[_Open] = []
-        self._size = 0
+    def code(self, first: Node) -> list[ast.stmt]:
+        """The statements from a node on. Each way through them returns or raises."""
+        body = _Level(self, first, None).code(Used())
+        return [*code(f"{self.next} = 0" if self._numbers else ""), *body]
 
-    def code(self, node: Node, used: frozenset[str] = frozenset()) -> list[ast.stmt]:
-        """The statements from a node on."""
-        out: list[ast.stmt] = []
-        while True:
-            self._size += 1
-            if self._size > MOST_NODES:
-                advice = "add a point that every way passes, or move branches into plain helpers"
-                raise RefusedError(self._names.main.node, "a step has too many ways", advice)
-            if jump := self._jump(node):
-                return out + jump
-            used |= mentioned(node)
-            match node:
-                case Branch():
-                    return out + self._branch(node, used)
-                case Loop() if around := _around(node):
-                    return out + self._loop(node, used.union(*map(mentioned, around)))
-                case Run():
-                    out += self._run(node, used)
-                    if not node.successors:
-                        return out
-                case Stop() | Node([]):
-                    return out + self._arrive(node, used)
-            (node,) = node.successors
+    def number(self, node: Node) -> int:
+        """The number of a node that is jumped to."""
+        return self._numbers.setdefault(node, len(self._numbers) + 1)
 
-    def _jump(self, node: Node) -> list[ast.stmt]:
-        if not any(node in (one.head, one.head.after) for one in self._open):
-            return []
-        head, exits, way = self._open[-1]
-        if node is head:
-            return [ast.Continue()]
-        exits += [node] * (node not in exits)
-        return [*code(f"{way} = {exits.index(node)}"), ast.Break()]
+    def cycle(self, head: Node) -> set[Node]:
+        """The nodes of the rounds of a loop that pass no point; none for any other node."""
+        if isinstance(head, Loop) and head not in self._cycles:
+            ahead = list(reachable(head, lambda one: not (_arrives(one) or one in head.outer)))
+            inside = [one for one in ahead if not (_arrives(one) or one in head.outer)]
+            found = self._cycles[head] = {head}.intersection(inside)
+            while more := {one for one in inside if not found.isdisjoint(one.edges())} - found:
+                found |= more
+            if found == set(ahead):
+                raise RefusedError(head.statement, NO_POINT, ADD_POINT)
+        return self._cycles.get(head, set())
 
-    def _loop(self, head: Loop, used: frozenset[str]) -> list[ast.stmt]:
-        loop = _Open(head, [], self._names.local((head, "exit"), "exit"))
-        self._open.append(loop)
-        body = self.code(head.successors[0], used)
-        self._open.pop()
-        out: list[ast.stmt] = code(f"{loop.way} = 0")
-        out.append(standing_for(ast.While(ast.Constant(True), body, []), head.statement))
-        for at, node in enumerate(loop.exits):
-            rest, last = self.code(node, used), node is loop.exits[-1]
-            out += rest if last else [ast.If(expression(f"{loop.way} == {at}"), rest, [])]
+
+class _Level:
+    """A step, or a round of the loop of a `head`. With each inner loop as a node, it is acyclic."""
+
+    def __init__(self, step: Step, first: Node, head: Loop | None) -> None:
+        self._step, self._first, self._head = step, first, head
+        self._waiting: dict[Node, Used] = {}  # the nodes that have been jumped to
+        self._depth, self._tested = 0, False
+
+    def _is_outside(self, node: Node) -> bool:
+        head = self._head
+        return head is not None and (node is head or node not in self._step.cycle(head))
+
+    @cached_property
+    def _edges(self) -> dict[Node, list[Node]]:
+        found, todo = dict[Node, list[Node]](), [self._first]
+        for node in todo:
+            if not (node in found or _arrives(node) or self._is_outside(node)):
+                cycle = self._step.cycle(node)
+                found[node] = _exits(node, cycle) if cycle else node.edges()
+                todo += found[node]
+        return found
+
+    @cached_property
+    def _shared(self) -> Collection[Node]:
+        ways = Counter(one for edges in self._edges.values() for one in edges)
+        return {one for one in self._edges if ways[one] > 1}
+
+    def code(self, used: Used) -> list[ast.stmt]:
+        """The first node, and then the shared ones, each after all that lead to it."""
+        out = self._way(self._first, used)
+        for node in reversed(list(TopologicalSorter(self._edges).static_order())):
+            if node in self._waiting:
+                used = self._waiting.pop(node)
+                others = bool(self._waiting)
+                self._tested |= others
+                self._step.targets |= {node} if self._tested else set()
+                body = self._from(node, used)
+                test = expression(f"{self._step.next} == {self._step.number(node)}")
+                out += [ast.If(test, body, [])] if others else body
         return out
 
-    def _branch(self, node: Branch, used: frozenset[str]) -> list[ast.stmt]:
-        made = rebuilt(node.statement)
-        arms = [self.code(one, used) for one in node.successors]
-        for block in made.cases if isinstance(made, ast.Match) else [made]:
-            block.body = arms.pop(0)
-        return [made, *(arms[0] if arms else ())]
+    def _way(self, node: Node, used: Used) -> list[ast.stmt]:
+        """The statements for an edge to a node."""
+        if _arrives(node):
+            return self._step.arrive(node, used)
+        if node is self._head:
+            return [ast.Continue()]
+        if not (node in self._shared or self._is_outside(node) or self._depth > DEEPEST):
+            self._depth += 1
+            found = self._from(node, used)
+            self._depth -= 1
+            return found
+        jump = code(f"{self._step.next} = {self._step.number(node)}")
+        if self._is_outside(node):
+            return [*jump, ast.Break()]
+        self._waiting[node] = used | self._waiting.get(node, used)
+        return jump
 
-    def _run(self, node: Run, used: frozenset[str]) -> list[ast.stmt]:
-        body: list[ast.stmt] = rebuilt(node.statements)
-        clauses = []
-        for one in node.handlers:
-            clauses.append(
-                ast.ExceptHandler(rebuilt(one.classes), one.name, self.code(one.body, used))
-            )
-            if one.classes is None:
-                break
-        return [ast.Try(body, clauses, [], [])] if clauses else body
+    def _from(self, node: Node, used: Used) -> list[ast.stmt]:
+        used |= mentioned(node)
+        if isinstance(node, Loop) and (cycle := self._step.cycle(node)):
+            return self._loop(node, cycle, used.union(*map(mentioned, cycle)))
+        if isinstance(node, Branch):
+            return _filled(rebuilt(node.statement), [self._way(one, used) for one in node.edges()])
+        statements = rebuilt(node.statements) if isinstance(node, Run) else []
+        rest = [self._way(one, used) for one in node.successors]
+        if not isinstance(node, Run) or not node.handlers:
+            return [*statements, *(rest[0] if rest else ())]
+        clauses = [ast.ExceptHandler(rebuilt(one.classes), one.name, []) for one in node.handlers]
+        arms = [self._way(one.body, used) for one in node.handlers]
+        return _filled(ast.Try(statements, clauses, [], []), arms + rest)
+
+    def _loop(self, head: Loop, cycle: set[Node], used: Used) -> list[ast.stmt]:
+        step, exits = self._step, self._edges[head]
+        made: Any = ast.While(ast.Constant(True), [], [])
+        if head.rounds and exits:  # A `for` has no `while_limit` in compiled code.
+            turn = step.names.local((head, "turn"), "turn")
+            every = step.names.constant("range", range)
+            (made,) = code(f"for {turn} in {every}(ROUNDS + 1): pass", ROUNDS=rebuilt(head.rounds))
+        made.body = _Level(step, head.successors[0], head).code(used)
+        step.targets.update(exits)
+        rest: list[ast.stmt] = []
+        for node in reversed(exits):
+            way, test = self._way(node, used), expression(f"{step.next} == {step.number(node)}")
+            rest = _filled(ast.If(test, [], []), [way, rest]) if rest else way
+        return [standing_for(made, head.statement), *rest]
 
 
-def _around(head: Loop) -> list[Node]:
-    """The nodes that may run before the head is reached again in one step; none if it is not."""
-    found = list(reachable(head, lambda one: not isinstance(one, Stop) and one not in head.outer))
-    if head not in found:
-        return []
-    if not any(isinstance(one, Stop) or one in head.outer or not one.successors for one in found):
-        raise RefusedError(head.statement, NO_POINT, ADD_POINT)
-    return found
+def _arrives(node: Node) -> bool:
+    return isinstance(node, Stop) or not (node.successors or isinstance(node, Run))
+
+
+def _exits(head: Node, cycle: set[Node]) -> list[Node]:
+    """The nodes at which the step goes on after a loop."""
+    return [
+        one for one in reachable(head, cycle.__contains__) if not (one in cycle or _arrives(one))
+    ]
+
+
+def _filled(made: ast.If | ast.Match | ast.Try, arms: list[list[ast.stmt]]) -> list[ast.stmt]:
+    """A statement with these blocks. A further arm is for when none of them is run."""
+    blocks: list[Any] = getattr(made, "cases", None) or getattr(made, "handlers", None) or [made]
+    for block, arm in zip(blocks, arms, strict=False):
+        block.body = arm
+    rest = arms[-1] if len(arms) > len(blocks) else []
+    if not rest or all(
+        isinstance(one.body[-1], ast.Return | ast.Continue | ast.Break) for one in blocks
+    ):
+        return [made, *rest]
+    if isinstance(made, ast.Match):
+        made.cases.append(ast.match_case(ast.MatchAs(), None, rest))
+    else:
+        made.orelse = rest
+    return [made]
 
 
 def mentioned(node: Node) -> frozenset[str]:

@@ -7,6 +7,7 @@ import contextlib
 import itertools
 from collections.abc import Collection, Iterator
 from dataclasses import replace
+from functools import partial
 from types import GenericAlias
 from typing import Any, Literal
 
@@ -16,14 +17,20 @@ from ..declare.members import evaluated
 from ..declare.parts import written_in
 from ..declare.processes import ENDED, START, Place, ProcessTable
 from .graph import Graph
-from .liveness import live_at_points
-from .nodes import Node, Run, Stop, reachable
+from .liveness import live_locals
+from .nodes import Loop, Node, Run, Stop, reachable
 from .source import MEMBERS, RefusedError, code, expression, origin, rebuilt, standing_for
 from .steps import Step, mentioned
 
 
 def _place(name: str, at: Span, action: str, kept: Collection[str]) -> Place:
     return Place(name, written_in(at.file), at.line, action, tuple(sorted(kept)))
+
+
+def _first_point(entry: Node) -> Stop | None:
+    """The point at which a process begins, if it does nothing before."""
+    ahead = reachable(entry, lambda one: type(one) in (Node, Loop))
+    return next((one for one in ahead if isinstance(one, Stop)), None)
 
 
 class Translation:
@@ -38,22 +45,12 @@ class Translation:
         self.main = graph.names.main
         every = frozenset(graph.names.locals - {graph.own, *graph.parameters})
         self.watched = {one for one in watched if one in every}
-        live = live_at_points(graph.entry, every)
-        first = graph.entry
-        passed = set[Node]()
-        while (
-            not mentioned(first)
-            and type(first) is not Stop
-            and len(first.successors) == 1
-            and not isinstance(first, Run)
-            and first not in passed
-        ):
-            passed.add(first)
-            (first,) = first.successors
-        if not isinstance(first, Stop):
-            first = Stop([graph.entry], name=START, calls=(self._span,))
-        self.first = first
-        stops = sorted(live, key=lambda one: [(at.line, at.column) for at in one.calls])
+        live = self._held = live_locals(graph.entry, every)
+        first = self.first = _first_point(graph.entry) or Stop(
+            [graph.entry], name=START, calls=(self._span,)
+        )
+        stops = [one for one in live if isinstance(one, Stop)]
+        stops.sort(key=lambda one: [(at.line, at.column) for at in one.calls])
         self.live = {one: live.get(one, set()) | self.watched for one in (first, *stops)}
         self.locals = sorted(set().union(*self.live.values()))
         self.counters: dict[Node, str] = {graph.end: ENDED}
@@ -116,11 +113,14 @@ class Translation:
         for stop, live in self.live.items():
             counter = self.counters[stop]
             place = self.table.places[counter]
-            step = Step(self.graph.names, lambda to, used, live=live: self._arrive(live, to, used))  # type: ignore[misc]
+            step = Step(self.graph.names, partial(self._arrive, live))
             body = [self.guard(rebuilt(stop.until))] if stop.until else []
             body += step.code(stop.successors[0])
             loaded = sorted(live & mentioned(Run([], body)))
             loads = code("\n".join(f"{name} = {self.slot(name)}" for name in loaded))
+            # The compiler cannot see that these have a value wherever a jump leads.
+            later = set[str]().union(*(self._held[one] for one in step.targets)) - live
+            loads += code("\n".join(f"{name} = None" for name in sorted(later)))
             tests = [f"{self.slot()} == {counter!r}", *alive]
             about = ast.Expr(ast.Constant(f"The process {self.name} goes on from `{place.name}`."))
             body = [about, *(self.guard(expression(one)) for one in tests), *loads, *body]

@@ -8,6 +8,7 @@ from enum import Enum
 from typing import Any
 
 from ...base.diagnostics import Code
+from ...base.source_maps import original_line
 from ...declare.plain_classes import admitted
 from ...ir.nodes import Apply, Expr, Local, Op, Var
 from ...ir.types import BOOL, OptionType, SetType, Type
@@ -167,8 +168,9 @@ def _name(body: Builder, node: ast.Name, expected: Type | None) -> Expr:
             revisions.unbound(body, node)
         case None:
             meanings.refuse_unknown(body, node)
-        case Lost(line):
+        case Lost(written):
             revisions.keep_loop_name(body, node.id)
+            _, line = original_line(body.file.path, written)
             message = f"{node.id!r} was bound by a loop or a case (line {line}) that is over"
             body.fail(Code.NAME, message, node, "use another name there")
         case SpecObject():

@@ -108,7 +108,7 @@ class Unit(States):
         self.names: dict[str, int] = {}
         self.stems: dict[str, str] = {}  # of each local, the name or text that the author knows
         self.bound: set[str] = set()  # locals that were stored to, on any way
-        self.blank: dict[str, tuple[Span, ...]] = {}  # locals that were only given None
+        self.blank: dict[str, tuple[Span | str, ...]] = {}  # locals that were only given None
         self.defined: set[str] = set()
         self.outside = 0  # the number of names that were taken before the innermost `Do`
         self.obscure: set[Span | None] = set()  # of errors about addresses or their syntax

@@ -23,7 +23,7 @@ class OptionalTypes(Lasting):
     """The types that later stores have shown, by the place of the first None."""
 
     def __init__(self) -> None:
-        self.known: dict[tuple[Span, ...], Type] = {}
+        self.known: dict[tuple[Span | str, ...], Type] = {}
 
 
 def parameter(child: Builder, name: str, out: list[Stmt]) -> Local:
@@ -45,7 +45,7 @@ def typed(body: Builder, local: str, value: Expr, node: ast.expr) -> Expr:
             raise Restart
         return value
     # The numbers in the names of locals change when skipped code comes back.
-    key = (*body.site, body.span(node))
+    key = (*body.site, body.span(node), getattr(node, "id", ""))
     known: Type | None = unit[OptionalTypes].known.get(key) or unit.types.get(local)
     if known is None or (key not in unit[OptionalTypes].known and local not in unit.bound):
         unit.blank[local] = key

@@ -1,0 +1,182 @@
+"""The twin of the pass: CPython steps the real coroutines, from the start for every state.
+
+A graph is a set of steps `(before, who, after)`. A state in it has the spec's own variables and
+the line at which each instance waits: 0 before its first statement, and -1 after its last.
+"""
+
+import contextlib
+import gc
+import inspect
+from collections.abc import Mapping
+from itertools import product
+
+from quorate.language.base.failures import Disabled
+from quorate.language.declare.declarations import Run, require, running
+from quorate.language.values.labels import Trap
+
+FAILS = "fails"
+
+
+def plain(value):
+    """A value of Python's or of an engine's, in a form that compares."""
+    if hasattr(value, "items"):
+        return tuple(sorted((repr(plain(key)), plain(one)) for key, one in value.items()))
+    if isinstance(value, str | int | None) or not hasattr(value, "__iter__"):
+        return str(value) if isinstance(value, str) else repr(value)
+    items = [plain(one) for one in value]
+    return tuple(sorted(items, key=repr) if "set" in type(value).__name__.lower() else items)
+
+
+def _inside(value, spec):
+    """All that a coroutine holds: its position, its locals, and the stack of its frame."""
+    if inspect.iscoroutine(value):
+        frame = value.cr_frame
+        return frame and (frame.f_lasti, *(_inside(one, spec) for one in gc.get_referents(value)))
+    if inspect.isframe(value):
+        return None
+    if type(value).__name__ == "cell":
+        return tuple(_inside(one, spec) for one in gc.get_referents(value))
+    if value is spec or callable(value) or inspect.isgenerator(value) or inspect.iscode(value):
+        return None
+    if hasattr(value, "__next__"):
+        return tuple(_inside(one, spec) for one in value.__reduce__()[1:])
+    if isinstance(value, tuple):
+        return tuple(_inside(one, spec) for one in value)
+    return plain(value)
+
+
+class World:
+    """A live spec and its coroutines. Those of the `primed` processes begin with a point."""
+
+    def __init__(self, make, instances, primed, variables):
+        self.spec, self.variables, self.primed = make(), variables, primed
+        self.coroutines, self.points, self.made = {}, {}, []
+        for who in instances:
+            self.begin(who)
+
+    def begin(self, who):
+        name, arguments = who
+        self.coroutines[who], self.points[who] = getattr(self.spec, name)(*arguments), None
+        self.made.append(self.coroutines[who])
+        if name in self.primed:
+            before = repr(self.spec)
+            self.step(who)
+            assert repr(self.spec) == before
+
+    def step(self, who):
+        waiting = self.points[who]
+        if self.coroutines[who].cr_frame is None or (
+            waiting and waiting.until and not waiting.until()
+        ):
+            raise Disabled
+        with contextlib.suppress(StopIteration):
+            self.points[who] = self.coroutines[who].send(None)
+
+    def line(self, who):
+        one = self.coroutines[who]
+        if one.cr_frame is None or not one.cr_suspended:
+            return -(one.cr_frame is None)
+        while inspect.iscoroutine(one.cr_await):
+            one = one.cr_await
+        return one.cr_frame.f_lineno
+
+    def visible(self):
+        values = tuple(plain(getattr(self.spec, name)) for name in self.variables)
+        return values, tuple(map(self.line, self.coroutines))
+
+    def whole(self):
+        return self.visible(), tuple(_inside(one, self.spec) for one in self.coroutines.values())
+
+    def dispose(self):
+        for one in self.made:
+            while one.cr_frame is not None:  # A `finally` may wait again.
+                with contextlib.suppress(BaseException):
+                    one.throw(GeneratorExit)
+
+
+def real_graph(make, instances, primed, variables):
+    """The steps of the real coroutines."""
+
+    def replay(history):
+        world, options = World(make, instances, primed, variables), []
+        try:
+            for who, picks in history:
+                left = list(picks)
+
+                def choose(among, left=left):
+                    if not left:
+                        options.extend(() if options or run.stopped else range(len(among)))
+                        require(False)
+                    return among[left.pop(0)]
+
+                with running(run := Run(choose)):
+                    try:
+                        world.step(who)
+                    finally:
+                        require(not run.stopped)  # A `finally` that waits cannot undo a guard.
+            return world.visible(), world.whole(), []
+        except Disabled:
+            return None, None, options
+        except Exception:  # noqa: BLE001 - the spec's own failure
+            return FAILS, None, []
+        finally:
+            world.dispose()
+
+    first, whole, _ = replay([])
+    seen, todo, steps = {whole}, [(first, [])], set()
+    for before, history in todo:
+        moves = [(who, ()) for who in instances]
+        for who, picks in moves:
+            after, whole, options = replay([*history, (who, picks)])
+            moves += [(who, (*picks, one)) for one in options]
+            if after is not None:
+                steps.add((before, who, after))
+            if whole is not None and whole not in seen:
+                seen.add(whole)
+                todo.append((after, [*history, (who, picks)]))
+    return steps
+
+
+def translated_graph(instance, semantics, instances, variables):
+    """The steps of the actions that the pass has made."""
+    names = [one.name for one in instance.ir.variables]
+    tables = {one.name: one for one in instance.processes}
+    owners = {action: one.name for one in tables.values() for action in one.actions}
+
+    def visible(state):
+        named = dict(zip(names, state, strict=True))
+        places = [tables[n].places[tables[n].read(named, given)] for n, given in instances]
+        lines = tuple({"start": 0, "ended": -1}.get(one.name, one.line) for one in places)
+        return tuple(plain(named[name]) for name in variables), lines
+
+    todo, steps = list(semantics.initial_states()), set()
+    seen = set(todo)
+    for state in todo:
+        for one in (one for one in semantics.successors(state) if one.label.action in owners):
+            who = owners[one.label.action], tuple(value for _, value in one.label.parameters)
+            fails = isinstance(one.target, Trap)
+            steps.add((visible(state), who, FAILS if fails else visible(one.target)))
+            if not fails and one.target not in seen:
+                seen.add(one.target)
+                todo.append(one.target)
+    return steps
+
+
+def both_graphs(instance, semantics=None):
+    """The real graph of an instance whose only steps are processes, and the translated one."""
+    semantics = semantics or instance.evaluator()
+    names = [one.name for one in instance.ir.variables]
+    first = dict(zip(names, semantics.initial_states()[0], strict=True))
+    instances = []
+    for table in instance.processes:
+        counters = first[table.variable()]
+        keys = list(counters) if isinstance(counters, Mapping) else [()]
+        single = len(table.parameters) == 1
+        instances += product([table.name], [(key,) if single else tuple(key) for key in keys])
+    primed = {one.name for one in instance.processes if one.places[one.initial].name != "start"}
+    variables = [name for name in names if name not in instance.process_variables]
+    given = {**instance.parameters, **dict.fromkeys(instance.flaws, True)}
+    return (
+        real_graph(lambda: instance.spec(**given), instances, primed, variables),
+        translated_graph(instance, semantics, instances, variables),
+    )
