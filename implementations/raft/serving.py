@@ -8,10 +8,10 @@ from itertools import count
 from time import monotonic
 from typing import Any
 
-from ..contract import SetTimer
+from ..contract import Send, SetTimer
 from ..runtime.config import Address, ConfigError
 from ..runtime.driver import Done
-from ..runtime.key_value import KeyValue
+from ..runtime.key_value import KeyValue, StoreSettings
 from ..runtime.node import Node
 from ..runtime.request import HttpError, Request
 from ..runtime.service import route
@@ -19,7 +19,7 @@ from ..runtime.store import Batch, Kind, Operation
 from .core import Raft
 from .effects import Apply, Restore
 from .events import AddServer, ClientRequest, Compact, ReadRequest, RemoveServer, TransferLeadership
-from .messages import Command
+from .messages import AppendEntries, Command
 from .served_events import Describer
 
 _DEFAULTS = {
@@ -38,6 +38,14 @@ _FIXED = {
     "lazy_apply": False,
     "configuration_at_apply": False,
 }
+_FEW = 16  # entries; a follower that lacks more is catching up
+
+
+@dataclass(frozen=True)
+class RaftSettings(StoreSettings):
+    """The settings of a Raft node."""
+
+    thrifty: bool = True  # followers beyond a majority get their entries a little later
 
 
 class _Raft(Raft):
@@ -57,6 +65,8 @@ class _Member:
 class RaftStore(KeyValue):
     """Each batch of writes is one entry, and each batch of reads one ReadIndex."""
 
+    settings_type = RaftSettings
+
     def __init__(self, node: Node) -> None:
         super().__init__(node)
         if fixed := sorted(_FIXED.keys() & node.options.keys()):
@@ -67,6 +77,11 @@ class RaftStore(KeyValue):
         self.hosted.on_effect = self._on_effect
         self.core = self.hosted.core
         self.hosted.describe = Describer(self.core)
+        if isinstance(self.settings, RaftSettings) and self.settings.thrifty:
+            self.hosted.delay = self._delay
+        if node.options.get("reads") != "lease":
+            self.hosted.clock_step = 25  # Without leases, time only decides on pre-votes.
+        self._followers: list[str] = []
         self._numbers = count(1)
         self._saved: Compact | None = None
         self._changing = asyncio.Lock()
@@ -102,6 +117,21 @@ class RaftStore(KeyValue):
                 self._compact(waits=True)
         elif isinstance(effect, Restore):
             self.restore(effect.snapshot.data)
+
+    def _delay(self, send: Send[object]) -> float:
+        """Hold entries back from a follower that no majority needs, so that it gets more at once.
+
+        The order by matchIndex is stable. If a needed follower stalls, another overtakes it.
+        """
+        message, core = send.message, self.core
+        if type(message) is not AppendEntries or not 0 < len(message.entries) < _FEW:
+            return 0
+        known = core.match_index
+        if known.keys() != set(self._followers):
+            self._followers = list(known)
+        self._followers.sort(key=known.__getitem__, reverse=True)
+        is_spare = send.to in self._followers[(len(known) + 1) // 2 :]
+        return self.node.config.timeout / 50 if is_spare else 0
 
     def _compact(self, *, waits: bool) -> None:
         """Discard what the last snapshot covers; if it `waits`, not while a follower lacks that."""

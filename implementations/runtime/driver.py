@@ -145,6 +145,10 @@ class Hosted(Generic[C]):
         returns runs as a task."""
         self.describe: Callable[[Any, Sequence[Any]], Iterable[Line]] = self._describe
         """Gives the event log's lines for an event and its effects, right after the step."""
+        self.delay: Callable[[Any], float] = lambda _: 0
+        """Gives the seconds for which to hold a `Send` back. Later messages overtake it."""
+        self.clock_step = 1
+        """The milliseconds that must pass before the core is told the time again."""
         self._driver, self._part = driver, name.partition("/")[2]
         self._timers: dict[Hashable, _Timer] = {}
         self._calls: dict[Hashable, Done] = {}
@@ -159,8 +163,8 @@ class Hosted(Generic[C]):
 
     def handle(self, event: object) -> None:
         """Give the core an event. Raises the core's ProtocolError."""
-        driver = self._driver
-        if self.core.interface.clock and (now := int(monotonic() / driver.tick)) > self._now:
+        now = int(monotonic() / self._driver.tick)
+        if self.core.interface.clock and now >= self._now + self.clock_step:
             self._now = now
             self.step(Clock(now))
         self.step(event)
@@ -232,7 +236,10 @@ class Hosted(Generic[C]):
             data = _pack(codec.to_plain(effect.message))
         except (OverflowError, UnicodeError):  # MessagePack holds less than JSON.
             data = codec.encode(effect.message)
-        self._driver.send(self._part, effect.to, data)
+        if seconds := self.delay(effect):
+            self._driver.loop.call_later(seconds, self._driver.send, self._part, effect.to, data)
+        else:
+            self._driver.send(self._part, effect.to, data)
 
     def _carry_out(self, effect: Any) -> None:
         if isinstance(effect, (Reply, Refusal)):
