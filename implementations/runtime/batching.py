@@ -1,0 +1,78 @@
+"""Gathers clients' requests, so that they share one call to a core."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable
+from time import monotonic
+from typing import Generic, TypeVar
+
+from ..contract import Refusal, Reply
+from .driver import Done, error_for
+from .node import Node
+from .request import Request
+
+T = TypeVar("T")
+
+_BYTES = 256 << 10  # in a batch, which one request may exceed
+_CROWD = 8  # clients that are worth waiting for
+_LINGER = 0.005  # seconds, at most
+
+
+class Batcher(Generic[T]):
+    """Keeps one call to the core open; the requests that arrive meanwhile form the next.
+
+    Consensus costs the same for a large batch as for a small one. Clients that have just been
+    answered tend to come back at once, so a crowd is waited for, but no longer than a call takes.
+    """
+
+    def __init__(self, node: Node, begin: Callable[[list[Request], list[T], Done], None]) -> None:
+        """`begin` makes the call, and answers the requests unless it is refused."""
+        self._node = node
+        self._begin = begin
+        self._waiting: deque[tuple[Request, T]] = deque()
+        self._open: list[Request] = []
+        self._began = 0.0
+        self._busy = self._is_full = False
+        self._expected = 0
+        self._lingering: asyncio.TimerHandle | None = None
+
+    def add(self, request: Request, item: T) -> None:
+        """Put a request into the next batch."""
+        while self._waiting and self._waiting[0][0].done:
+            self._waiting.popleft()
+        self._waiting.append((request, item))
+        if not self._busy and len(self._waiting) >= self._expected:
+            self._go_on()
+
+    def _go_on(self) -> None:
+        if self._lingering is not None:
+            self._lingering.cancel()
+        self._busy, self._expected, self._lingering = True, 0, None
+        self._node.driver.loop.call_soon(self._node.driver.guarded, self._next)
+
+    def _next(self) -> None:
+        self._open, items, room = [], [], _BYTES
+        while self._waiting and room > 0:
+            request, item = self._waiting.popleft()
+            if not request.done:
+                self._open.append(request)
+                items.append(item)
+                room -= len(request.path) + len(request.body)
+        self._busy, self._began = bool(items), monotonic()
+        self._is_full = room <= 0
+        if items:
+            self._begin(self._open, items, self._done)
+
+    def _done(self, answer: Reply | Refusal) -> None:
+        if isinstance(answer, Refusal):
+            for request in self._open:
+                self._node.refuse(request, error_for(answer))
+        self._busy = False
+        if (crowd := len(self._open) + len(self._waiting)) >= _CROWD and not self._is_full:
+            self._expected = crowd
+            wait = min(monotonic() - self._began, _LINGER)
+            self._lingering = self._node.driver.loop.call_later(wait, self._go_on)
+        elif self._waiting:
+            self._go_on()
