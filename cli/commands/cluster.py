@@ -24,6 +24,7 @@ from ..terminal.options import FlawOption, int_option, path_option, seconds_opti
 from ..terminal.status import Status, guarded, tell
 
 _HIDDEN = ("node", "ready", "peers", "connections", "open_requests", "log_bytes", "store_bytes")
+_STARTING = 3.0  # seconds for which the states of a starting cluster are no news
 _PAUSE = 0.5  # seconds between looks at a cluster that has started
 
 
@@ -35,7 +36,7 @@ def command(
         Path | None, path_option("DIR", "Folder for the nodes' folders. Default: a temporary one.")
     ] = None,
     port: Annotated[
-        int | None, int_option("First of the ports for clients. Default: free ones.", 1, 65_000)
+        int | None, int_option("First of the ports for clients. Default: free ones.", 1, 65_535)
     ] = None,
     timeout: TimeoutOption = USUAL_TIMEOUT,
     set_: SettingOption = None,
@@ -71,13 +72,15 @@ def _watch(nodes: Sequence[LocalNode], began: float, end: float) -> None:
     started = False
     while time.monotonic() < end:
         answers = [node.request("GET", "/health", timeout=_PAUSE) for node in nodes]
+        ready = all(status == 200 for status, _ in answers)
+        quiet = not (started or ready) and time.monotonic() < began + _STARTING
         for node, (_, health) in zip(nodes, answers, strict=True):
             if not health and not started:
                 _require_alive(node)
-            elif (state := _state(node, health)) != shown.get(node.name):
+            elif not quiet and (state := _state(node, health)) != shown.get(node.name):
                 shown[node.name] = state
                 tell(f"{time.monotonic() - began:7.2f} s  {node.name}  {state}")
-        if not started and all(status == 200 for status, _ in answers):
+        if ready and not started:
             started = True
             tell(f"ready; for the routes: curl http://127.0.0.1:{nodes[0].port}/", bold=True)
         time.sleep(_PAUSE if started else 0.05)

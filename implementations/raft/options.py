@@ -126,6 +126,8 @@ class Options:
     stickiness: bool = False
     """Ignore RequestVote while there is a live leader (4.2.3). Use it with `check_quorum`."""
     reads: Reads = Reads.NONE
+    reads_skip_silent: bool = False
+    """A read sends nothing to a follower that has missed a heartbeat. The next heartbeat does."""
     election_timeout: int = 100
     """The driver's minimum election timeout, in ticks."""
     clock_drift: int = 10

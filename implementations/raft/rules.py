@@ -93,7 +93,7 @@ class Rules(Election, Compaction, MembershipChanges, MessageChecks):
                     raise LocalError("reads are off: send a command")
                 self.read(number)
                 if self.options.eager and number in self.reads:
-                    self.send_heartbeats()
+                    self.send_heartbeats(skips_silent=self.options.reads_skip_silent)
                 else:
                     self.begin_round()
             case Replicate(to):

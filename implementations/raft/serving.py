@@ -24,12 +24,13 @@ from .served_events import Describer
 
 _DEFAULTS = {
     "reads": "read_index",
+    "reads_skip_silent": True,
     "pre_vote": True,
     "check_quorum": True,
     "conflict_hints": True,
     "clock_drift": 50,
     "max_batch": 16,  # Its commands must fit in max_message_bytes.
-    "snapshot_chunk": 1 << 20,
+    "snapshot_chunk": 256 << 10,
 }
 _FIXED = {
     "election_timeout": 500,

@@ -21,7 +21,6 @@ from ..contract import (
     Clock,
     Continue,
     Discard,
-    LocalError,
     Persist,
     ProtocolError,
     Reason,
@@ -33,7 +32,7 @@ from ..contract import (
     Setup,
     TimedOut,
 )
-from .config import USUAL_TIMEOUT, Config, ConfigError
+from .config import USUAL_TIMEOUT, Config
 from .disk import Disk, Share
 from .events import Events
 from .metrics import Metrics
@@ -156,10 +155,7 @@ class Hosted(Generic[C]):
         self._now = int(monotonic() / driver.tick)
         self.journal = kind.interface.journal(Share(driver.disk, self._part))
         setup = Setup(name, nodes, options, frozenset(flaws), self._now, secrets.randbits(63))
-        try:
-            self.core = kind.open(setup, self.journal.load())
-        except LocalError as error:
-            raise ConfigError(str(error)) from None
+        self.core = kind.open(setup, self.journal.load())
 
     def handle(self, event: object) -> None:
         """Give the core an event. Raises the core's ProtocolError."""

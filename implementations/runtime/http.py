@@ -90,10 +90,15 @@ class HttpServer:
         self.connections.add(_Connection(self, accepted, self._context))
 
     def _evict(self) -> bool:
-        """Make room by dropping a connection that awaits no answer, the least useful first."""
+        """Make room by dropping a connection that awaits no answer.
+
+        Slow clients push each other out, but a few may just be new, and then idle ones go first.
+        """
         waiting = [one for one in self.connections if one.request is None]
+        slow = [one for one in waiting if not one.is_proven]
+        idle = [one for one in waiting if one.is_proven]
         if waiting:
-            min(waiting, key=lambda one: (one.is_proven, one.deadline)).abort()
+            min(max(slow, idle, key=len), key=lambda one: one.deadline).abort()
         return bool(waiting)
 
 

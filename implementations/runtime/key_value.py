@@ -56,6 +56,8 @@ class KeyValue(Service):
         super().__init__(node)
         assert isinstance(node.settings, StoreSettings)
         self.settings = node.settings
+        # Two clusters' logs may agree in terms and indexes, so their nodes must never meet.
+        node.peers.founders = ", ".join(node.founders).encode()
         self.store = store_with(node.config.flaws)
         self._writes = Batcher[Operation](node, self._propose_writes)
         self._reads = Batcher[str](node, self._confirm_reads)

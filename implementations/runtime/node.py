@@ -16,8 +16,8 @@ from urllib.parse import unquote
 
 import msgspec
 
-from ..contract import ProtocolError
-from .config import Address, Config, Settings
+from ..contract import LocalError, ProtocolError
+from .config import Address, Config, ConfigError, Settings
 from .disk import Disk
 from .driver import C, Driver, Hosted
 from .events import Events
@@ -77,14 +77,20 @@ class Node:
         A node's further cores each need a `part`, and are known to all cores as NODE/PART.
         """
         suffix = part and f"/{part}"
-        self.cores[part] = hosted = Hosted(
-            self.driver,
-            kind,
-            self.name + suffix,
-            tuple((one + suffix for one in self.founders) if nodes is None else nodes),
-            self.options if options is None else options,
-            self.config.flaws if flaws is None else flaws,
-        )
+        try:
+            self.cores[part] = hosted = Hosted(
+                self.driver,
+                kind,
+                self.name + suffix,
+                tuple((one + suffix for one in self.founders) if nodes is None else nodes),
+                self.options if options is None else options,
+                self.config.flaws if flaws is None else flaws,
+            )
+        except LocalError as error:
+            others = f", and the settings {', '.join(vars(self.settings))}"
+            raise ConfigError(f"{error}{others * str(error).startswith('no option')}") from None
+        except ProtocolError as error:
+            raise ConfigError(f"{self.config.data / 'log'}: damaged: {error}") from None
         return hosted
 
     def route(self, method: str, path: str, handler: Handler) -> None:
@@ -127,7 +133,8 @@ class Node:
             handler, arguments = self._find(request)
             if self.draining:
                 raise HttpError(503, "the node is shutting down")
-            if len(self.open_requests) >= self.settings.max_requests:
+            is_full = len(self.open_requests) >= self.settings.max_requests
+            if is_full and request.path not in ("/health", "/metrics"):
                 raise HttpError(503, "too many requests are waiting")
             outcome = handler(request, *arguments)
         except Exception as error:  # noqa: BLE001 - one request's failure is not the node's

@@ -23,6 +23,7 @@ from .metrics import Metrics
 
 _SERVICE, _METHOD = "quorate.v1.Peer", "Exchange"
 _ANSWERS_HERE = b"here"  # the greeting of a node that cannot dial back
+_PEER = b"quorate-peer"  # a second name in each node's certificate, which clients' must not have
 _MAX_STREAMS = 256
 _OVERHEAD = 64  # bytes allowed for the framing of a message
 
@@ -78,6 +79,8 @@ class Peers:
         self._metrics = metrics
         self._node = node
         self._group = group.encode()
+        self.founders = b""
+        """If not empty, a peer that names other founders of the cluster is refused."""
         self._links: dict[str, _Link] = {}
         self._server: grpc.aio.Server | None = None
         self._pem = [file.read_bytes() for file in config.tls or ()]
@@ -192,8 +195,9 @@ class Peers:
 
     async def _use(self, link: _Link, channel: grpc.aio.Channel) -> bool:
         """Open a stream, and write to it until it ends. Return True if the peer accepted it."""
-        names = ("from", self._config.name), ("to", link.name), ("group-bin", self._group)
-        call: Any = channel.stream_stream(f"/{_SERVICE}/{_METHOD}")(metadata=names)
+        names = ("from", self._config.name), ("to", link.name)
+        cluster = ("group-bin", self._group), ("founders-bin", self.founders)
+        call: Any = channel.stream_stream(f"/{_SERVICE}/{_METHOD}")(metadata=(*names, *cluster))
         try:
             if (greeting := await call.read()) is grpc.aio.EOF:
                 return False
@@ -239,8 +243,11 @@ class Peers:
             return f"this is {self._config.name}"
         if said.get("group-bin") != self._group:
             return "its protocol or its setting `cluster` differs"
-        if self._pem and name.encode() not in (context.peer_identities() or ()):
-            return "the certificate is not for that node"
+        if self._pem and not {name.encode(), _PEER} <= {*(context.peer_identities() or ())}:
+            return f"its certificate lacks one of the DNS names {name} and {_PEER.decode()}"
+        theirs = said.get("founders-bin")
+        if theirs and self.founders and theirs != self.founders:
+            return f"{self._config.name} belongs to the cluster of {self.founders.decode()}"
         return None
 
     # Both directions

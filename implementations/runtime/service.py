@@ -5,12 +5,13 @@ from __future__ import annotations
 import importlib
 import importlib.util
 import sys
+from base64 import b64decode
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, ClassVar, TypeVar
 
 from ..contract import BaseCore
-from ..contract.schema import conform
+from ..contract.schema import conform, hints
 from .config import ConfigError, Settings
 from .node import Handler, Node
 from .request import HttpError, Request
@@ -93,9 +94,11 @@ class CoreService(Service):
         known = self.core_type.interface.request_types
         if name not in known:
             raise HttpError(404, f"no such request; there are {', '.join(known)}")
+        body, types = request.read(dict), hints(known[name])
         try:
-            asked = conform(request.read(dict), known[name], portable=True, loose=True)
-        except ValueError as error:
+            body |= {one: b64decode(body[one]) for one in body if types.get(one) is bytes}
+            asked = conform(body, known[name], portable=True, loose=True)
+        except (ValueError, TypeError) as error:
             raise HttpError(400, f"bad body: {error}") from None
         return {"result": await self.hosted.ask(asked)}
 

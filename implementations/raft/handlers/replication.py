@@ -91,11 +91,13 @@ class Replication(Commitment, SnapshotSending, LeadershipTransfer):
             progress.answered = False
         self.send_heartbeats()
 
-    def send_heartbeats(self) -> None:
+    def send_heartbeats(self, *, skips_silent: bool = False) -> None:
         """Send all followers AppendEntries in a new heartbeat round (5.2, 6.4)."""
         self.begin_round()
         for peer in self.peers:
             progress = self.progress[peer]
+            if skips_silent and progress.probing and not progress.answered:
+                continue
             # Unacknowledged entries are resent, except in a pipeline: a rejection reveals a gap.
             waits = self._is_pipelined(progress) and progress.in_flight
             self.send_append_entries(peer, entries=not waits)
