@@ -74,6 +74,18 @@ def consistent_cut(lines: Iterable[tuple[int, dict[str, Any]]]) -> list[tuple[in
     return kept
 
 
+def distinct_runs(
+    runs: Iterable[Iterable[tuple[int, dict[str, Any]]]], noun: str
+) -> list[tuple[int, dict[str, Any]]]:
+    """The numbered lines of many short runs, each with its `run`. Equal runs are given once."""
+    courses: dict[str, list[tuple[int, dict[str, Any]]]] = {}
+    total = 0
+    for total, run in enumerate(map(list, runs), 1):  # noqa: B007 - it is the count
+        courses.setdefault(repr([line for _, line in run]), run)
+    sys.stderr.write(f"note: {noun}: {total:,}; distinct runs among them: {len(courses):,}\n")
+    return [(at, {**line, "run": n}) for n, run in enumerate(courses.values()) for at, line in run]
+
+
 def as_json(value: Any) -> Any:
     """A value as JSON: objects for dataclasses, names for members of enumerations."""
     match value:

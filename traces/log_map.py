@@ -26,6 +26,8 @@ class LogMap:
     search (None: the network's actions). `read` converts a line to the documented format, returns
     None for an irrelevant line, and may raise ValueError. `survey` sees the whole log before the
     instance is built, to take its sizes or to relate lines; it may raise ValueError, too.
+    `runs` names a key of the lines: those with one value there are a run of their own, from the
+    spec's initial state, as when the spec has one transaction and the log has many.
     """
 
     events: Mapping[str, str | tuple[str, ...]] = field(default_factory=dict)
@@ -33,3 +35,4 @@ class LogMap:
     unlogged: tuple[str, ...] | None = None
     read: Callable[[Line], Line | None] = lambda line: line
     survey: Survey | None = None
+    runs: str | None = None

@@ -118,6 +118,7 @@ class Event:
     clock: Mapping[str, int] | None = None
     time: tuple[float, float] | None = None
     unmodelled: str = ""
+    run: str = ""
 
     def admits(self, state: tuple[Value, ...]) -> bool:
         """True if a state matches the values logged after the event."""
@@ -263,7 +264,8 @@ class _EventReader:
         told = tuple(self._told(item, node, where))
         clock, time = _clock(item, node, where), _time(item, where)
         unmodelled = str(item.get("unmodelled") or "")
-        yield Event(place[1], name, node, candidates, before, told, clock, time, unmodelled)
+        run = repr(item.get(self._map.runs)) if self._map.runs else ""
+        yield Event(place[1], name, node, candidates, before, told, clock, time, unmodelled, run)
 
     def _named(self, meant: str | tuple[str, ...], where: str) -> tuple[Action, ...]:
         names = (meant,) if isinstance(meant, str) else meant

@@ -85,19 +85,38 @@ def validate(
     limits, log_map = limits or Limits(), log_map or LogMap()
     require_start(instance)
     events = _current(events, instance)
-    runs = Runs(events, chosen(events, order))
     told = {one.variable for event in events for one in event.told}
     untold = tuple(one.name for one in instance.ir.variables if one.name not in told)
+    parts: dict[str, list[Event]] = {} if events else {"": []}
+    for event in events:
+        parts.setdefault(event.run, []).append(event)
+    order, begun, passed = chosen(events, order), time.monotonic(), 0
+    for part in parts.values():
+        found = _validate_run(instance, part, log_map, Runs(part, order), limits, begun)
+        passed += found.passed
+        if found.verdict is not Verdict.VALID:
+            break
+    return replace(found, events=len(events), passed=passed, untold=untold)
+
+
+def _validate_run(
+    instance: Instance,
+    events: Sequence[Event],
+    log_map: LogMap,
+    runs: Runs,
+    limits: Limits,
+    begun: float,
+) -> Validation:
     if (contradiction := runs.contradiction()) is not None:
         never, why = contradiction
         starts = tuple(s for s in instance.evaluator().initial_states() if isinstance(s, tuple))
         return Validation(
-            Verdict.INVALID, len(events), 0, starts, runs.order, (), untold, limits.window, never,
+            Verdict.INVALID, len(events), 0, starts, runs.order, (), (), limits.window, never,
             (Reason(why),),
         )  # fmt: skip
-    search, stuck, limit = _searched(instance, log_map, runs, limits, rooms(instance.ir, events))
+    growing = rooms(instance.ir, events)
+    search, stuck, limit = _searched(instance, log_map, runs, limits, growing, begun)
     if stuck is not None and search.crowded:  # by what may have been lost
-        begun = search.begun
         search, stuck, limit = _searched(instance, log_map, runs, limits, {}, begun)
     here = search.ways[-1]
     if limit:
@@ -114,7 +133,7 @@ def validate(
         tuple(map(search.steps.plain, states)),
         runs.order,
         tuple(dict.fromkeys(one.action.name for one in search.unlogged)),
-        untold,
+        (),
         limits.window,
         stuck,
         () if stuck is None else _reasons(search, states, stuck),
@@ -149,7 +168,7 @@ def _searched(
     runs: Runs,
     limits: Limits,
     growing: Mapping[str, float],
-    begun: float | None = None,
+    begun: float,
 ) -> tuple[Search, Event | None, str]:
     """A search, the event that cannot come next, and the limit that was reached.
 
@@ -163,7 +182,7 @@ def _searched(
         sizes = [growing.get(one.name, math.inf) for one in ir.variables]
         full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
     steps = Steps(ir, instance.universe)
-    search = Search(steps, runs, candidates, limits, full, growing, begun or time.monotonic())
+    search = Search(steps, runs, candidates, limits, full, growing, begun)
     try:
         return search, search.run(), ""
     except LimitReachedError as reached:
