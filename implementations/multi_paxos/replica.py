@@ -132,6 +132,11 @@ class Replica(BaseCore[Effect]):
         return self._name
 
     @property
+    def acceptors(self) -> tuple[str, ...]:
+        """The members that vote."""
+        return self._acceptors
+
+    @property
     def role(self) -> Role:
         """Follower, candidate or leader."""
         if self._leadership is None:

@@ -7,11 +7,12 @@ from collections.abc import Collection
 from .store import Batch, Operation, Result, Store
 
 _NO_DEDUP, _FORGETS = "no_client_dedup", "snapshot_without_sessions"
+OF_SESSIONS = frozenset({_NO_DEDUP, _FORGETS})
 
 
 def store_with(flaws: Collection[str]) -> Store:
     """A store with those of the flaws that are its own."""
-    return _FlawedStore(flaws) if {_NO_DEDUP, _FORGETS} & {*flaws} else Store()
+    return _FlawedStore(flaws) if OF_SESSIONS & {*flaws} else Store()
 
 
 class _FlawedStore(Store):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import secrets
+from base64 import b64decode, b64encode
 from dataclasses import dataclass
 from itertools import count
 from typing import Annotated, Any
@@ -11,9 +12,9 @@ import msgspec
 
 from ..contract import Refusal, Reply
 from .batching import Batcher
-from .config import Settings
+from .config import ConfigError, Settings
 from .driver import Done
-from .flaws import store_with
+from .flaws import OF_SESSIONS, store_with
 from .node import Node
 from .request import Elsewhere, HttpError, Request
 from .service import Service, route
@@ -173,3 +174,42 @@ class KeyValue(Service):
             done(answer)
 
         self.confirm(confirmed)
+
+
+@dataclass(frozen=True)
+class _TextSettings(StoreSettings):
+    max_store_bytes: int = 8 << 20
+    max_message_bytes: int = 64 << 20
+    max_queue_bytes: int = 128 << 20
+
+
+class TextKeyValue(KeyValue):
+    """The store on a core that takes text, has no sessions, and sends a snapshot in one message."""
+
+    settings_type = _TextSettings
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        self.flaws_of_core = {*node.config.flaws} - OF_SESSIONS
+        # Sessions may double the store, the log since the snapshot adds to it, and base64 to both.
+        needed = 4 * self.settings.max_store_bytes + 2 * _SNAPSHOT_BYTES
+        if min(self.settings.max_message_bytes, self.settings.max_queue_bytes) < needed:
+            raise ConfigError(f"a snapshot needs max_message_bytes and max_queue_bytes of {needed}")
+
+    def propose_text(self, command: str, done: Done) -> None:
+        """Like `propose`."""
+        raise NotImplementedError
+
+    def propose(self, command: bytes, done: Done) -> None:
+        """See `KeyValue`."""
+        self.propose_text(b64encode(command).decode(), done)
+
+    def apply_text(self, command: str) -> str | None:
+        """Like `apply`. Returns the state if a snapshot is due."""
+        self.apply(b64decode(command))
+        data = self.snapshot_if_due()
+        return None if data is None else b64encode(data).decode()
+
+    def restore_text(self, state: str) -> None:
+        """Like `restore`."""
+        self.restore(b64decode(state))

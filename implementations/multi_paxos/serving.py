@@ -1,0 +1,72 @@
+"""The key-value store on Multi-Paxos."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Hashable, Iterable
+from dataclasses import replace
+
+from ..contract import NotLeaderError, Refusal, UnknownOutcomeError
+from ..runtime.driver import Done
+from ..runtime.key_value import TextKeyValue
+from ..runtime.node import Node
+from .effects import Execute, Repeated, Restore
+from .events import Checkpoint, Submit, Timer
+from .messages import Command
+from .replica import Replica, Role
+from .served_events import Describer
+
+
+class _Replica(Replica):
+    """Ends each call, since the store keeps only one open and submits no command twice."""
+
+    interface = replace(
+        Replica.interface, durations={Timer.ELECTION: (500, 1000), Timer.HEARTBEAT: (100, 100)}
+    )
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        if isinstance(effect, Repeated):
+            return effect.command, UnknownOutcomeError("a later command was executed first")
+        return super()._answers(effect)
+
+    def _outcomes(self, keys: Collection[Hashable]) -> Iterable[tuple[Hashable, object]]:
+        if self.role is not Role.LEADING:
+            yield from ((key, UnknownOutcomeError("the leader has stepped down")) for key in keys)
+
+
+class PaxosStore(TextKeyValue):
+    """Each batch of writes or reads takes one slot."""
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        self.hosted = node.host(_Replica, flaws=self.flaws_of_core)
+        self.hosted.on_effect = self._on_effect
+        self.core = self.hosted.core
+        self.hosted.describe = Describer(self.core)
+
+    @property
+    def leader(self) -> str | None:
+        """See `KeyValue`. The core leads on without a majority, but can choose nothing."""
+        name, acceptors = self.node.name, self.core.acceptors
+        reached = sum(one == name or self.node.peers.is_up(one) for one in acceptors)
+        is_alone = self.core.leader == name and 2 * reached <= len(acceptors)
+        return None if is_alone else self.core.leader
+
+    def propose_text(self, command: str, done: Done) -> None:
+        """See `TextKeyValue`. Numbered by its slot, a command follows those before a restart."""
+        leadership = self.core.leadership
+        if leadership is None or not leadership.leads:
+            done(Refusal.of(None, NotLeaderError(self.core.leader)))
+            return
+        slot = leadership.next_slot + len(self.core.waiting)
+        self.hosted.call(Submit(Command(self.node.name, slot, command)), done)
+
+    def _on_effect(self, effect: object) -> None:
+        if isinstance(effect, Execute):
+            state = self.apply_text(effect.command.operation)
+            if state is not None and effect.slot > self.core.ledger.discarded:
+                self.hosted.handle(Checkpoint(effect.slot, state))
+        elif isinstance(effect, Restore):
+            self.restore_text(effect.state)
+
+
+service = PaxosStore

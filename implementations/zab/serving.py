@@ -1,0 +1,58 @@
+"""The key-value store on Zab."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ..runtime.config import ConfigError
+from ..runtime.driver import Done
+from ..runtime.key_value import TextKeyValue
+from ..runtime.node import Node
+from .events import DURATIONS, Broadcast, Compact, Deliver, Restore, Timer
+from .messages import Snapshot
+from .replica import Phase
+from .served_events import Describer
+from .server import LogLost, Rejected, Server
+
+
+class _Server(Server):
+    interface = replace(
+        Server.interface, durations={**DURATIONS, Timer.ELECTION: (50, 100), Timer.TICK: (100, 100)}
+    )
+
+
+class ZabStore(TextKeyValue):
+    """Each batch of writes or reads is one transaction."""
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        if fixed := sorted({"applied", "members"} & node.options.keys()):
+            raise ConfigError(f"the store needs its own value of {fixed[0]}")
+        self.hosted = node.host(_Server, flaws=self.flaws_of_core)
+        self.hosted.on_effect = self._on_effect
+        self.replica = self.hosted.core.replica
+        self.hosted.describe = Describer(self.replica)
+
+    @property
+    def leader(self) -> str | None:
+        """See `KeyValue`."""
+        return self.replica.leader if self.replica.phase is Phase.BROADCAST else None
+
+    def propose_text(self, command: str, done: Done) -> None:
+        """See `TextKeyValue`."""
+        self.hosted.call(Broadcast(command), done)
+
+    def _on_effect(self, effect: object) -> None:
+        match effect:
+            case Deliver(transaction):
+                if (state := self.apply_text(transaction.value)) is not None:
+                    self.hosted.handle(Compact(Snapshot(transaction.zxid, state)))
+            case Restore(snapshot):
+                self.restore_text(snapshot.state)
+            case Rejected(peer, reason):
+                self.node.warn(f"closed the connection to {peer}: {reason[:100]}")
+            case LogLost(peer):
+                self.node.warn(f"{peer} knows of a later run of this node: its log was replaced")
+
+
+service = ZabStore
