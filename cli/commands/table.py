@@ -26,6 +26,7 @@ _COMMANDS = {
     "histories": ("histories", "Check that clients' histories are linearizable."),
     "serve": ("serve", "Run one node of a protocol."),
     "cluster": ("cluster", "Run a cluster of nodes on this machine."),
+    "resolve": ("resolve", "Finish the database transactions that a crash left in doubt."),
     "stress": ("stress", "Run a system as real processes under faults."),
     "report": ("report", "Write an HTML report."),
     "bisect": ("bisect", "Find the package versions that have a bug."),

@@ -25,7 +25,7 @@ TimeoutOption = Annotated[
 
 
 @contextmanager
-def needing_the_runtime() -> Iterator[None]:
+def needing_the_runtime(extra: str = "serve") -> Iterator[None]:
     """Turn a wrong configuration, and the lack of the extra, into UsageError."""
     try:
         yield
@@ -34,5 +34,5 @@ def needing_the_runtime() -> Iterator[None]:
     except ModuleNotFoundError as error:
         if error.name not in _EXTRA:
             raise
-        advice = "pip install 'quorate-protocol-checker[serve]'"
+        advice = f"pip install 'quorate-protocol-checker[{extra}]'"
         raise UsageError(f"running nodes needs {error.name}: {advice}") from None

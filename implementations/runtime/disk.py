@@ -47,6 +47,15 @@ class Disk:
                     self.log.append(f"{_APART * 2}{key}", entry, forced=False)
 
 
+def entries_by_core(log: FileLog) -> dict[str, list[tuple[str, bytes]]]:
+    """The entries of each `Share` of a log."""
+    found: dict[str, list[tuple[str, bytes]]] = {}
+    for key, entry in log.entries():
+        if len(words := key.split(_APART, 2)) == 3:
+            found.setdefault(words[1], []).append((words[2], entry))
+    return found
+
+
 class Share:
     """One core's part of the log, as a `RecordLog`. The node forces it before anything leaves."""
 

@@ -148,6 +148,8 @@ class Hosted(Generic[C]):
         """Gives the seconds for which to hold a `Send` back. Later messages overtake it."""
         self.clock_step = 1
         """The milliseconds that must pass before the core is told the time again."""
+        self.admits: Callable[[Any], bool] = lambda _: True
+        """Says if the core is to get a message. If not, the message counts as lost."""
         self._driver, self._part = driver, name.partition("/")[2]
         self._timers: dict[Hashable, _Timer] = {}
         self._calls: dict[Hashable, Done] = {}
@@ -202,7 +204,8 @@ class Hosted(Generic[C]):
         """Give the core an encoded message. Raises a ProtocolError or msgspec's DecodeError."""
         codec = self.core.interface.codec
         message = codec.decode(data) if data[:1] == b"[" else codec.from_plain(_unpack(data))
-        self.handle(Received(sender, message))
+        if self.admits(message):
+            self.handle(Received(sender, message))
 
     def _note(self, event: object, effects: Sequence[Any]) -> None:
         for line in self.describe(event, effects):

@@ -117,6 +117,28 @@ class Node:
         data = msgspec.msgpack.encode((number, request.method, request.path, request.body))
         self.peers.send(to, ("", _FORWARDED, data))
 
+    async def ask(self, peer: str, path: str, body: object) -> Any:
+        """Post JSON to a route of any node, where it counts as `forwarded`. Raises HttpError."""
+        answered: asyncio.Future[tuple[int, bytes]] = self.driver.loop.create_future()
+
+        def respond(_: Request, status: int, data: bytes) -> None:
+            if not answered.done():
+                answered.set_result((status, data))
+
+        request = Request("POST", path, msgspec.json.encode(body), respond)
+        if peer == self.name:
+            request.forwarded = True
+            self.dispatch(request)
+        else:
+            self.refuse(request, Elsewhere(peer))
+        try:
+            status, data = await answered
+        finally:
+            request.finish(504, b"")
+        if status != 200:
+            raise HttpError(status, msgspec.json.decode(data)["error"])
+        return msgspec.json.decode(data)
+
     def warn(self, text: str) -> None:
         """Tell the operator, but not the same thing again and again."""
         now = monotonic()

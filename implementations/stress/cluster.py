@@ -179,6 +179,7 @@ def _prepare(node: Node) -> None:
     try:
         given = group.command
         node.command = [*map(str, given(place) if callable(given) else place.arguments(given))]
+        node.command += map(str, group.more(place) if group.more else ())
     except UsageError:
         raise
     except Exception as error:

@@ -53,6 +53,8 @@ class Group:
     """Tears that file of a dead node, for a system that knows its own format."""
     folder: Path | None = None
     """The working directory, if it is not the node's folder."""
+    more: Callable[[Place], Sequence[str]] | None = None
+    """Gives further arguments, which differ from node to node."""
 
 
 @dataclass(frozen=True)
@@ -252,6 +254,7 @@ def _group(table: _Table, load: Loader) -> Group:
         if " " in command or ":" not in command:
             raise table.error("`command` takes a list of arguments, or file.py:function")
         command = table.code("command", command, load)
+    more = table.take("more", str, "")
     group = Group(
         name=table.take("name", str, "n"),
         count=table.number("count", 3, MOST_NODES),
@@ -262,6 +265,7 @@ def _group(table: _Table, load: Loader) -> Group:
         user=table.take("user", str, ""),
         torn=table.take("torn", str, ""),
         tear=table.code("tear", tear, load) if tear else None,
+        more=table.code("more", more, load) if more else None,
     )
     table.done()
     if not group.name.isidentifier() or group.name in (CLIENTS, "port", "public", "all", "others"):

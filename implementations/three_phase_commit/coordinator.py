@@ -20,6 +20,7 @@ from .messages import (
     DecisionRequest,
     Effect,
     Entered,
+    Forget,
     Message,
     Notify,
     Persist,
@@ -33,6 +34,7 @@ from .messages import (
     Vote,
     VoteRequest,
     check_flaws,
+    forget,
 )
 from .records import CODEC
 
@@ -66,7 +68,7 @@ class Coordinator(BaseCore[Effect]):
 
     interface = Interface(
         messages=Message,
-        requests=Begin | SiteDown,
+        requests=Begin | SiteDown | Forget,
         timers=str,
         durations={str: (1000, 1000)},
         journal=CODEC.journal,
@@ -119,7 +121,7 @@ class Coordinator(BaseCore[Effect]):
         return cls.recover(setup.name, records, flaws=setup.flaws, total_recovery=total)
 
     def _handle(
-        self, event: Begin | SiteDown | Received[Message] | TimedOut[str]
+        self, event: Begin | SiteDown | Forget | Received[Message] | TimedOut[str]
     ) -> tuple[Effect, ...]:
         match event:
             case Begin(name, participants):
@@ -147,6 +149,8 @@ class Coordinator(BaseCore[Effect]):
                         name, self._presume_down(name, known, frozenset({site}))
                     )
                 )
+            case Forget(name):
+                return forget(self._transactions, name)
             case _:
                 assert_never(event)
 

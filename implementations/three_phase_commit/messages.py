@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum
-from typing import ClassVar, TypeVar
+from typing import Any, ClassVar, TypeVar
 
 from .. import contract
-from ..contract import LocalError, Received, Send
+from ..contract import Discard, LocalError, Received, Send
 
 R_co = TypeVar("R_co", covariant=True)
 
@@ -139,6 +139,16 @@ class GiveUp:
 
 
 @dataclass(frozen=True, slots=True)
+class Forget:
+    """Every site has decided for good: drop the transaction and its records.
+
+    A late message then looks like a new transaction, whose outcome the application must ignore.
+    """
+
+    transaction: str
+
+
+@dataclass(frozen=True, slots=True)
 class TimedOut(contract.NamedKey, contract.TimedOut[str]):
     """The transaction's timer ran out: the sites it still waits for are taken to be down."""
 
@@ -152,7 +162,7 @@ class SiteDown:
     site: str
 
 
-Event = Begin | Received[Message] | VoteCast | GiveUp | contract.TimedOut[str] | SiteDown
+Event = Begin | Received[Message] | VoteCast | GiveUp | contract.TimedOut[str] | SiteDown | Forget
 
 
 @dataclass(frozen=True, slots=True)
@@ -207,7 +217,15 @@ class CancelTimer(contract.NamedKey, contract.CancelTimer[str]):
     transaction: str
 
 
-Effect = Persist[Entered] | Send[Message] | AskVote | Notify | SetTimer | CancelTimer
+Effect = Persist[Entered] | Send[Message] | AskVote | Notify | SetTimer | CancelTimer | Discard
+
+
+def forget(transactions: dict[str, Any], name: str) -> tuple[Discard]:
+    """Carry out `Forget` on a core's table. Raises LocalError unless the transaction is decided."""
+    if name not in transactions or transactions[name].state.name not in ("COMMITTED", "ABORTED"):
+        raise LocalError(f"transaction {name!r} is not decided here")
+    del transactions[name]
+    return (Discard((name,)),)
 
 
 FLAWS = {

@@ -33,6 +33,7 @@ from .messages import (
     DecisionRequest,
     Effect,
     Entered,
+    Forget,
     GiveUp,
     Message,
     Notify,
@@ -48,6 +49,7 @@ from .messages import (
     VoteCast,
     VoteRequest,
     check_flaws,
+    forget,
 )
 from .records import CODEC
 from .termination import Ruling, termination_rule
@@ -114,7 +116,7 @@ class Participant(BaseCore[Effect]):
 
     interface = Interface(
         messages=Message,
-        requests=VoteCast | GiveUp | SiteDown,
+        requests=VoteCast | GiveUp | SiteDown | Forget,
         timers=str,
         durations={str: (3000, 3000)},  # It outlasts both waits of the coordinator.
         journal=CODEC.journal,
@@ -163,7 +165,7 @@ class Participant(BaseCore[Effect]):
         return cls.recover(setup.name, records, flaws=setup.flaws)
 
     def _handle(
-        self, event: VoteCast | GiveUp | SiteDown | Received[Message] | TimedOut[str]
+        self, event: VoteCast | GiveUp | SiteDown | Forget | Received[Message] | TimedOut[str]
     ) -> tuple[Effect, ...]:
         match event:
             case Received(sender, message):
@@ -186,6 +188,8 @@ class Participant(BaseCore[Effect]):
                     if _waits(known)
                     for effect in self._enter(name, self._lost(name, known, site))
                 )
+            case Forget(name):
+                return forget(self._transactions, name)
             case _:
                 assert_never(event)
 

@@ -32,12 +32,14 @@ from .messages import (
     AskVote,
     Decide,
     Decision,
+    Forget,
     Notify,
     Persist,
     Vote,
     VoteCast,
     VoteRequest,
     check_flaws,
+    forget,
 )
 from .quorum_messages import (
     CODEC,
@@ -139,7 +141,9 @@ class QuorumSite(BaseCore[QuorumEffect]):
     """
 
     interface = Interface(
-        messages=QuorumMessage, requests=QuorumBegin | VoteCast | Elected, journal=CODEC.journal
+        messages=QuorumMessage,
+        requests=QuorumBegin | VoteCast | Elected | Forget,
+        journal=CODEC.journal,
     )
 
     def __init__(self, site: str, *, flaws: Iterable[str] = ()) -> None:
@@ -197,6 +201,8 @@ class QuorumSite(BaseCore[QuorumEffect]):
                 return self._enter(name, self._vote(name, known, yes))
             case Elected(name, members):
                 return self._enter(name, self._elected(name, members))
+            case Forget(name):
+                return forget(self._transactions, name)
             case _:
                 assert_never(event)
 

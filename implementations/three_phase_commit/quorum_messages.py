@@ -6,8 +6,8 @@ import json
 from dataclasses import dataclass
 from enum import Enum
 
-from ..contract import Codec, LocalError, Received, Send, storable
-from .messages import AskVote, Decide, Notify, Persist, Vote, VoteCast, VoteRequest
+from ..contract import Codec, Discard, LocalError, Received, Send, storable
+from .messages import AskVote, Decide, Forget, Notify, Persist, Vote, VoteCast, VoteRequest
 
 
 class QuorumState(Enum):
@@ -94,7 +94,7 @@ class Elected:
     members: frozenset[str]
 
 
-QuorumEvent = QuorumBegin | Received[QuorumMessage] | VoteCast | Elected
+QuorumEvent = QuorumBegin | Received[QuorumMessage] | VoteCast | Elected | Forget
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +108,7 @@ class QuorumEntered:
     last_attempt: int
 
 
-QuorumEffect = Persist[QuorumEntered] | Send[QuorumMessage] | AskVote | Notify
+QuorumEffect = Persist[QuorumEntered] | Send[QuorumMessage] | AskVote | Notify | Discard
 
 
 class _Codec(Codec[QuorumEntered]):

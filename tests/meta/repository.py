@@ -44,7 +44,12 @@ LAYERS: dict[str, set[str] | None] = {
     "implementations.simulation": {"traces", "language", "implementations.sessions", *SHARED},
     # The runtime knows no protocol. A protocol's `serving.py` puts it there.
     "implementations.runtime": SHARED,
-    "serving": {"implementations", "implementations.runtime", *SHARED},
+    "serving": {"implementations", "implementations.runtime", "implementations.postgres", *SHARED},
+    # Databases know no protocol either. Their folder has its own log map and fault run.
+    "implementations.postgres": {
+        *("implementations", "implementations.runtime", "implementations.stress"),
+        *("checkers", "traces", "language", *SHARED),
+    },
     "implementations.stress": {"checkers", "traces", "language", "implementations.simulation"},
     "adapters": {
         "implementations.stress",

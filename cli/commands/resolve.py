@@ -1,0 +1,50 @@
+"""`quorate resolve`: finishes the transactions that crashed nodes have left prepared."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import asdict
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from ...language.base.plurals import counted
+from ..running.serving import needing_the_runtime
+from ..terminal.options import JsonOption, path_option, text_option
+from ..terminal.outputs import JsonOutput
+from ..terminal.status import Status, guarded, tell, unread
+
+EPILOG = "Exit status: 0 none is left in doubt, 1 logs contradict each other, 3 some are in doubt."
+
+
+@guarded()
+def command(
+    database: Annotated[list[str], text_option("ADDRESS", "A PostgreSQL connection string.")],
+    data: Annotated[
+        list[Path] | None, path_option("DIR", "The data folder of a node that is not running.")
+    ] = None,
+    dry_run: Annotated[
+        bool, typer.Option("--dry-run", help="Show the outcomes, and change nothing.")
+    ] = False,
+    json: JsonOption = None,
+) -> Status:
+    """Commit or roll back prepared transactions, where the nodes' logs determine the outcome."""
+    output = JsonOutput(json)
+    with needing_the_runtime("postgres"):
+        from ...implementations.postgres.resolve import Outcome, resolve
+
+        found = asyncio.run(resolve(database, data or (), dry_run=dry_run))
+    outcomes = [one.outcome for one in found]
+    left = outcomes.count(Outcome.IN_DOUBT) + outcomes.count(Outcome.CONTRADICTION)
+    if not output.on_stdout:
+        with unread():
+            for one in found:
+                tell(f"database {one.database}  {one.gid}\n  {one.outcome.value}: {one.reason}")
+            done = f"{len(found) - left} {'can be ' * dry_run}resolved"
+            tell(f"{counted(len(found), 'prepared transaction')}: {done}, {left} left", bold=True)
+    listed = [asdict(one) | {"outcome": one.outcome.value} for one in found]
+    output.write({"dry_run": dry_run, "transactions": listed})
+    if Outcome.CONTRADICTION in outcomes:
+        return Status.VIOLATED
+    return Status.INCONCLUSIVE if left else Status.HOLDS

@@ -1,0 +1,1 @@
+"""Atomic commit across PostgreSQL databases. Needs the extra `postgres`."""

@@ -1,0 +1,71 @@
+"""Transactions across PostgreSQL databases, by two-phase commit."""
+
+from __future__ import annotations
+
+from collections.abc import Coroutine
+from typing import Any
+
+from ..contract import Codec, Discard
+from ..postgres.records import Name, Stage
+from ..postgres.transactions import Transactions
+from ..runtime.config import ConfigError
+from ..runtime.node import Node
+from .coordinator import Coordinator
+from .effects import Decided, VoteRequested
+from .events import CastVote, Forget, Request
+from .messages import Decision, Vote
+from .participant import Participant
+from .records import CODEC, DecisionRecord, StartRecord, YesRecord
+
+
+class TwoPhaseCommit(Transactions):
+    """Each node coordinates the transactions that it is sent, and votes for its database."""
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        if node.options.get("termination", "cooperative") != "cooperative":
+            raise ConfigError("on a real network, only termination=cooperative is safe")
+        self.coordinator = node.host(Coordinator, part="coordinator")
+        self.participant = node.host(Participant)
+        self.coordinator.on_effect, self.participant.on_effect = self._on_decision, self._on_request
+        self.attach(f"presumption={node.options.get('presumption', 'nothing')}", self.coordinator)
+
+    @staticmethod
+    def codec(variant: str) -> Codec[Any]:
+        """See `Transactions`."""
+        return CODEC
+
+    @staticmethod
+    def stage(record: Any, node: str, part: str) -> Stage | None:
+        """See `Transactions`."""
+        if isinstance(record, DecisionRecord):
+            return Stage.COMMITTED if record.decision is Decision.COMMIT else Stage.ABORTED
+        return {StartRecord: Stage.BEGUN, YesRecord: Stage.PREPARED}.get(type(record))
+
+    async def begin(self, name: Name, participants: tuple[str, ...]) -> None:
+        """See `Transactions`."""
+        self.coordinator.handle(Request(str(name), participants))
+
+    def forget(self, name: Name) -> bool:
+        """See `Transactions`. The coordinator forgets by itself, when it has all it waits for."""
+        transaction = str(name)
+        if transaction in self.coordinator.core.transactions:
+            return False
+        if "" in self.stages[name]:
+            self.participant.handle(Forget(transaction, copies=False))
+        for hosted in (self.coordinator, self.participant):
+            hosted.journal.write([Discard((transaction,))])
+        return True
+
+    def _on_decision(self, effect: object) -> None:
+        if isinstance(effect, Decided):
+            self.decided(effect.transaction, commit=effect.decision is Decision.COMMIT)
+
+    def _on_request(self, effect: object) -> Coroutine[Any, Any, None] | None:
+        if not isinstance(effect, VoteRequested):
+            return None
+        name, cast = effect.transaction, self.participant.handle
+        return self.vote(name, lambda yes: cast(CastVote(name, Vote.YES if yes else Vote.NO)))
+
+
+service = TwoPhaseCommit

@@ -1,0 +1,212 @@
+"""Two-phase and three-phase commit on a real PostgreSQL server with two databases."""
+
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+import psycopg
+import pytest
+
+from quorate.implementations.postgres import stress
+from quorate.implementations.runtime.cluster import LocalCluster, free_ports
+from quorate.implementations.stress.processes import Tree
+from quorate.tests.cli.conftest import quorate
+from quorate.tests.depth import when_deep
+from quorate.tests.implementations.runtime.nodes import eventually, health
+
+__all__ = ["quorate"]
+
+pytestmark = pytest.mark.skipif(not stress.programs(), reason="PostgreSQL is not installed")
+
+# PREPARE TRANSACTION runs a deferred trigger: it fails for 13, and waits while lock 1 is held.
+SCHEMA = """
+    CREATE TABLE t (x int PRIMARY KEY);
+    CREATE FUNCTION gate() RETURNS trigger LANGUAGE plpgsql AS
+        'BEGIN PERFORM pg_advisory_xact_lock_shared(1), 1 / (NEW.x - 13); RETURN NULL; END';
+    CREATE CONSTRAINT TRIGGER gate AFTER INSERT ON t INITIALLY DEFERRED
+        FOR EACH ROW EXECUTE FUNCTION gate()
+"""
+PATIENT = ["--timeout=0.1", "--set=request_seconds=120", "--set=lock_seconds=120"]
+
+
+class Server:
+    def __init__(self, port):
+        self.port = port
+
+    def address(self, name):
+        return f"{stress.address(self.port)} dbname={name}"
+
+    def connect(self, name="postgres"):
+        return psycopg.connect(self.address(name), autocommit=True)
+
+    def run(self, name, text):
+        with self.connect(name) as link:
+            cursor = link.execute(text)
+            return [row[0] for row in cursor] if cursor.description else None
+
+    def answers(self):
+        with suppress(psycopg.OperationalError):
+            return self.run("postgres", "SELECT 1")
+
+    def prepared(self):
+        return self.run("postgres", "SELECT database::text FROM pg_prepared_xacts ORDER BY 1")
+
+    def having(self, number):
+        return [one for one in ("n1", "n2") if self.run(one, f"SELECT 1 FROM t WHERE x = {number}")]
+
+
+@pytest.fixture(scope="module")
+def running():
+    with tempfile.TemporaryDirectory() as folder:  # Another user cannot enter pytest's.
+        server = Server(free_ports(1)[0])
+        command = stress.server(Path(folder), server.port)
+        for path in (folder, f"{folder}/password") if os.getuid() == 0 else ():
+            shutil.chown(path, "postgres")
+        quiet = subprocess.DEVNULL
+        tree = Tree(command, output=quiet, errors=quiet, folder=Path(folder), user="postgres")
+        try:
+            eventually(server.answers)
+            for name in ("n1", "n2"):
+                server.run("postgres", f"CREATE DATABASE {name}")
+                server.run(name, SCHEMA)
+            yield server
+        finally:
+            tree.kill()
+            tree.keeper.wait()
+
+
+@pytest.fixture
+def server(running):
+    for name in ("n1", "n2"):
+        running.run(name, "DELETE FROM t")
+    return running
+
+
+@contextmanager
+def nodes_of(protocol, server, folder, *options):
+    """n1 and n2 have the databases. n3 has none, and waits a minute for votes."""
+    cluster = LocalCluster(
+        protocol, dict.fromkeys(("n1", "n2", "n3")), folder, [*PATIENT, *options]
+    )
+    for node in cluster.nodes[:2]:
+        node.arguments.append(f"--set=database={server.address('{node}')}")
+    cluster.nodes[2].arguments.append("--timeout=30")
+    with cluster:
+        for node in cluster.nodes:
+            eventually(lambda node=node: is_connected(node))
+        yield cluster.nodes
+
+
+def is_connected(node):
+    found = health(node)
+    return found.get("ready") and all(found["peers"].values())
+
+
+def insert(node, first, second=None):
+    statements = {
+        name: [{"sql": "INSERT INTO t VALUES ($1) RETURNING x", "parameters": [number]}]
+        for name, number in (("n1", first), ("n2", second or first))
+    }
+    return node.request("POST", "/transactions", {"statements": statements}, timeout=100)
+
+
+@contextmanager
+def held_up(server, nodes, number):
+    """A transaction for which n1 has voted, while the PREPARE of n2 waits for the block to end."""
+    with ThreadPoolExecutor() as pool, server.connect("n2") as gate:
+        gate.execute("SELECT pg_advisory_lock(1)")
+        answer = pool.submit(insert, nodes[2], number)
+        eventually(lambda: health(nodes[0]).get("undecided"))
+        eventually(lambda: server.run("n2", "SELECT 1 FROM pg_locks WHERE NOT granted"))
+        yield answer
+
+
+def kill(*nodes):
+    for node in nodes:
+        node.process.kill()
+        node.process.wait()
+
+
+def resolve(quorate, server, nodes, *more):
+    words = [word for name in ("n1", "n2") for word in ("--database", server.address(name))]
+    words += [word for node in nodes for word in ("--data", node.data)]
+    ran = quorate("resolve", *words, *more, "--json", "-")
+    return ran.status, ran.out and [one["outcome"] for one in json.loads(ran.out)["transactions"]]
+
+
+def check_requests(server, nodes):
+    status, said = insert(nodes[2], 1)
+    assert (status, said["results"]["n2"]) == (200, [{"count": 1, "rows": [[1]]}])
+    assert server.having(1) == ["n1", "n2"]
+    assert "duplicate key" in insert(nodes[2], 2, 1)[1]["error"]
+    assert insert(nodes[2], 3, 13)[0] == insert(nodes[0], 13, 3)[0] == 409
+    wrong = {
+        "COMMIT": 400,
+        "/* */ END": 400,
+        "INSERT INTO t VALUES (4); COMMIT": 409,
+        "SELECT generate_series(1, 20000)": 409,
+    }
+    for text, status in wrong.items():
+        body = {"statements": {"n1": [{"sql": text}]}}
+        assert nodes[0].request("POST", "/transactions", body)[0] == status
+    missed = [{"sql": "DELETE FROM t WHERE x = 7", "count": 1}]
+    for name, status in (("n1", 409), ("n3", 409), ("n4", 400)):
+        assert (
+            nodes[0].request("POST", "/transactions", {"statements": {name: missed}})[0] == status
+        )
+    assert nodes[0].request("POST", "/peer/pending")[0] == 403
+    eventually(lambda: not any(health(one).get("remembered", 1) for one in nodes[:2]))
+    assert server.run("n1", "SELECT x FROM t") == server.run("n2", "SELECT x FROM t") == [1]
+    assert not server.prepared()
+
+
+@pytest.mark.parametrize("options", [[], *when_deep(["--set=presumption=abort"])])
+def test_two_phase_commit_blocks_and_resolve_needs_the_coordinators_log(
+    server, quorate, tmp_path, options
+):
+    with nodes_of("two-phase-commit", server, tmp_path, *options) as nodes:
+        check_requests(server, nodes)
+        with held_up(server, nodes, 5):
+            kill(nodes[2])
+        eventually(lambda: health(nodes[1]).get("undecided"))
+        assert resolve(quorate, server, nodes)[0] == 2  # The logs of running nodes may change.
+    assert resolve(quorate, server, nodes[:2]) == (3, ["in doubt"] * 2)
+    assert resolve(quorate, server, nodes[2:], "--dry-run") == (0, ["abort"] * 2)
+    assert server.prepared() == ["n1", "n2"]
+    assert resolve(quorate, server, nodes[2:]) == (0, ["abort"] * 2)
+    assert (server.prepared(), server.having(5)) == ([], [])
+
+
+def test_three_phase_commit_goes_on_and_resolve_finishes_a_commit(server, quorate, tmp_path):
+    with nodes_of("three-phase-commit", server, tmp_path) as nodes:
+        check_requests(server, nodes)
+        with held_up(server, nodes, 5):
+            kill(nodes[2])
+        eventually(lambda: not any(health(one).get("remembered") != 1 for one in nodes[:2]))
+        eventually(lambda: not server.prepared())
+        assert server.having(5) == []
+
+        # With their timers short, the others would abort the next one before it can commit.
+        kill(*nodes[:2])
+        for node in nodes:
+            node.arguments.append("--timeout=30")
+            node.start()
+        eventually(lambda: all(map(is_connected, nodes)))
+        with held_up(server, nodes, 6) as answer:
+            server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS false")
+            cut = (
+                "SELECT pg_terminate_backend(pid, 9000) FROM pg_stat_activity WHERE datname = 'n1'"
+            )
+            server.run("postgres", cut)
+        assert answer.result()[0] == 200
+        kill(*nodes)
+    server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS true")
+    assert server.having(6) == ["n2"]
+    assert resolve(quorate, server, []) == (3, ["in doubt"])
+    assert resolve(quorate, server, nodes[1:2]) == (0, ["commit"])
+    assert (server.prepared(), server.having(6)) == ([], ["n1", "n2"])
