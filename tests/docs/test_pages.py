@@ -18,7 +18,9 @@ from pathlib import Path
 
 import pytest
 
+from quorate.checkers.conformance.overlap import running
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
+from quorate.tests.depth import by_depth
 
 __all__ = ["own_imports", "quorate"]
 
@@ -81,7 +83,9 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
 @pytest.mark.parametrize(
     ("page", "before"),
     [
+        ("../README.md", None),
         ("tutorial.md", None),
+        ("interleaving.md", "../README.md"),
         ("how-to/read-a-counterexample.md", "tutorial.md"),
         ("reference/api.md", "../README.md"),
         ("progress.md", None),
@@ -90,6 +94,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
 )
 def test_a_page_is_true(page: str, before: str | None, quorate: Quorate, monkeypatch) -> None:
     monkeypatch.delenv("QUORATE_CONFIRM")
+    monkeypatch.setattr(running, "SCHEDULES", by_depth(40, running.SCHEDULES))
     for name, text in files(before) if before else ():
         write(name, text)
     executed = 0

@@ -22,6 +22,7 @@ SLACK = 100.5 * TICK
 """The time that the loop takes to wake. What completes meanwhile falls into the same turn."""
 NEVER = 1e9
 """A timer that is this many seconds away does not fire."""
+_DUE = attrgetter("due")
 
 
 class Kind(Enum):
@@ -179,7 +180,7 @@ class Scheduler:
         """Make one pass: complete the events that are due. Raises Over."""
         if self._fresh or self.pending or self.watches:
             due = self._due()
-            for event in sorted(due, key=attrgetter("due")):
+            for event in sorted(due, key=_DUE) if due[1:] else due:
                 self.happened(event.key)
                 event.action()
             if due:
@@ -190,19 +191,20 @@ class Scheduler:
             raise Over
 
     def _due(self) -> list[Event]:
-        wake_at = min([watch() for watch in tuple(self.watches)], default=math.inf)
+        wake_at = min([watch() for watch in tuple(self.watches)]) if self.watches else math.inf
         fresh, self._fresh, now = self._fresh, [], self.now
         self.pending += filter(self._decide, fresh)
         due, left = list[Event](), list[Event]()
         ahead: dict[Hashable, float] = {}  # by lane, when the last event completed
         for event in self.pending:
-            for end in event.ends if self.cuts else ():
-                event.due = max(event.due, self.cuts.get(end, 0))
-            before = ahead.get(lane := event.lane or event, 0)
-            ahead[lane] = math.inf
+            if self.cuts:
+                event.due = max(event.due, 0, *(self.cuts.get(end, 0) for end in event.ends))
+            before = ahead[lane] if (lane := event.lane or event) in ahead else 0
             if before == math.inf or (event.party is not None and event.party.held):
+                ahead[lane] = math.inf
                 left.append(event)
             elif event.due > now or event.turns:
+                ahead[lane] = math.inf
                 event.turns -= event.due <= now
                 wake_at = min(wake_at, event.due)
                 left.append(event)
@@ -223,7 +225,9 @@ class Scheduler:
             event.due += decision.seconds
             event.turns = decision.turns
             return decision.kind != LOSS
-        return not (event.is_datagram and any(self.cuts.get(e, 0) > self.now for e in event.ends))
+        return not event.is_datagram or not (
+            any(self.cuts.get(e, 0) > self.now for e in event.ends)
+        )
 
     def advance(self, deadline: float) -> None:
         """Let time pass after a pass, until the next event or the deadline. Raises Stuck."""

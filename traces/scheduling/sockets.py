@@ -21,6 +21,7 @@ FIRST_FD = 1 << 24
 """Above any real descriptor."""
 _WINDOW = 4 << 20  # bytes that a connection holds, which is Linux's largest send buffer
 _SEGMENT = 1 << 16
+_PEEK = int(socket.MSG_PEEK)  # an operator of an enumeration is slow
 _ANY: dict[int, str] = {socket.AF_INET: "0.0.0.0", socket.AF_INET6: "::"}
 _LOOPBACK: dict[int, str] = {socket.AF_INET: "127.0.0.1", socket.AF_INET6: "::1"}
 
@@ -349,12 +350,12 @@ class Socket(socket.socket):
         self._wait(POLLIN)
         if self._kind == socket.SOCK_DGRAM:
             self._raise_pending()
-            data, source = self._queue[0] if flags & socket.MSG_PEEK else self._queue.popleft()
+            data, source = self._queue[0] if flags & _PEEK else self._queue.popleft()
             return data[:size], self._told(source)
         data = bytes(self._data[:size])
         if not data and not self._eof:
             self._raise_pending()
-        if self.peer is not None and not flags & socket.MSG_PEEK:
+        if self.peer is not None and not flags & _PEEK:
             del self._data[:size]
             if self.peer._unread >= _WINDOW:
                 self.peer._stir()
