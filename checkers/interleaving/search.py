@@ -38,6 +38,8 @@ from .strategies import strategy
 T = TypeVar("T")
 
 TIME_LIMIT, MAX_DELAY = 10.0, 120.0
+SEEDS = 1 << 32
+"""The seeds of runs that each seed of a search has."""
 _PATIENT = 1.0
 """Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
 _BATCH = 0.25  # seconds
@@ -69,7 +71,7 @@ def interleave(
     _require(
         faults, time_limit=time_limit, schedules=schedules, max_delay=max_delay, workers=workers
     )
-    plain = Schedule(seed=seed << 32, faults=tuple(faults))
+    plain = Schedule(seed=seed * SEEDS, faults=tuple(faults))
     shared = multiprocessing.RawArray("q", 2)  # the runs so far; 1 after Ctrl-C
     cores = workers or usable_cores()
     search = _Search(program, plain, time_limit, schedules or math.inf, max_delay, cores, shared)

@@ -29,7 +29,7 @@ from ....traces.trace import Outcome, Overlap, Trace, TraceMeta, stored
 from ...interleaving import Interleaving, interleave
 from ...interleaving.result import Saved
 from ...interleaving.running import run
-from ...interleaving.search import quietly
+from ...interleaving.search import SEEDS, quietly
 from ...processes import Pool
 from ..graph import Ground
 from ..result import Divergence, Group, Overlaps
@@ -144,7 +144,7 @@ class Overlapping:
         return driver
 
     def _case_of(self, schedule: Schedule) -> Case:
-        return self.cases[schedule.seed % (1 << 32) % len(self.cases)]
+        return self.cases[schedule.seed % SEEDS % len(self.cases)]
 
     def _is_of_processes(self, case: Case) -> bool:
         return move_of(self.instance.processes, case.lanes[0][0]) is not None
@@ -152,9 +152,12 @@ class Overlapping:
     async def overlap(self) -> None:
         """The program of the search: the seed of a run picks its case."""
         calls: list[Call] = []
-        case = self._case_of(cast(Loop, asyncio.get_running_loop()).scheduler.chooser.schedule)
+        scheduler = cast(Loop, asyncio.get_running_loop()).scheduler
+        case = self._case_of(schedule := scheduler.chooser.schedule)
+        if schedule.seed % SEEDS < len(self.cases):  # each case first runs without delays
+            scheduler.chooser = Chooser(schedule)
         driver = await self._arrive(case, calls)
-        driver.loop.scheduler.calm = False
+        scheduler.calm = False
         work = self._free_processes if self._is_of_processes(case) else self._lanes
         for task in await work(driver, case, calls):
             task.cancel()
