@@ -6,7 +6,7 @@ import json
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from itertools import count
 from pathlib import Path
@@ -67,6 +67,16 @@ class Journal:
             self._file.close()
 
 
+def timings(history: Path) -> Iterator[tuple[float, float]]:
+    """The times of the call and the answer, for each operation of a journal that succeeded."""
+    called: dict[Any, float] = {}
+    with history.open("rb") as lines:
+        for event in map(json.loads, lines):
+            if event["type"] == "ok":
+                yield called[event["process"]], event["time"]
+            called[event["process"]] = event["time"]
+
+
 class _Session:
     """One process of the history, with its connection."""
 
@@ -106,7 +116,8 @@ class _Session:
         try:
             result = self._client.perform(call)
             with journal.lock:
-                result = json.loads(json.dumps(workload.answer(call, result), default=_plain))
+                result = workload.answer(call, result)
+            result = json.loads(json.dumps(result, default=_plain, allow_nan=False))
         except NotLoopback:
             raise
         except Exception as error:  # noqa: BLE001 - as above

@@ -158,6 +158,7 @@ class Cluster:
                 folder=node.group.folder or node.place.data,
                 environment={k: node.place.fill(v) for k, v in node.group.environment.items()},
                 user=node.group.user,
+                scratch=node.place.data.parent,
             )
 
     def _kill(self, nodes: Sequence[Node]) -> None:

@@ -1,7 +1,8 @@
 """Runs a command, and kills all that it has started once a pipe closes or the command ends.
 
-Usage: `python -I -S keeper.py DESCRIPTOR USER COMMAND...`. As a subreaper it inherits orphans, so
-neither a double fork nor a new session escapes it. It imports little, to start quickly.
+Usage: `python -I -S keeper.py DESCRIPTOR USER SCRATCH COMMAND...`. As a subreaper it inherits
+orphans, so neither a double fork nor a new session escapes it. If the pipe closes without a word,
+its holder has died, and the folder SCRATCH is removed too. It imports little, to start quickly.
 """
 
 import ctypes
@@ -68,15 +69,16 @@ def _keep(lifeline: int, user: str, command: list[str]) -> int:
     signal.set_wakeup_fd(wake, warn_on_full_buffer=False)
     for number in (signal.SIGCHLD, signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
         signal.signal(number, lambda *_: None)
-    status = int(signal.SIGKILL)
+    status, waiting = int(signal.SIGKILL), select.poll()
+    for descriptor in (lifeline, woken):
+        waiting.register(descriptor, select.POLLIN)
     while True:
         ended, how = os.waitpid(-1, os.WNOHANG)
         if ended == child:
             status = how
             break
         if not ended and (
-            lifeline in select.select([lifeline, woken], [], [])[0]
-            or set(os.read(woken, 512)) != {signal.SIGCHLD}
+            lifeline in dict(waiting.poll()) or set(os.read(woken, 512)) != {signal.SIGCHLD}
         ):
             send([child], signal.SIGKILL)
             break
@@ -91,5 +93,18 @@ def _keep(lifeline: int, user: str, command: list[str]) -> int:
         return code if code >= 0 else 128 - code
 
 
+def _main(descriptor: str, user: str, scratch: str, *command: str) -> None:
+    lifeline = int(descriptor)
+    status = _keep(lifeline, user, [*command])
+    os.set_blocking(lifeline, False)
+    try:
+        if scratch and not os.read(lifeline, 1):
+            import shutil
+
+            shutil.rmtree(scratch, ignore_errors=True)
+    finally:  # also if there is nothing to read
+        os._exit(status)
+
+
 if __name__ == "__main__":
-    os._exit(_keep(int(sys.argv[1]), sys.argv[2], sys.argv[3:]))
+    _main(*sys.argv[1:])

@@ -29,14 +29,25 @@ class Tree:
         folder: Path | None = None,
         environment: Mapping[str, str] | None = None,
         user: str = "",
+        scratch: Path | str = "",
     ) -> None:
+        """`scratch` is a folder to remove if this process is killed."""
         # A proxy from the environment would take the requests of a node off this machine.
         inherited = {k: v for k, v in os.environ.items() if not k.lower().endswith("_proxy")}
         watched, held = os.pipe()
-        self._lifeline = open(held, "wb")  # noqa: SIM115 - `kill` closes it
+        self._lifeline = open(held, "wb", buffering=0)  # noqa: SIM115 - `kill` closes it
         try:
             self.keeper = subprocess.Popen(
-                [sys.executable, "-I", "-S", keeper.__file__, str(watched), user, *command],
+                [
+                    sys.executable,
+                    "-I",
+                    "-S",
+                    keeper.__file__,
+                    str(watched),
+                    user,
+                    scratch,
+                    *command,
+                ],
                 stdin=source,
                 stdout=output,
                 stderr=errors,
@@ -65,7 +76,8 @@ class Tree:
 
     def kill(self) -> None:
         """Have all killed with SIGKILL. `keeper.wait` returns when they are gone."""
-        self._lifeline.close()
+        with suppress(BrokenPipeError), self._lifeline:
+            self._lifeline.write(b"!")
 
     def memory(self) -> int:
         """Resident bytes."""
@@ -78,8 +90,8 @@ class Tree:
     def holds(self, socket: int) -> bool:
         """True if one of the processes has the socket with this inode open."""
         for one in self.members():
-            with suppress(OSError):
-                for entry in os.scandir(f"/proc/{one}/fd"):
+            with suppress(OSError), os.scandir(f"/proc/{one}/fd") as entries:
+                for entry in entries:
                     with suppress(OSError):
                         if os.readlink(entry) == f"socket:[{socket}]":
                             return True

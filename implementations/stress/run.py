@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import math
 import sys
 import time
@@ -9,6 +10,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -22,7 +24,7 @@ from ...language.base.failures import UsageError
 from ...language.base.plurals import counted
 from . import events
 from .calls import Workload
-from .clients import Clients, Journal
+from .clients import Clients, Journal, timings
 from .cluster import Cluster, Servers
 from .maelstrom import Programs
 from .nemesis import Nemesis, Struck
@@ -34,6 +36,7 @@ FIRST_LOOK = 3.0
 
 _FEWEST, _LEAST_SHARE = 20, 0.05  # of successes, below which a run has shown nothing
 _MOST_COMPLAINTS = 10
+_LINE = 60e-6  # seconds to judge and report one line of a history, on a busy machine
 
 
 @dataclass(frozen=True)
@@ -88,6 +91,13 @@ class Outcome:
             self.validated is not None and self.validated.verdict == "not valid"
         )
 
+    @cached_property
+    def latency(self) -> dict[str, float]:
+        """The seconds that successful operations took."""
+        taken = sorted(end - call for call, end in timings(self.history))
+        shares = {"median": 0.5, "p99": 0.99, "max": 1.0} if taken else {}
+        return {name: round(taken[int(x * (len(taken) - 1))], 6) for name, x in shares.items()}
+
     def count(self, kind: str) -> int:
         """The number of events of a type."""
         return sum(number for (_, one), number in self.outcomes.items() if one == kind)
@@ -97,7 +107,12 @@ def run(setup: Setup, faults: Iterable[Fault], folder: Path, seconds: float = ma
     """Strike a new cluster for some seconds, or until the deadline. Raises UsageError."""
     if sys.platform != "linux":
         raise UsageError("fault runs need Linux, where no process can escape them")
-    return _Run(setup, folder).run(faults, seconds)
+    try:
+        return _Run(setup, folder).run(faults, seconds)
+    except OSError as error:
+        if error.errno != errno.EMFILE:
+            raise
+        raise UsageError("too many links for the limit of open files: raise `ulimit -n`") from None
 
 
 class _Run:
@@ -111,9 +126,12 @@ class _Run:
         self._workload.has = setup.target.operations
         if lacks := sorted({*self._workload.needs} - setup.target.operations):
             raise UsageError(f"{setup.target.name}: the client has no {' and no '.join(lacks)}")
+        if self._workload.model:
+            model_of(self._workload.model)
         self._eventual = type(self._workload).unsettled is not Workload.unsettled
         self._last: dict[str, list[int]] = {}
         self._judged = -1
+        self._under_faults = Counter[tuple[str, str]]()
 
     def run(self, faults: Iterable[Fault], seconds: float) -> Outcome:
         found, setup, target = self._found, self._setup, self._target
@@ -146,29 +164,33 @@ class _Run:
     def _work(self, seconds: float) -> None:
         """Leave time at the end: for the nodes to recover, for the judge and for the event logs."""
         found, nemesis, target = self._found, self._nemesis, self._target
-        whole = self._setup.deadline - time.monotonic()
-        calm_end = self._setup.deadline - 0.03 * whole - 0.2
-        calm_end -= min(0.3 * whole, 120) if target.events and seconds == math.inf else 0
-        patience = target.patience + 2 * target.timeout + 1
-        end = calm_end - min(patience, 0.6 * whole if self._eventual else 0.1 * whole + 1)
-        if not self._start(end):
+        whole, patience = self._setup.deadline - time.monotonic(), target.patience
+        after = 0.2 + (min(0.25 * whole, 60) if target.events and seconds == math.inf else 0)
+        calm = min(
+            patience + 2 * target.timeout + 1, 0.6 * whole if self._eventual else 1 + whole / 10
+        )
+
+        def end() -> float:
+            return self._setup.deadline - after - calm - _LINE * self._journal.lines
+
+        if not self._start(end()):
             return
-        began, look = self._journal.now(), FIRST_LOOK
+        began, look = self._journal.now(), FIRST_LOOK if seconds == math.inf else seconds
         while True:
             self._clients.go()
-            while nemesis.clock < min(look, seconds) and time.monotonic() < end:
-                nemesis.strike(min(look, seconds, nemesis.clock + 1), end)
-                done = self._journal.outcomes.total() // 2
-                self._setup.progress(
-                    f"{counted(len(nemesis.struck), 'fault')}, {done:,} operations"
-                )
-            found.window, look = (began, self._journal.now()), 2 * look
-            over = nemesis.clock >= seconds or time.monotonic() >= end
-            if not (over or self._eventual or seconds < math.inf):
-                self._judge(time.monotonic() + look / 20)
-            if over or found.is_wrong or (self._eventual and seconds == math.inf):
-                self._calm(calm_end)
-                if found.is_wrong or over or time.monotonic() >= end:
+            while nemesis.clock < look and time.monotonic() < end():
+                nemesis.strike(min(look, nemesis.clock + 1), end())
+                found.window = began, self._journal.now()
+                with self._journal.lock:
+                    self._under_faults = self._journal.outcomes.copy()
+                faults = counted(len(nemesis.struck), "fault")
+                self._setup.progress(f"{faults}, {self._under_faults.total() // 2:,} operations")
+            over, look = look >= seconds or time.monotonic() >= end(), 2 * look
+            if not (over or self._eventual):
+                self._judge(min(end(), time.monotonic() + max(1, look / 20)))
+            if over or found.is_wrong or self._eventual:
+                self._calm(end() + calm)
+                if over or found.is_wrong or time.monotonic() >= end():
                     return
 
     def _start(self, until: float) -> bool:
@@ -260,14 +282,19 @@ class _Run:
         for one in found.struck:
             one.end = min(one.end, self._journal.now())
         if self._eventual and not found.is_wrong:
-            found.lost = None if found.notes else found.lost
+            found.lost = None if found.lost else found.lost  # They may yet have arrived.
+        elif found.lost and not found.is_wrong:
+            found.complaints.append(f"{found.lost[0]} was acknowledged, and is lost")
         silent = [
             one.place.name for one in self._cluster.served if one.place.name not in self._last
         ]
         if silent and found.window[1] and not found.is_wrong:
             found.notes.append(f"the last reads did not succeed at {', '.join(silent)}")
-        good, every = found.count("ok"), found.count("invoke")
-        never = [f for f in self._workload.needs if not found.outcomes[f, "ok"]]
+        seen = self._under_faults
+        good, every = (
+            sum(n for (_, x), n in seen.items() if x == kind) for kind in ("ok", "invoke")
+        )
+        never = [f for f in self._workload.needs if not seen[f, "ok"]]
         if not found.nothing and (good < max(_FEWEST, _LEAST_SHARE * every) or never):
             few = f"{good:,} of {counted(every, 'operation')} succeeded"
             found.nothing = f"no {never[0]} succeeded" if never and good else few

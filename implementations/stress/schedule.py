@@ -38,11 +38,11 @@ class RealFaults(Faults):
 
 
 USUAL: Mapping[str, float] = {
-    "crash": 0.15,
+    "crash": 0.2,
     "outage": 0.04,
     "torn": 0.5,
-    "pause": 0.08,
-    "partition": 0.15,
+    "pause": 0.1,
+    "partition": 0.2,
     "one_way": 0.08,
     "delay": 0.08,
     "reset": 0.08,

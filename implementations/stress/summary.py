@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import json
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 from statistics import median
 from typing import Any
 
+from ...checkers.result import Verdict
 from ...language.base.plurals import counted
+from .clients import timings
 from .nemesis import Struck
 from .run import Outcome
 from .search import Found
@@ -30,24 +30,10 @@ def headline(outcome: Outcome) -> str:
     if outcome.violated:
         reason = outcome.complaints[0] if outcome.complaints else "the history is not linearizable"
         return f"violated: {reason if outcome.is_wrong else 'the event logs do not fit the spec'}"
-    return f"showed nothing: {outcome.nothing}" if outcome.nothing else verdict(outcome)
-
-
-def timings(history: Path) -> Iterator[tuple[float, float, str]]:
-    """The time of the call and of the end, and the type of that, for each operation that ended."""
-    called: dict[Any, float] = {}
-    with history.open("rb") as lines:
-        for event in map(json.loads, lines):
-            if event["type"] == "invoke":
-                called[event["process"]] = event["time"]
-            elif event["process"] in called:
-                yield called.pop(event["process"]), event["time"], event["type"]
-
-
-def _latency(outcome: Outcome) -> dict[str, float]:
-    taken = sorted(end - call for call, end, kind in timings(outcome.history) if kind == "ok")
-    shares = {"median": 0.5, "p99": 0.99, "max": 1.0} if taken else {}
-    return {name: round(taken[int(x * (len(taken) - 1))], 6) for name, x in shares.items()}
+    if outcome.nothing:
+        return f"showed nothing: {outcome.nothing}"
+    undecided = outcome.judgement is not None and outcome.judgement.verdict is Verdict.INCONCLUSIVE
+    return verdict(outcome) + ", but the history is not decided" * undecided
 
 
 def facts(outcome: Outcome, target: Target) -> Iterator[tuple[str, str]]:
@@ -55,7 +41,7 @@ def facts(outcome: Outcome, target: Target) -> Iterator[tuple[str, str]]:
     ends = ", ".join(f"{outcome.count(kind):,} {word}" for kind, word in _OUTCOMES.items())
     seconds = outcome.window[1] - outcome.window[0]
     yield "operations", f"{outcome.count('invoke'):,} in {seconds:.1f} s: {ends}"
-    if latency := _latency(outcome):
+    if latency := outcome.latency:
         yield "latency", ", ".join(f"{name} {x * 1000:,.1f} ms" for name, x in latency.items())
     kinds = Counter(one.kind for one in {one.fault for one in outcome.struck})
     kinds["torn"] = sum(one.torn for one in outcome.struck)
@@ -71,7 +57,7 @@ def facts(outcome: Outcome, target: Target) -> Iterator[tuple[str, str]]:
         memory, disk = ([one[at][part] for _, one in outcome.usage] for part in (0, 1))
         yield name, f"memory {_course(memory)}, disk {_course(disk)}"
     for text, number in outcome.errors.most_common(3):
-        yield "error", f"{number:,} × {text}"
+        yield "errors", f"{number:,} × {text}"
     for name, number in Counter(name for _, name, _ in outcome.exits).items():
         words = next(words for _, one, words in outcome.exits if one == name)
         yield "exit", f"{name} ended by itself {counted(number, 'time')}, first {words}"
@@ -117,7 +103,7 @@ def run_document(outcome: Outcome, target: Target) -> dict[str, Any]:
         "start": outcome.window[0],
         "end": outcome.window[1],
         "operations": {kind: outcome.count(kind) for kind in ("invoke", *_OUTCOMES)},
-        "latency": _latency(outcome),
+        "latency": outcome.latency,
         "errors": dict(outcome.errors.most_common()),
         "notes": outcome.notes,
         "exits": [{"time": time, "node": node} for time, node, _ in outcome.exits],
@@ -139,5 +125,5 @@ def document(found: Found, target: Target) -> dict[str, Any]:
     return run_document(found.first, target) | {
         "runs": found.runs,
         "fewest": fewest if found.first.violated else None,
-        "successes": [[a, b] for a, b, kind in timings(found.first.history) if kind == "ok"],
+        "successes": [*timings(found.first.history)],
     }

@@ -18,7 +18,7 @@ from .schedule import CLIENTS, OF_MESSAGES, USUAL, RealFaults, only
 from .web import FIELDS, Request, Web
 from .workloads import WORKLOADS
 
-MOST_NODES = 64
+MOST_NODES = 32
 MOST_CLIENTS = 256
 
 Loader = Callable[[str], Any]

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import re
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException, HTTPResponse
 from itertools import count
 from typing import Any
@@ -102,6 +102,8 @@ class Web:
         if body and body.startswith((b"{", b"[")) and "content-type" not in map(str.lower, headers):
             headers["Content-Type"] = "application/json"
         status, data = self._exchange(request.method, path, body, headers)
+        if status == HTTPStatus.GONE:
+            self._node.memory.pop("session", None)
         if status in request.missing:
             return None if values.get("value") is None else False
         if 200 <= status < 300 and status not in request.refused:
@@ -149,7 +151,7 @@ def _body(answer: HTTPResponse, deadline: float) -> bytes:
 
 
 def _result(text: str, path: str) -> Any:
-    """The value in an answer. A store may give a number back as text."""
+    """The value in an answer."""
     found: Any = text or None
     with suppress(ValueError):
         found = json.loads(text)
@@ -158,4 +160,4 @@ def _result(text: str, path: str) -> Any:
             found = found[int(step)] if isinstance(found, list) else found[step]
     except (LookupError, TypeError, ValueError):
         raise HTTPException(f"the answer has no {path}: {text[:80]}") from None
-    return int(found) if isinstance(found, str) and re.fullmatch("[0-9]{1,18}", found) else found
+    return found

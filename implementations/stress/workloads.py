@@ -45,9 +45,10 @@ class Registers(Workload):
                 self._seen[call.key] = call.result if call.f == "read" else number
 
     def answer(self, call: Call, result: Any) -> Any:
-        """A write or compare-and-set that is answered `false` has not happened."""
+        """A store may give a number back as text. What it answers `false` has not happened."""
         if call.f == "read":
-            return result
+            text = result.decode(errors="replace") if isinstance(result, bytes) else result
+            return int(text) if isinstance(text, str) and text.isdecimal() else text
         if result is False:
             raise Refused("answered false")
         if result == 0:
