@@ -42,7 +42,9 @@ def validate(path: Path, arguments: list[str], until: float) -> Validated:
     words = ["validate", str(path), *arguments]
     command, result = shlex.join(["quorate", *words]), path.with_suffix(".json")
     with path.with_suffix(".txt").open("wb") as text:
-        program = [sys.executable, "-c", _QUORATE, *words, "--json", str(result)]
+        # The command's own limit leaves it time to say how far it came, and misses the reading.
+        limit = ["--time-limit", f"{max(0.1, 0.8 * (until - time.monotonic()) - 3):.1f}"]
+        program = [sys.executable, "-c", _QUORATE, *words, *limit, "--json", str(result)]
         tree = Tree(program, output=text, errors=text)
     try:
         with suppress(subprocess.TimeoutExpired):
@@ -62,4 +64,5 @@ def validate(path: Path, arguments: list[str], until: float) -> Validated:
         detail += f"; next is {stuck['event']} in line {stuck['line']:,}"
     if status == 3:
         detail += f"; {found['limit']}"
+    detail += "".join(f"; {x[6:]}" for x in said.splitlines() if x.startswith("note: a log"))
     return Validated({0: "valid", 1: "not valid", 3: "not decided"}[status], detail, command)

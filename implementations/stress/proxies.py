@@ -13,6 +13,7 @@ from .network import Network
 from .schedule import Link
 
 _PIECE = 1 << 16
+_DIALS = 20
 _ABORT = struct.pack("ii", 1, 0)  # SO_LINGER: close with RST
 
 
@@ -96,12 +97,20 @@ class Proxies(Network):
     ) -> None:
         with suppress(OSError, ExceptionGroup):
             await self._passage(link)
-            await self.loop.sock_connect(far, (HOST, port))
+            await self._dial(far, link[1], port)
             async with asyncio.TaskGroup() as both:
                 both.create_task(self._carry(near, far, link))
                 both.create_task(self._carry(far, near, link[::-1]))
             for end in (near, far):
                 end.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, bytes(len(_ABORT)))
+
+    async def _dial(self, far: socket.socket, node: str, port: int) -> None:
+        """The caller is connected already and cannot try again, so a living node gets a moment."""
+        for _ in range(0 if node in self._silenced else _DIALS):
+            with suppress(ConnectionRefusedError, ConnectionAbortedError):
+                return await self.loop.sock_connect(far, (HOST, port))
+            await asyncio.sleep(0.02)
+        return await self.loop.sock_connect(far, (HOST, port))
 
     async def _carry(self, source: socket.socket, sink: socket.socket, link: Link) -> None:
         while True:

@@ -29,6 +29,10 @@ class Registers(Workload):
         self._numbers = count(1)
         self._seen: dict[int, Any] = {}
 
+    def first(self) -> Iterable[Call]:
+        """Wait until the store serves."""
+        return [Call("read", 0)]
+
     def calls(self, client: int, random: Random) -> Calls:
         """Half of the calls read, some of them a key that has been left alone for a while."""
         for number in self._numbers:

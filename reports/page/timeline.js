@@ -8,6 +8,7 @@ let bands = []; // what is under the pointer: [from, to, top, height, text]
 chart.id = "chart";
 chart.setAttribute("aria-label", "Faults, latency, memory and disk by time");
 chart.style.cssText = "border: 1px solid #d0d7de; border-bottom: 0; box-sizing: border-box";
+$("notes").style.columns = "30rem";
 $("axis").textContent = "Time runs from left to right.";
 
 function drawFaults(pen, x, names) {

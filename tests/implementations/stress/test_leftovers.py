@@ -27,8 +27,9 @@ time.sleep(600)
 TARGET = """
 faults = { pause = 50 }
 lasts = 1000
+workload = "echo"
 nodes = { count = 1, ports = ["p"], command = ["{python}", "-IS", "{here}/node.py", "{port.p}"] }
-client = { read = { path = "/" }, write = { path = "/" } }
+client = { echo = { path = "/" } }
 """
 
 

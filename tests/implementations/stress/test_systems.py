@@ -148,6 +148,7 @@ def test_a_cluster_survives_a_kill_and_a_partition(name):
     assert found.judgement, found.judgement
     assert not troubles(found)
     assert found.lost == []
+    assert name != "raft" or found.validated.verdict == "valid", found.validated
     assert [one["f"] for one in events(found) if one["process"] == "nemesis"] == [
         *("crash", "end-crash", "partition", "end-partition")
     ]
