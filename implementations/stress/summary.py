@@ -32,8 +32,10 @@ def headline(outcome: Outcome) -> str:
         return f"violated: {reason if outcome.is_wrong else 'the event logs do not fit the spec'}"
     if outcome.nothing:
         return f"showed nothing: {outcome.nothing}"
-    undecided = outcome.judgement is not None and outcome.judgement.verdict is Verdict.INCONCLUSIVE
-    return verdict(outcome) + ", but the history is not decided" * undecided
+    if outcome.judgement is not None and outcome.judgement.verdict is Verdict.INCONCLUSIVE:
+        return f"{verdict(outcome)}, but the history is not decided"
+    ended = f", but {outcome.exits[0][1]} ended by itself" if outcome.exits else ""
+    return verdict(outcome) + ended
 
 
 def facts(outcome: Outcome, target: Target) -> Iterator[tuple[str, str]]:
