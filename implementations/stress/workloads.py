@@ -34,13 +34,16 @@ class Registers(Workload):
         return [Call("read", 0)]
 
     def calls(self, client: int, random: Random) -> Calls:
-        """Half of the calls read, some of them a key that has been left alone for a while."""
+        """Every other client only reads: a write would drive it away from a deposed leader.
+
+        Some reads are of a key that has been left alone for a while.
+        """
         for number in self._numbers:
             key = (number // self.CALLS_PER_KEY + random.randrange(self.BUSY)) % self.KEYS
             seen, dice = self._seen.setdefault(key, None), random.random()
-            if dice < 0.5:
+            if dice < 0.2 or client % 2:
                 call = Call("read", key if dice > 0.1 else random.choice([*self._seen]))
-            elif dice < 0.7 and "cas" in self.has and type(seen) is int:
+            elif dice < 0.5 and "cas" in self.has and type(seen) is int:
                 call = Call("cas", key, (seen, number))
             else:
                 call = Call("write", key, number)
