@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import secrets
 from collections.abc import Callable, Coroutine, Hashable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
 from itertools import count
 from random import Random
 from time import monotonic
@@ -37,6 +36,7 @@ from .disk import Disk, Share
 from .events import Events
 from .metrics import Metrics
 from .request import Elsewhere, HttpError
+from .timers import Timers
 
 C = TypeVar("C", bound=BaseCore[Any])
 Done = Callable[[Reply | Refusal], None]
@@ -46,13 +46,6 @@ Line = dict[str, Any]
 _STATUS = {Reason.INVALID: 409, Reason.BUSY: 503, Reason.UNKNOWN: 504}
 _pack, _unpack = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder().decode
 _Deferred = tuple[Callable[[Any], None], Any]
-
-
-@dataclass(slots=True)
-class _Timer:
-    handle: asyncio.TimerHandle
-    rings: float
-    due: float
 
 
 class Driver:
@@ -76,6 +69,10 @@ class Driver:
         self.tick = config.timeout / USUAL_TIMEOUT / 1000
         """The seconds in one millisecond of the cores."""
         self.ended: asyncio.Future[BaseException | None] = self.loop.create_future()
+        self.timers = Timers[tuple["Hosted[Any]", Hashable]](
+            lambda key: self.guarded(key[0].handle, TimedOut(key[1]))
+        )
+        self._stall = config.timeout / 4
         self._metrics = metrics
         self._waiting: list[_Deferred] = []
         self._is_due = False
@@ -114,15 +111,22 @@ class Driver:
     def commit(self) -> None:
         """Write the group's lines and records, then carry out its other effects."""
         group, self._waiting, self._is_due = self._waiting, [], False
-        log = self.disk.log
+        log, began = self.disk.log, monotonic()
         forces, self.disk.must_force = self.disk.must_force and log.unforced > 0, False
         self.events.write(log.writes + forces)
         if forces:
-            began = monotonic()
             log.force()
             self._metrics.syncs.observe(monotonic() - began)
         for carry_out, effect in group:
             carry_out(effect)
+        # A node that has not listened, as during a large snapshot, must not blame its peers.
+        if (seconds := monotonic() - began) > self._stall:
+            self.timers.put_off(seconds)
+
+    def close(self) -> None:
+        """Release the files. Records that were never forced are dropped, as in a crash."""
+        self.disk.log.abandon()
+        self.events.close()
 
 
 class Hosted(Generic[C]):
@@ -151,7 +155,6 @@ class Hosted(Generic[C]):
         self.admits: Callable[[Any], bool] = lambda _: True
         """Says if the core is to get a message. If not, the message counts as lost."""
         self._driver, self._part = driver, name.partition("/")[2]
-        self._timers: dict[Hashable, _Timer] = {}
         self._calls: dict[Hashable, Done] = {}
         self._ids = count()
         self._now = int(monotonic() / driver.tick)
@@ -219,10 +222,9 @@ class Hosted(Generic[C]):
             # Timers do not wait for the write: a cancelled one must not expire meanwhile.
             elif isinstance(effect, SetTimer):
                 duration = self._driver.random.uniform(*self.core.duration(effect))
-                self._set_timer(effect.timer, monotonic() + duration * self._driver.tick)
+                self._driver.timers.set((self, effect.timer), duration * self._driver.tick)
             elif isinstance(effect, CancelTimer):
-                if running := self._timers.pop(effect.timer, None):
-                    running.handle.cancel()
+                self._driver.timers.cancel((self, effect.timer))
             else:
                 work.append((self._carry_out, effect))
         if records:
@@ -248,24 +250,6 @@ class Hosted(Generic[C]):
             self.handle(effect.event)
         elif work := self.on_effect(effect):
             self._driver.spawn(work)
-
-    def _set_timer(self, key: Hashable, due: float) -> None:
-        """Start a timer. Most are put off again and again, which need not trouble the loop."""
-        if (running := self._timers.get(key)) and running.rings <= due:
-            running.due = due
-            return
-        if running:
-            running.handle.cancel()
-        driver = self._driver
-        handle = driver.loop.call_later(due - monotonic(), driver.guarded, self._ring, key)
-        self._timers[key] = _Timer(handle, due, due)
-
-    def _ring(self, key: Hashable) -> None:
-        # The loop counts whole milliseconds, and may ring early.
-        if (due := self._timers.pop(key).due) > (now := monotonic()):
-            self._set_timer(key, max(due, now + 0.001))
-        else:
-            self.handle(TimedOut(key))
 
     def _describe(self, event: Any, effects: Sequence[Any]) -> Iterable[Line]:
         line: Line = {"core": self._part} if self._part else {}

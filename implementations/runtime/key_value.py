@@ -31,7 +31,7 @@ class StoreSettings(Settings):
 
     snapshot_every: int = 2000  # commands, each a batch of writes
     max_sessions: int = 10_000
-    max_store_bytes: int = 64 << 20
+    max_store_bytes: int = 16 << 20
 
 
 class _Put(msgspec.Struct, forbid_unknown_fields=True, kw_only=True):

@@ -7,7 +7,7 @@ import gc
 import os
 import signal
 import sys
-from contextlib import suppress
+from contextlib import closing, suppress
 from time import monotonic
 from typing import Any
 
@@ -41,20 +41,19 @@ def serve(config: Config, *, tied: bool = False) -> None:
 
 async def _run(kind: type[Service], config: Config, tied: bool) -> None:
     asked = _asked_to_stop(tied)
-    process = _Process(kind, config)
-    driver = process.node.driver
-    try:
-        await process.start()
-        await asyncio.wait([asked, driver.ended], return_when=asyncio.FIRST_COMPLETED)
-        if not driver.ended.done():
-            await process.drain()
-    finally:
-        driver.end(None)
-        await asyncio.gather(process.http.close(), process.node.peers.close())
+    node = Node(config, *split_settings(kind.settings_type, config.settings))
+    with closing(node.driver) as driver:
+        process = _Process(node, kind(node))
+        try:
+            await process.start()
+            await asyncio.wait([asked, driver.ended], return_when=asyncio.FIRST_COMPLETED)
+            if not driver.ended.done():
+                await process.drain()
+        finally:
+            driver.end(None)
+            await asyncio.gather(process.http.close(), node.peers.close())
     if error := driver.ended.result():
         raise error
-    driver.events.close()
-    driver.disk.log.close()
 
 
 def _asked_to_stop(tied: bool) -> asyncio.Future[Any]:
@@ -75,10 +74,9 @@ def _asked_to_stop(tied: bool) -> asyncio.Future[Any]:
 class _Process:
     """Wires a service to its node and the HTTP server."""
 
-    def __init__(self, kind: type[Service], config: Config) -> None:
-        self.node = node = Node(config, *split_settings(kind.settings_type, config.settings))
+    def __init__(self, node: Node, service: Service) -> None:
+        self.node, self.service = node, service
         self.http = HttpServer(node.settings, node.metrics, node.dispatch)
-        self.service = service = kind(node)
         node.on_connection = service.connected
         node.metrics.status = self._status
         self._routes = [

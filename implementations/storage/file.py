@@ -57,7 +57,7 @@ class FileLog:
             with self._working():
                 self._open()
         except StorageError:
-            self._release()
+            self.abandon()
             raise
 
     def append(self, key: str, entry: bytes, *, forced: bool) -> None:
@@ -109,7 +109,15 @@ class FileLog:
             if not self._broken:
                 self.force()
         finally:
-            self._release()
+            self.abandon()
+
+    def abandon(self) -> None:
+        """Release the file without forcing, as a crash does."""
+        for handle in (self._file, self._lock):
+            if handle >= 0:
+                os.close(handle)
+        self._file = self._lock = -1
+        self._broken = "the log is closed"
 
     def __enter__(self) -> Self:
         """Use as a context manager: closed at the end."""
@@ -196,13 +204,6 @@ class FileLog:
         _sync(self._file)
         os.replace(fresh, self._path)
         sync_folder(self._path.parent)
-
-    def _release(self) -> None:
-        for handle in (self._file, self._lock):
-            if handle >= 0:
-                os.close(handle)
-        self._file = self._lock = -1
-        self._broken = "the log is closed"
 
     @contextmanager
     def _working(self) -> Iterator[None]:
