@@ -53,7 +53,8 @@ def certify(folder: Path, names: Iterable[str]) -> None:
         command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"
         command += f" -subj /CN={name} -keyout {name}.key -out {name}.pem"
         if name != "ca":
-            command += f" -CA ca.pem -CAkey ca.key -addext subjectAltName=DNS:{name},IP:127.0.0.1"
+            known = f"DNS:{name}" + ",DNS:quorate-peer,IP:127.0.0.1" * (name != "client")
+            command += f" -CA ca.pem -CAkey ca.key -addext subjectAltName={known}"
             command += " -addext basicConstraints=CA:FALSE"
         subprocess.run(command.split(), cwd=folder, check=True, capture_output=True)
 

@@ -1,0 +1,99 @@
+"""The key-value store on real Raft nodes."""
+
+import json
+import re
+import shutil
+from pathlib import Path
+from random import Random
+
+import pytest
+
+from quorate.cli.catalog.layers import select
+from quorate.cli.catalog.registry import find
+from quorate.cli.commands.validate import Options, validate_log
+from quorate.cli.terminal.status import Status
+from quorate.implementations.runtime.cluster import LocalCluster
+from quorate.implementations.storage.file import tear
+from quorate.tests.implementations.runtime.nodes import (
+    PATIENCE,
+    answer,
+    eventually,
+    health,
+    leader_of,
+)
+
+OPTIONS = ["--set=snapshot_every=5", "--set=snapshot_chunk=50"]
+OK = 200, {"ok": True}
+
+
+def validated(folder, lines):
+    (log := folder / "all.ndjson").write_text("".join(f"{json.dumps(one)}\n" for one in lines))
+    model, settings = select(find("raft"), None, None, None)
+    return validate_log(str(log), model, settings, options=Options("served"), json=None)
+
+
+def fill(node, keys):
+    for key in keys:
+        assert answer(node, "PUT", f"/kv/{key}", {"value": key}) == OK
+
+
+def change(node, method, path, body=None):
+    """Change the members. A retry after an unknown outcome may find that done."""
+    assert answer(node, method, path, body)[0] in (200, 409)
+    return answer(node, "GET", "/members")[1]["voters"]
+
+
+def test_data_and_sessions_outlive_kills_and_changes_of_members(tmp_path):
+    joining = LocalCluster("raft", {"n4": None}, tmp_path, [*OPTIONS, "--set=join=true"])
+    with (
+        LocalCluster("raft", dict.fromkeys(["n1", "n2", "n3"]), tmp_path, OPTIONS) as first,
+        joining,
+    ):
+        old, (new,) = leader_of(first.nodes), joining.nodes
+        others = [one for one in first.nodes if one is not old]
+        session = answer(others[0], "POST", "/sessions")[1]["session"]
+        claim = {"expect": None, "value": "mine", "session": session, "sequence": 1}
+        assert answer(others[0], "POST", "/kv/owner/cas", claim) == OK
+
+        old.process.kill()
+        old.process.wait()
+        tear(old.data / "log", Random(1))
+        fill(others[1], range(15))
+        assert answer(others[1], "POST", "/kv/owner/cas", claim) == OK
+
+        eventually(lambda: health(new))
+        member = {"node": "n4", "address": f"127.0.0.1:{new.peer_port}"}
+        assert change(others[0], "POST", "/members", member) == ["n1", "n2", "n3", "n4"]
+        old.start()
+        eventually(lambda: (now := health(old)).get("keys") == 16 and now["peers"].get("n4"))
+        gone = others.pop()
+        assert gone.name not in change(new, "DELETE", f"/members/{gone.name}")
+        assert gone.stop() == 0
+
+        # The two that are left were down at a change, or no founder.
+        assert others[0].stop() == 0
+        assert answer(new, "POST", "/kv/owner/cas", claim) == OK
+        assert answer(old, "GET", "/kv/14") == (200, {"value": 14})
+
+    text = "".join(one.read_text() for one in tmp_path.glob("*/events.ndjson"))
+    lines = [json.loads(line) for line in text.splitlines()]
+    assert re.search('"length":[1-9]', text)  # a snapshot was sent
+    assert validated(tmp_path, lines) is Status.HOLDS
+    next(one for one in lines if one["event"] == "Append")["state"]["commit_index"] += 1
+    assert validated(tmp_path, lines) is Status.VIOLATED
+
+
+@pytest.mark.parametrize("damaged", [False, True])
+def test_a_folder_of_version_1_is_served_unless_it_is_damaged(tmp_path, damaged):
+    (tmp_path / "n1").mkdir()
+    log = Path(shutil.copy(Path(__file__).with_name("served-1.filelog"), tmp_path / "n1" / "log"))
+    if damaged:
+        log.write_bytes(log.read_bytes()[:-2] + b"??")
+    with LocalCluster("raft", {"n1": None}, tmp_path) as cluster:
+        (node,) = cluster.nodes
+        if damaged:
+            assert node.process.wait(PATIENCE) == 2
+            assert "log: damaged at byte" in node.output.read_text()
+        else:
+            values = [answer(node, "GET", f"/kv/{key}")[1]["value"] for key in range(7)]
+            assert values == list(range(7))
