@@ -120,6 +120,8 @@ class Transactions(Service):
         new = Identity(secrets.token_hex(4), node.name, node.config.protocol, variant, part)
         stored = Share(node.driver.disk, OWN).entries()
         self.identity = msgspec.json.decode(stored[-1][1], type=Identity) if stored else new
+        if self.identity.version != new.version:
+            raise ConfigError(f"{node.config.data} was written by a later release")
         if self.identity.variant != variant:
             raise ConfigError(f"{node.config.data} was used with {self.identity.variant}")
         if self.identity.database and not self._database:
