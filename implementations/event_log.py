@@ -67,7 +67,9 @@ def consistent_cut(lines: Iterable[tuple[int, dict[str, Any]]]) -> list[tuple[in
     heard = [(line["time"], *line["heard"]) for _, line in found if "heard" in line]
     if absent := sorted({sender for _, sender, _ in heard} - last.keys()):
         raise ValueError(f"the events of {', '.join(absent)} are missing")
-    end = min((time for time, sender, sent in heard if sent > last[sender]), default=None)
+    ends = [time for time, sender, sent in heard if sent > last[sender]]
+    # After a cut, a missing line may reach others through a node that logs nothing of it.
+    end = min([*ends, *(x["time"] + 1 for _, x in found if x["event"] == "Cut")], default=None)
     kept = [one for one in found if end is None or one[1]["time"] < end]
     if len(kept) < len(found) or any(line["event"] == "Cut" for _, line in found):
         sys.stderr.write(f"note: a log ends early, so only the first {len(kept):,} lines count\n")

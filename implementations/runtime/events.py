@@ -33,8 +33,9 @@ class Events:
         """A hybrid logical clock in microseconds: it runs ahead of every message received."""
         self.written = 0
         """The time of the last line in the file, which travels with each frame."""
-        self.heard: tuple[str, int] | None = None
-        """The sender and the time of the frame that is being handled."""
+        self._heard: dict[str, int] = {}
+        self._unnoted: dict[str, int] = {}
+        self._writes = writes
         self._folder, self._node, self._most = folder, node, most
         self._lines: list[dict[str, Any]] = []
         self._file = open(folder / "events.ndjson", "a+b", buffering=0)  # noqa: SIM115
@@ -48,18 +49,29 @@ class Events:
             self._cut()
         (folder / "running").write_bytes(_boot())
 
+    def hear(self, sender: str, time: int) -> None:
+        """Note the time of a frame. The next line names it, even if the frame causes none."""
+        if time > self._heard.get(sender, 0):
+            self._heard[sender] = self._unnoted[sender] = time
+            self.time = max(self.time, time)
+
     def add(self, line: dict[str, Any]) -> None:
         """Note an event."""
+        if self._unnoted:
+            line["heard"] = self._unnoted.popitem()
+            if self._unnoted:
+                self.add({"event": "Heard"})
         self.time = line["time"] = max(self.time + 1, time_ns() // 1000)
         line["node"] = self._node
-        if self.heard:
-            line["heard"] = self.heard
         self._lines.append(line)
 
     def write(self, writes: int) -> None:
         """Write the noted lines, which hold only if the durable log reaches this count."""
         if not self._lines:
-            return
+            if writes == self._writes:
+                return
+            self.add({"event": "Write"})  # or a restart would take the write's lines for lost
+        self._writes = writes
         for line in self._lines:
             line["write"] = writes
         if self._room <= 0 and self._is_cut:

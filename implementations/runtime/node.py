@@ -224,11 +224,9 @@ class Node:
 
     def receive(self, sender: str, time: int, items: list[Item]) -> None:
         """See `Receiver`."""
-        events = self.driver.events
-        events.time, events.heard = max(events.time, time), (sender, time)
+        self.driver.events.hear(sender, time)
         for item in items:
             self.driver.guarded(self._receive, sender, *item)
-        events.heard = None
 
     def _receive(self, sender: str, source: str, part: str, data: bytes) -> None:
         try:

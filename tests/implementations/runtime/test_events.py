@@ -60,3 +60,23 @@ def test_events_that_depend_on_missing_lines_are_left_out(capsys):
     assert "only the first 2 lines" in capsys.readouterr().err
     with pytest.raises(ValueError, match="events of a are missing"):
         consistent_cut(enumerate(lines[1:]))
+
+
+def test_a_write_without_events_is_no_gap(tmp_path):
+    events = Events(tmp_path, "n1", 0, 10_000)
+    events.write(1)
+    events.close()
+    write(tmp_path, 1, ("A", 1))
+    assert "Cut" not in names(tmp_path)
+
+
+def test_a_line_depends_on_frames_that_caused_no_line(tmp_path):
+    events = Events(tmp_path, "c", 0, 10_000)
+    events.hear("a", 2)
+    events.hear("b", 1)
+    events.add({"event": "C"})
+    events.write(0)
+    events.close()
+    own = map(json.loads, (tmp_path / "events.ndjson").read_text().splitlines())
+    others = [{"event": "Start", "node": name, "time": 1} for name in "ab"]
+    assert [line for _, line in consistent_cut(enumerate([*others, *own]))] == others
