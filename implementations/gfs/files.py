@@ -19,6 +19,7 @@ from zlib import crc32
 
 from ..contract import Core, Persist, Send
 from ..storage import StorageError
+from ..storage.file import make_folder, sync_folder
 from .events import Damaged, Opened, SendData
 from .messages import Clone, Collect, HasVersion, Mutation, Replica
 
@@ -42,8 +43,8 @@ class ChunkFiles:
 
     def __init__(self, folder: Path) -> None:
         """Open or create the folder, and clear away what a crash has left."""
-        _make_folder(folder)
-        _sync_folder(folder)
+        make_folder(folder)
+        sync_folder(folder)
         self._folder, self._draft = folder, folder / "chunk.draft"
         self._core: Core | None = None
         self._draft.unlink(missing_ok=True)
@@ -180,7 +181,7 @@ class ChunkFiles:
 
     def _move(self, handle: str, source: Path, path: Path) -> None:
         source.replace(path)
-        _sync_folder(self._folder)
+        sync_folder(self._folder)
         self._adopt(handle, path)
 
     def _adopt(self, handle: str, path: Path) -> None:
@@ -190,7 +191,7 @@ class ChunkFiles:
 
     def _remove(self, handle: str) -> None:
         self._paths.pop(handle).unlink(missing_ok=True)
-        _sync_folder(self._folder)
+        sync_folder(self._folder)
 
 
 def _seed(handle: str, offset: int) -> int:
@@ -213,23 +214,3 @@ def _header(file: BinaryIO, handle: str) -> tuple[int, int]:
 def _sync(file: BinaryIO) -> None:
     file.flush()
     os.fsync(file.fileno())
-
-
-def _make_folder(folder: Path) -> None:
-    """Create a folder and its missing parents durably, one at a time.
-
-    The lowest one that exists is synced too: a process may have died right after creating it.
-    """
-    if not folder.is_dir():
-        _make_folder(folder.parent)
-        folder.mkdir(exist_ok=True)
-    if os.access(folder.parent, os.R_OK | os.W_OK):
-        _sync_folder(folder.parent)
-
-
-def _sync_folder(folder: Path) -> None:
-    descriptor = os.open(folder, os.O_RDONLY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from ..storage import FileLog, SqliteLog
-from ..storage.file import sync_folder
+from ..storage.file import make_folder
 from .config import ConfigError
 
 _APART = "\x1f"  # between the name of a core and its key
@@ -22,7 +22,7 @@ class Disk:
         self, folder: Path, identity: Mapping[str, str | None], founders: tuple[str, ...]
     ) -> None:
         """The `founders` count only at the first start: a majority must always mean the same."""
-        folder.mkdir(parents=True, exist_ok=True)
+        make_folder(folder)
         if not (folder / "log").exists() and (folder / "events.ndjson").exists():
             raise ConfigError(f"{folder / 'log'} is missing, but a node has run in this folder")
         self.log = FileLog(folder / "log")
@@ -35,7 +35,6 @@ class Disk:
                 self.log.close()
                 raise ConfigError(f"{folder} belongs to the {name} {found[name]}, not {value}")
         if not stored:
-            sync_folder(folder.resolve().parent)
             self._adopt(folder / "log.sqlite")
             self.log.append(_IDENTITY, json.dumps(found).encode(), forced=False)
             self.must_force = True

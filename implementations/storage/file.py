@@ -228,6 +228,14 @@ def tear(path: str | Path, random: Random) -> None:
         file.write(frame[:kept] + random.choice([b"", bytes(one ^ 255 for one in frame[kept:])]))
 
 
+def make_folder(folder: Path) -> None:
+    """Create a folder and its missing parents, and make all their names durable."""
+    if not folder.parent.is_dir():
+        make_folder(folder.parent)
+    folder.mkdir(exist_ok=True)
+    sync_folder(folder.resolve().parent)
+
+
 def sync_folder(folder: Path) -> None:
     """Make the names in a folder durable."""
     handle = os.open(folder, os.O_RDONLY)

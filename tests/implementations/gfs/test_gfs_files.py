@@ -126,6 +126,13 @@ def test_a_scrub_reports_a_replica_until_it_is_set_aside(path):
         files.read(HANDLE, 0, 1)
 
 
+def test_new_parent_folders_are_synced(tmp_path, monkeypatch):
+    synced, folder = set(), tmp_path / "a" / "b" / "c"
+    monkeypatch.setattr(os, "fsync", lambda descriptor: synced.add(os.fstat(descriptor).st_ino))
+    SmallBlocks(folder)
+    assert synced == {one.stat().st_ino for one in (folder, *folder.parents[:3])}
+
+
 def test_each_change_is_synced(path, monkeypatch):
     synced, folder = [], path.parent
     monkeypatch.setattr(os, "fsync", lambda descriptor: synced.append(os.fstat(descriptor).st_ino))
