@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from reprlib import repr as brief
 from typing import Any, ClassVar, Generic, Self, TypeVar
 
 from .calls import Call, Cancel, Inspect, Refusal, Reply
@@ -15,7 +14,7 @@ from .json_codec import JsonCodec
 from .message_codec import MessageCodec
 from .opening import Setup
 from .persistence import Journal, RecordLog
-from .schema import alternatives, checker, conform
+from .schema import alternatives, brief, checker, conform
 
 E_co = TypeVar("E_co", covariant=True)
 
@@ -191,6 +190,10 @@ class BaseCore(Generic[E_co]):
         """Outcomes for awaited keys that follow from the state after a step, not from an effect."""
         return ()
 
+    def _abandon(self, key: Hashable) -> Sequence[Any]:
+        """Stop working on a request whose last call was cancelled, if that is possible."""
+        return ()
+
     # The common events
 
     def __start(self) -> Sequence[Any]:
@@ -234,6 +237,7 @@ class BaseCore(Generic[E_co]):
             calls[key].remove(call)
             if not calls[key]:
                 del calls[key]
+                return self._abandon(key)
         return ()
 
     def __with_answers(self, effects: Sequence[Any]) -> Sequence[Any]:

@@ -13,7 +13,7 @@ from collections.abc import Set as AbstractSet
 from dataclasses import fields, is_dataclass
 from enum import Enum
 from functools import cache
-from reprlib import repr as brief
+from reprlib import Repr
 from types import NoneType, UnionType
 from typing import Any, Union, get_args, get_origin, get_type_hints
 
@@ -28,6 +28,18 @@ _PORTABLE = _ANY | {
     str: "(isinstance({0}, str) and ({0}.isascii() or is_unicode({0})))",
     int: "(type({0}) is int and {0}.bit_length() <= 256)",
 }
+
+
+class _Brief(Repr):
+    def repr_int(self, x: int, level: int) -> str:
+        return "a huge number" if x.bit_length() > 256 else super().repr_int(x, level)
+
+
+def brief(value: object) -> str:
+    """Any value in a few words, for the message of an error."""
+    shortened = _Brief()
+    shortened.maxother = 100
+    return shortened.repr(value)
 
 
 def alternatives(kind: Any) -> tuple[Any, ...]:
@@ -98,8 +110,7 @@ def conform(value: Any, kind: Any, *, portable: bool = False, loose: bool = Fals
             return conform(leaf, one, portable=portable)
     if type(value) in alternatives(kind):
         raise ValueError("the number is too large" if type(value) is int else "invalid Unicode")
-    shown = "a number" if type(value) is int and value.bit_length() > 256 else brief(value)
-    raise ValueError(f"expected {_name(kind)}, got {shown}")
+    raise ValueError(f"expected {_name(kind)}, got {brief(value)}")
 
 
 def hints(kind: Any) -> Mapping[str, Any]:

@@ -20,17 +20,20 @@ from .events import Damaged, SendData
 from .messages import Clone, Collect, HasVersion, Mutation, Replica
 
 Record = Clone | HasVersion | Mutation | Damaged | Collect
+_VERSION = "1:"
 
 
 class _Codec(Codec[Record]):
-    """The handle is the key."""
+    """The key is the handle, after the version of this format."""
 
     form = MessageCodec(Record)
 
     def to_entry(self, record: Record) -> tuple[str, bytes]:
-        return record.handle, self.form.encode(record)
+        return _VERSION + record.handle, self.form.encode(record)
 
     def from_entry(self, key: str, entry: bytes) -> Record:
+        if not key.startswith(_VERSION):
+            raise DamagedRecordError(f"the key {key!r} is not of this format")
         try:
             record: Record = self.form.decode(entry)
         except RemoteError as error:
@@ -65,14 +68,15 @@ class ChunkLog:
     def _follow(self, effects: Iterable[object]) -> Iterator[object]:
         for effect in effects:
             if isinstance(effect, SendData):
-                data = self._data[effect.handle][effect.offset : effect.offset + effect.size]
-                yield Send(effect.to, replace(effect.message, data=bytes(data)))
+                if effect.handle in self._data:  # A driver may ask after a later `Collect`.
+                    data = self._data[effect.handle][effect.offset : effect.offset + effect.size]
+                    yield Send(effect.to, replace(effect.message, data=bytes(data)))
                 continue
             yield effect
             if isinstance(effect, Persist):
                 self._apply(effect.record)
                 if isinstance(effect.record, Collect):
-                    yield Discard((effect.record.handle,))
+                    yield Discard((_VERSION + effect.record.handle,))
 
     def _apply(self, record: Record) -> None:
         replicas, handle = self._replicas, record.handle

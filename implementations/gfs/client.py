@@ -78,6 +78,10 @@ class Client(BaseCore[object]):
     def _answers(self, effect: object) -> tuple[Hashable, object] | None:
         return (effect.request, effect) if isinstance(effect, Appended | WasRead) else None
 
+    def _abandon(self, key: Hashable) -> list[object]:
+        del self.calls[str(key)]
+        return [CancelTimer(key)]
+
     def _locate(self, call: _Call) -> list[object]:
         asked, call.locating = call.asked, True
         locate = Locate(asked.request, asked.path, call.index, isinstance(asked, Append))

@@ -73,7 +73,7 @@ class Process(BaseCore[object]):
             raise LocalError(f"the ring {setup.nodes} must include {setup.name!r}")
         at = setup.nodes.index(setup.name)
         number, initiator = setup.get("number", int, at), setup.get("initiator", bool, True)
-        successor = setup.nodes[(at + 1) % len(setup.nodes)]
+        successor = setup.nodes[at - 1]
         return cls(setup.name, number, successor, initiator=initiator, flaws=setup.flaws), ()
 
     def _start(self) -> Effects:

@@ -95,8 +95,8 @@ class Gate:
                     raise RemoteError(f"{sender!r} forwards {command}: sequences start at 1")
             case Snapshot(slot):
                 _check_slots(sender, (slot,))
-            case Behind():
-                pass
+            case Behind(prefix):
+                _check_slots(sender, (prefix + 1,))
             case _:
                 assert_never(event.message)
 

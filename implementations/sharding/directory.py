@@ -37,10 +37,8 @@ class Directory(BaseCore[object]):
             case Publish(ring):
                 if ring.version != len(self.views):
                     raise LocalError(f"the next version is {len(self.views)}, not {ring.version}")
-                if not (ring.arcs and all(ring.arcs)):
-                    raise LocalError("the ring leaves keys without a holder")
-                if self._arcs % len(ring.arcs):
-                    raise LocalError(f"the ring has {len(ring.arcs)} arcs, the store {self._arcs}")
+                if objection := View(ring, self._arcs).objection():
+                    raise LocalError(objection)
                 self.views.append(View(ring, self._arcs))
                 return [Persist(self.views[-1])]
             case Received(sender, Poll(version)):

@@ -137,6 +137,8 @@ class StoreNode(BaseCore[object]):
     def _learn(self, view: View) -> list[object]:
         if view.ring.version != len(self.views):
             return []
+        if view.objection() or (self.views and view.arcs != self.views[0].arcs):
+            raise RemoteError(view.objection() or f"the store has {self.views[0].arcs} arcs")
         resumed = [effect for one in self._enter(view) for effect in one.resume()]
         return [Persist(view), *resumed, *self._poll()]
 

@@ -71,6 +71,14 @@ class View:
     ring: Ring
     arcs: int
 
+    def objection(self) -> str:
+        """Return the reason why no store can use the view, if there is one."""
+        if not (self.ring.arcs and all(self.ring.arcs)):
+            return "the ring leaves keys without a holder"
+        if self.arcs < 1 or self.arcs % len(self.ring.arcs):
+            return f"the ring has {len(self.ring.arcs)} arcs, the store {self.arcs}"
+        return ""
+
     def arc_of(self, key: str) -> int:
         """Return the range that a key lies in."""
         return Ring.position(key) * self.arcs // CIRCLE

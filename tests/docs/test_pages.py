@@ -89,6 +89,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
         ("how-to/read-a-counterexample.md", "tutorial.md"),
         ("reference/api.md", "../README.md"),
         ("progress.md", None),
+        ("implementations.md", None),
         ("histories.md", None),
     ],
 )
