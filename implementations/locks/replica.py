@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Self
 
 from .. import raft
@@ -79,11 +79,13 @@ class Replica(BaseCore[object]):
         *,
         now: int = 0,
         snapshot_every: int = 1000,
+        election_timeout: int = 100,
     ) -> tuple[Self, list[object]]:
         """Start or restart a replica. Return the core and the effects to carry out first."""
         if snapshot_every < 1:
             raise ValueError(f"snapshot_every={snapshot_every}: allowed is 1 or more")
-        server, effects = raft.Raft.recover(name, cell, records, _RAFT, now=now)
+        timed = replace(_RAFT, election_timeout=election_timeout)
+        server, effects = raft.Raft.recover(name, cell, records, timed, now=now)
         replica = cls(server, options, now, snapshot_every)
         return replica, replica._follow(effects)
 
@@ -99,9 +101,14 @@ class Replica(BaseCore[object]):
 
     @classmethod
     def _open(cls, setup: Setup, records: Sequence[raft.Record]) -> tuple[Self, Sequence[object]]:
-        options, every = setup.fill(Options), setup.get("snapshot_every", int, 1000)
         return cls.recover(
-            setup.name, setup.nodes, records, options, now=setup.now, snapshot_every=every
+            setup.name,
+            setup.nodes,
+            records,
+            setup.fill(Options),
+            now=setup.now,
+            snapshot_every=setup.get("snapshot_every", int, 1000),
+            election_timeout=setup.get("election_timeout", int, 100),
         )
 
     def _handle(self, event: object) -> list[object]:

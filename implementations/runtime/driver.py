@@ -42,6 +42,7 @@ C = TypeVar("C", bound=BaseCore[Any])
 Done = Callable[[Reply | Refusal], None]
 """Takes the answer to a call."""
 Line = dict[str, Any]
+Describe = Callable[[Any, Sequence[Any]], Iterable[Line]]
 
 _STATUS = {Reason.INVALID: 409, Reason.BUSY: 503, Reason.UNKNOWN: 504}
 _pack, _unpack = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder().decode
@@ -146,7 +147,7 @@ class Hosted(Generic[C]):
         self.on_effect: Callable[[Any], Coroutine[Any, Any, object] | None] = lambda _: None
         """Takes the protocol's own effects, in order and after the write. A coroutine that it
         returns runs as a task."""
-        self.describe: Callable[[Any, Sequence[Any]], Iterable[Line]] = self._describe
+        self.describe: Describe = self._describe
         """Gives the event log's lines for an event and its effects, right after the step."""
         self.delay: Callable[[Any], float] = lambda _: 0
         """Gives the seconds for which to hold a `Send` back. Later messages overtake it."""
@@ -203,6 +204,25 @@ class Hosted(Generic[C]):
             raise error_for(answer)
         return answer.result
 
+    def timed(self, describe: Describe) -> Describe:
+        """Add to each line the `core`'s name, and in microseconds its `tick` and its `lag`.
+
+        The lag is the time since the core was told the time. A log map needs both to check leases.
+        """
+
+        def lines(event: Any, effects: Sequence[Any]) -> Iterable[Line]:
+            tick = self._driver.tick * 1e6
+            for line in describe(event, effects):
+                lag = int(monotonic() * 1e6 - self._now * tick)
+                yield {**line, "core": self.name, "tick": tick, "lag": lag}
+
+        return lines
+
+    def stop(self) -> None:
+        """Cancel the core's timers."""
+        while self._timers:
+            self._timers.popitem()[1].handle.cancel()
+
     def receive(self, sender: str, data: bytes) -> None:
         """Give the core an encoded message. Raises a ProtocolError or msgspec's DecodeError."""
         codec = self.core.interface.codec
@@ -216,7 +236,7 @@ class Hosted(Generic[C]):
         records, work = [], []
         for effect in effects:
             if isinstance(effect, Send):
-                work.append((self._send, effect))
+                work.append((self.send, effect))
             elif isinstance(effect, (Persist, Discard)):
                 records.append(effect)
             # Timers do not wait for the write: a cancelled one must not expire meanwhile.
@@ -231,7 +251,8 @@ class Hosted(Generic[C]):
             self.journal.write(records)
         self._driver.defer(work)
 
-    def _send(self, effect: Any) -> None:
+    def send(self, effect: Any) -> None:
+        """Carry out a `Send` whose records are durable."""
         codec = self.core.interface.codec
         try:
             data = _pack(codec.to_plain(effect.message))

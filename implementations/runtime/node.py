@@ -93,6 +93,10 @@ class Node:
             raise ConfigError(f"{self.config.data / 'log'}: damaged: {error}") from None
         return hosted
 
+    def drop(self, part: str) -> None:
+        """Stop a core for good. If its name begins with `_`, late messages cause no warning."""
+        self.cores.pop(part).stop()
+
     def route(self, method: str, path: str, handler: Handler) -> None:
         """Add a route; see `service.route`."""
         pattern = re.escape(path).replace(r"\{\}", "([^/]+)").replace(r"\{\*\}", "(.+)")
@@ -238,7 +242,7 @@ class Node:
                 number, status, body = _ANSWER.decode(data)
                 if number in self._forwarded:
                     self._forwarded.pop(number)[1].finish(status, body)
-            else:
+            elif not part.startswith("_"):
                 raise ProtocolError(f"no core {part!r} runs here")
         except (ProtocolError, msgspec.DecodeError, UnicodeError, RecursionError) as error:
             self.metrics.messages_refused += 1

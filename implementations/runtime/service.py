@@ -50,6 +50,11 @@ class Service:
         """The names and roles of the nodes that `quorate cluster --nodes COUNT` starts."""
         return {f"n{number}": None for number in range(1, count + 1)}
 
+    def require_flaws(self, *known: str) -> None:
+        """Raise ConfigError for a `--flaw` that is not among these."""
+        if unknown := sorted({*self.node.config.flaws} - {*known}):
+            raise ConfigError(f"no flaw {unknown[0][:80]!r}: there are {', '.join(known)}")
+
     async def start(self) -> None:
         """Prepare outside resources, before the cores start and anybody is heard."""
 

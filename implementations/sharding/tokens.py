@@ -25,6 +25,14 @@ class Tokens:
         self._owners = [owners[position] for position in self._positions]
         self._arcs, self._copies = arcs, copies
 
+    @classmethod
+    def hashed(
+        cls, nodes: Iterable[str], *, arcs: int, copies: int = 1, flaws: Iterable[str] = ()
+    ) -> Tokens:
+        """Give each node 64 tokens at the hashes of its name, whatever the other nodes are."""
+        owners = {Ring.position(f"{node} {at}"): node for node in nodes for at in range(64)}
+        return cls(owners, arcs=arcs, copies=copies, flaws=flaws)
+
     def ring(self, members: Iterable[str], version: int = 0) -> Ring:
         """Give each arc to the first distinct members with tokens from its start on."""
         names = frozenset(members)

@@ -27,7 +27,7 @@ MAX_PUBLIC_NAMES = 20
 MAX_VOCABULARY = 60  # of a language, and of a core: its events, effects, messages and records
 
 EVERYTHING = None
-SHARED = {"implementations.contract", "implementations.storage"}
+SHARED = {"implementations.contract", "implementations.event_log", "implementations.storage"}
 ADAPTERS = {"adapter", "adapters", "log_map", "stress", "wire"}
 LAYERS: dict[str, set[str] | None] = {
     "moved": set(),
@@ -38,6 +38,7 @@ LAYERS: dict[str, set[str] | None] = {
     "checkers": {"language", "traces"},
     "implementations": SHARED,
     "implementations.contract": SHARED,
+    "implementations.event_log": set(),
     "implementations.storage": {"implementations.contract"},
     # Sessions and simulation know the spec language, but neither models nor cores.
     "implementations.sessions": {"traces", "language", *SHARED},

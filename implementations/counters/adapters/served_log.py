@@ -1,0 +1,102 @@
+"""Maps the event logs of `quorate serve counters` to `gossip-counter` and `shared-counter`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ....traces.log_map import Line
+from ...sessions.served import ServedLog
+
+_MOST_STEPS = 1_000_000
+
+
+class Gossip(ServedLog):
+    """An addition is as many steps as its amount."""
+
+    nodes = "replicas"
+
+    def __init__(self, lines: list[Line]) -> None:
+        """Size the instance."""
+        super().__init__(lines)
+        peers = {one["to"] for line in lines for one in line.get("sent", ())}
+        self.name_nodes(sorted(peers | {line["node"] for line in lines}), "replica")
+        total = sum(abs(one["parameters"]["amount"]) for one in lines if one["event"] == "Add")
+        if total > _MOST_STEPS:
+            raise ValueError(f"the spec counts by one, and {total:,} steps are too many")
+        sizes = {"max_increments": total, "max_decrements": total, "max_messages": len(lines) + 1}
+        self.parameters |= {**sizes, "max_incarnation": 0, "keeps_copies": True}
+
+    def steps(self, line: Line) -> Iterator[Line]:
+        """See `ServedLog`."""
+        node = line["node"]
+        match line["event"]:
+            case "Start":
+                yield from self.restart(node)
+            case "Add" if "core" not in line:
+                amount = line["parameters"]["amount"]
+                yield from [self.step("increment" if amount > 0 else "decrement", node)] * abs(
+                    amount
+                )
+            case "TimedOut":
+                (sent,) = line["sent"]
+                message = self._payload(sent["to"], sent["message"])
+                shown = {"network": {"includes": [message]}}
+                yield self.step("gossip", node, shown, parameters={"to": message["to"]})
+            case "PNCounter":
+                yield self.step("merge", node, message=self._payload(node, line["message"]))
+
+    def _payload(self, to: str, counter: Line) -> Line:
+        payload: Line = {"to": self.names[to]}
+        for half in "pn":
+            counts = dict.fromkeys(self.names, 0)
+            for identity, count in counter[half]["entries"]:
+                counts[identity.partition("/")[0]] += count
+            payload[half] = {self.names[name]: {"0": count} for name, count in counts.items()}
+        return payload
+
+
+class Shared(ServedLog):
+    """Each node is a client, and the first is the server too."""
+
+    nodes = "clients"
+
+    def __init__(self, lines: list[Line]) -> None:
+        """Size the instance."""
+        super().__init__(lines)
+        self.name_nodes(sorted({line["node"] for line in lines}), "client")
+        self.parameters["max_increments"] = 1 + sum(line["event"] == "Add" for line in lines)
+
+    def steps(self, line: Line) -> Iterator[Line]:
+        """See `ServedLog`."""
+        if line["event"] not in ("Stop", "Cut"):
+            yield from self._server(line) if line["core"] == "server" else self._client(line)
+
+    def _server(self, line: Line) -> Iterator[Line]:
+        if line["event"] == "Start":
+            yield from (self.step("crash_server"), self.step("restart_server"))
+        elif "sender" in line:
+            message = {**line["message"], "sender": self.names[line["sender"].partition("/")[0]]}
+            message.pop("value", None)
+            shown = {"value": line["state"]["value"]}
+            yield self.step(line["event"].lower(), message=message, whole=shown)
+
+    def _client(self, line: Line) -> Iterator[Line]:
+        node, message = line["node"], dict(line.get("message", {}))
+        state = {"finished": line["state"]["finished"], "result": line["state"]["value"]}
+        match line["event"]:
+            case "Start":
+                yield from self.restart(node)
+            case "Add" if line["sent"]:
+                if line["parameters"]["amount"] != 1:
+                    self.unmodelled = "an amount other than 1"
+                yield self.step("increment", node)
+            case "TimedOut":
+                yield self.step("retry", node)
+            case "Value":
+                yield self.step("modify", node, message=message)
+            case "Written":
+                del message["client"]
+                yield self.step("finish", node, message=message, state=state)
+
+
+gossip, shared = Gossip.log_map(), Shared.log_map()

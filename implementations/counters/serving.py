@@ -1,0 +1,62 @@
+"""A counter on the runtime: by gossip, or with `--set shared=true` on the first node."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass
+
+from ..contract import Inspect
+from ..runtime.config import ConfigError, Settings
+from ..runtime.node import Node
+from ..runtime.request import Elsewhere, HttpError, Request
+from ..runtime.service import Service, route
+from . import gossip, shared
+
+
+@dataclass(frozen=True)
+class _Settings(Settings):
+    shared: bool = False
+
+
+class Counter(Service):
+    """With gossip any node answers alone. The shared counter is linearizable."""
+
+    settings_type = _Settings
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        assert isinstance(node.settings, _Settings)
+        self._is_shared = node.settings.shared
+        self._turn = asyncio.Lock()
+        if not self._is_shared:
+            self.require_flaws("merge_by_sum", "replica_id_reused_after_wipe")
+            node.host(gossip.Replica, nodes=node.config.peers)
+            return
+        self.require_flaws("read_modify_write", "retry_without_id")
+        if not node.founders:
+            raise ConfigError("the shared counter needs the same peers at each node, and no join")
+        if node.name == node.founders[0]:
+            node.host(shared.Server, part="server")
+        self._client = node.host(shared.Client, part="client", nodes=[f"{node.founders[0]}/server"])
+
+    @route("GET", "/counter")
+    async def read(self, _: Request) -> object:
+        """Get the `value`."""
+        keeper = self.node.cores.get("server" if self._is_shared else "")
+        if keeper is None:
+            raise Elsewhere(self.node.founders[0])
+        return {"value": (await keeper.ask(Inspect()))["value"]}
+
+    @route("POST", "/counter")
+    async def add(self, request: Request) -> object:
+        """Add an `amount`, by default 1, and get the new `value`."""
+        amount = request.read(gossip.Add).amount
+        if abs(amount) >> 32:
+            raise HttpError(400, "an amount has at most 32 bits")
+        if not self._is_shared:
+            return {"value": await self.node.cores[""].ask(gossip.Add(amount))}
+        async with self._turn:  # A client does one addition at a time.
+            return {"value": (await self._client.ask(shared.Add(amount))).value}
+
+
+service = Counter

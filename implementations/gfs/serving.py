@@ -1,0 +1,87 @@
+"""Replicated files on the runtime. Each node is a chunkserver; two have master and backup too."""
+
+from __future__ import annotations
+
+import re
+import secrets
+from dataclasses import dataclass
+from typing import Any
+
+from ..runtime.config import ConfigError
+from ..runtime.node import Node
+from ..runtime.request import HttpError, Request
+from ..runtime.service import Service, route
+from . import served_events
+from .chunkserver import Chunkserver
+from .client import Client
+from .events import Append, Read, SendData
+from .flaws import Flaw
+from .operation_log import Backup
+
+_DEFAULTS = {"chunk_size": 1 << 20, "lease": 3000, "drift": 750, "dead_after": 1500}
+
+
+@dataclass(frozen=True)
+class _Record:
+    data: str
+
+
+class Files(Service):
+    """Appends take effect at least once, and a read sees all that ended before it."""
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        self.require_flaws(*Flaw)
+        if not node.founders:
+            raise ConfigError("each node needs the first two nodes as peers, and no join")
+        master, backup, *_ = *node.founders, node.founders[0]
+        places = {"master": f"{master}/master", "backup": f"{backup}/backup"}
+        options = {
+            **_DEFAULTS,
+            "min_replicas": min(2, len(node.founders)),
+            **node.options,
+            **places,
+        }
+        self._server = node.host(Chunkserver, options=options)
+        self._server.on_effect = self._on_effect
+        self._client = node.host(Client, part="client", options=options)
+        if 2 * self._client.core.options.chunk_size > node.settings.max_message_bytes:
+            raise ConfigError("max_message_bytes must be twice the chunk_size, for clones")
+        if node.name == master:
+            node.host(served_events.NotingMaster, part="master", options=options)
+        if node.name == backup:
+            node.host(Backup, part="backup", options=options)
+        self._master = master
+        for hosted in node.cores.values():
+            hosted.describe = hosted.timed(served_events.describer(hosted.core))
+
+    def is_ready(self) -> bool:
+        """True if the master can be reached."""
+        return self._master == self.node.name or self.node.peers.is_up(self._master)
+
+    def _on_effect(self, effect: Any) -> None:
+        if isinstance(effect, SendData):
+            for send in self._server.journal.write([effect]):
+                self._server.send(send)
+
+    @route("POST", "/files/{*}")
+    async def append(self, request: Request, path: str) -> object:
+        """Append the text `data` as a record, and get its `chunk` and `offset` in bytes."""
+        data = request.read(_Record).data.encode()
+        done = await self._client.ask(Append(secrets.token_hex(8), path, data))
+        return {"chunk": done.index, "offset": done.offset}
+
+    @route("GET", "/files/{*}")
+    async def read(self, request: Request, path: str) -> object:
+        """Get the `data` of the first chunk, or of `?chunk=N`. Failed appends may leave zeros."""
+        query = re.fullmatch(r"(?:chunk=([0-9]{1,9}))?", request.path.partition("?")[2])
+        if query is None:
+            raise HttpError(400, "the only parameter is chunk=N")
+        size = self._client.core.options.chunk_size
+        done = await self._client.ask(Read(secrets.token_hex(8), path, int(query[1] or 0), 0, size))
+        if done.data is None:
+            raise HttpError(404, "no such file or chunk")
+        return {"data": done.data.decode(errors="replace")}
+
+
+service = Files

@@ -1,0 +1,79 @@
+"""An election on the runtime: the bully's, or with `--set ring=true` Chang and Roberts'."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from ..contract import Inspect, Received, Start, TimedOut
+from ..runtime.config import Settings
+from ..runtime.driver import Hosted, Line
+from ..runtime.node import Node
+from ..runtime.request import HttpError, Request
+from ..runtime.service import Service, route
+from .heartbeats import Monitored
+from .ring import Process
+
+
+@dataclass(frozen=True)
+class _Settings(Settings):
+    ring: bool = False
+
+
+class _Monitored(Monitored):
+    """Notes the elector's events, without the detector's news that changes nothing."""
+
+    lines: tuple[Line, ...] = ()
+
+    def _tell(self, event: Any) -> tuple[object, ...]:
+        elector, suspected = self.elector, self.elector.suspected
+        effects = super()._tell(event)
+        if isinstance(event, Start | Received | TimedOut) or elector.suspected != suspected:
+            name = type(getattr(event, "message", event)).__name__
+            state = {
+                **elector.report(),
+                "status": elector.status,
+                "incarnation": elector.incarnation,
+            }
+            self.lines += ({"event": name, **vars(event), "state": state},)
+        if isinstance(event, Start):
+            self.lines[-1]["nodes"] = *elector.lower, elector.name, *elector.higher
+        return effects
+
+    def describe(self, _: object, __: Sequence[object]) -> tuple[Line, ...]:
+        lines, self.lines = self.lines, ()
+        return lines
+
+
+class Election(Service):
+    """The node whose name sorts last leads. The bully's takes over from one that is silent."""
+
+    settings_type = _Settings
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        assert isinstance(node.settings, _Settings)
+        self._hosted: Hosted[Any]
+        if node.settings.ring:
+            self.require_flaws("duplicate_ids", "no_comparison", "lost_token")
+            self._hosted = node.host(Process)
+        else:
+            self.require_flaws("bully_async", "bully_no_recovery_check", "leader_without_epoch")
+            self._hosted = node.host(_Monitored, options={"patience": 10, **node.options})
+            self._hosted.describe = self._hosted.core.describe
+
+    def is_ready(self) -> bool:
+        """True if the node knows a leader."""
+        return self._hosted.core.report()["leader"] is not None
+
+    @route("GET", "/leader")
+    async def leader(self, _: Request) -> object:
+        """Get the `leader` that this node knows; the bully's has an `epoch` and `members`."""
+        report = await self._hosted.ask(Inspect())
+        if report["leader"] is None:
+            raise HttpError(503, "an election is under way")
+        return report
+
+
+service = Election

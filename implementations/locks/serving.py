@@ -1,0 +1,169 @@
+"""The lock service on the runtime: a cell on Raft, with a file server on its first node.
+
+A node runs Chubby's client for each session that is opened there. It keeps the session alive for
+as long as the session is used, and otherwise stops as if the client had crashed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from dataclasses import dataclass
+from time import monotonic
+from typing import Any
+
+from ..contract import Inspect, Start
+from ..runtime.config import ConfigError, Settings
+from ..runtime.driver import Hosted
+from ..runtime.node import Node
+from ..runtime.request import Elsewhere, HttpError, Request
+from ..runtime.service import Service, route
+from .application import Connect, Lock, Put, Status, Unlock
+from .files import FileServer
+from .served_events import NotingClient, NotingReplica, at_file_server
+
+_FLAWS = (
+    "no_fencing", "token_not_persisted", "grant_after_wait_without_lease_check", "no_lock_delay",
+    "client_lease_not_shorter", "unlock_by_name", "leases_not_extended", "writes_in_jeopardy",
+)  # fmt: skip
+
+
+@dataclass(frozen=True)
+class _Settings(Settings):
+    max_sessions: int = 256
+
+
+@dataclass(frozen=True)
+class _Text:
+    data: str
+
+
+class Locks(Service):
+    """A grant comes with a token, by which the file server refuses earlier holders."""
+
+    settings_type = _Settings
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        self.require_flaws(*_FLAWS)
+        if not node.founders:
+            raise ConfigError("a cell has fixed members: no node can join")
+        options = {"lease": 4000, "drift": 1000, "election_timeout": 500, **node.options}
+        self._replica = node.host(NotingReplica, options=options)
+        self._replica.describe = self._replica.timed(self._replica.core.describe)
+        if node.name == node.founders[0]:
+            files = node.host(FileServer, part="files", options={})
+            files.describe = lambda event, _: at_file_server(files.core, event)
+        self._used: dict[str, float] = {}
+        """The time of each session's last request, by the name of its core."""
+        self._news = asyncio.Event()
+
+    def status(self) -> dict[str, Any]:
+        """The replica's state, and the number of clients that run here."""
+        return {**self._replica.core.report(), "clients": len(self._used)}
+
+    def is_ready(self) -> bool:
+        """True if the cell has a leader."""
+        return self._replica.core.raft.leader is not None
+
+    def tick(self) -> None:
+        """Stop the clients of sessions that were not used for a lease."""
+        oldest = monotonic() - self._replica.core.options.lease * self.node.driver.tick
+        for part in [part for part, at in self._used.items() if at < oldest]:
+            self._drop(part)
+
+    @route("POST", "/sessions")
+    async def open(self, _: Request) -> object:
+        """Open a `session`. It ends unless it is used within each lease."""
+        node, times = self.node, self._replica.core.options
+        assert isinstance(node.settings, _Settings)
+        if len(self._used) >= node.settings.max_sessions:
+            raise HttpError(503, "this node has max_sessions sessions")
+        part, options = f"_{secrets.token_hex(8)}", {"lease": times.lease, "drift": times.drift}
+        client = node.host(NotingClient, part=part, nodes=node.founders, options=options)
+        client.describe, client.on_effect = client.timed(client.core.describe), self._wake
+        self._used[part] = monotonic()
+        client.step(Start())
+        await client.ask(Connect(0))
+        self._client(session := node.name + part)
+        return {"session": session}
+
+    @route("GET", "/sessions/{}")
+    async def session(self, _: Request, session: str) -> object:
+        """Keep a session alive, and get its `status` and the tokens of its `held` locks."""
+        return await self._client(session).ask(Inspect())
+
+    @route("DELETE", "/sessions/{}")
+    async def close(self, _: Request, session: str) -> object:
+        """Release a session's locks and end it."""
+        client = self._client(session)
+        for lock in sorted(client.core.held):
+            client.handle(Unlock(lock))
+        self._drop(client.name.partition("/")[2])
+        return {"ok": True}
+
+    @route("PUT", "/sessions/{}/locks/{*}")
+    async def acquire(self, _: Request, session: str, lock: str) -> object:
+        """Wait for a lock, and get its `token`. After a 504, ask again: the place is kept."""
+        while True:
+            await self._client(session).ask(Inspect())  # which tells the client the time
+            client = self._client(session)
+            if client.core.may_use(lock):
+                return {"token": client.core.tokens[lock]}
+            if lock not in client.core.held | client.core.wanted:
+                client.handle(Lock(lock))
+            await self._wait()
+
+    @route("DELETE", "/sessions/{}/locks/{*}")
+    async def release(self, _: Request, session: str, lock: str) -> object:
+        """Release a lock."""
+        await self._client(session).ask(Unlock(lock))
+        return {"ok": True}
+
+    @route("PUT", "/sessions/{}/files/{*}")
+    async def write(self, request: Request, session: str, lock: str) -> object:
+        """Write the text `data` to the file of a lock that the session holds."""
+        put = Put(lock, f"{self.node.founders[0]}/files", request.read(_Text).data)
+        written = await self._client(session).ask(put)
+        if not written.accepted:
+            raise HttpError(409, f"the token {written.token} is stale")
+        return {"token": written.token}
+
+    @route("GET", "/files/{*}")
+    async def read(self, _: Request, lock: str) -> object:
+        """Get a file's `data`, and the `token` with which it was written."""
+        if (files := self.node.cores.get("files")) is None:
+            raise Elsewhere(self.node.founders[0])
+        file = files.core.files.get(lock)
+        await files.ask(Inspect())  # The file may not be durable yet.
+        return {"data": file and file.write.data, "token": file.write.token if file else 0}
+
+    def _client(self, session: str) -> Hosted[NotingClient]:
+        name, _, secret = session.rpartition("_")
+        if name in self.node.config.peers:
+            raise Elsewhere(name)
+        part = f"_{secret}"
+        if part not in self._used or self.node.cores[part].core.status is Status.EXPIRED:
+            raise HttpError(410, "the session has ended")
+        self._used[part] = monotonic()
+        return self.node.cores[part]
+
+    def _drop(self, part: str) -> None:
+        del self._used[part]
+        self.node.drop(part)
+
+    def _wake(self, _: object) -> None:
+        self._news.set()
+        self._news = asyncio.Event()
+
+    async def _wait(self) -> None:
+        """Until any client has news, or the session needs to be used again."""
+        lease = self._replica.core.options.lease * self.node.driver.tick
+        timer = self.node.driver.loop.call_later(lease / 4, self._wake, None)
+        try:
+            await self._news.wait()
+        finally:
+            timer.cancel()
+
+
+service = Locks

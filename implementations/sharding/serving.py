@@ -1,0 +1,159 @@
+"""The sharded store on the runtime. The first node keeps the directory too."""
+
+from __future__ import annotations
+
+import json
+import secrets
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any
+from zlib import crc32
+
+from ..contract import Inspect, Persist, Start
+from ..runtime.config import ConfigError, Settings
+from ..runtime.driver import Hosted, Line
+from ..runtime.node import Node
+from ..runtime.request import Elsewhere, HttpError, Request
+from ..runtime.service import Service, route
+from .directory import Directory
+from .ring import Ring
+from .store import StoreNode
+from .store_messages import Message, Publish, Read, Round, View, Write
+from .tokens import Tokens
+
+_FLAWS = (
+    "transfer_replayed", "lookup_during_handover", "replicas_on_one_node", "modulo_placement",
+    "offer_before_view", "old_epoch_accepted", "stale_copy_adopted", "released_early",
+    "handover_not_resumed",
+)  # fmt: skip
+
+
+@dataclass(frozen=True)
+class _Settings(Settings):
+    arcs: int = 32  # a power of two; each must fit in a message
+    copies: int = 2
+
+
+@dataclass(frozen=True)
+class _Put:
+    value: Any
+
+
+class ShardedStore(Service):
+    """A key is served by the primary of its arc, and needs all holders of that arc."""
+
+    settings_type = _Settings
+
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        self.require_flaws(*_FLAWS)
+        assert isinstance(node.settings, _Settings)
+        self._settings = node.settings
+        if self._settings.arcs > 4096 or not (node.founders or node.config.peers):
+            raise ConfigError("the store takes up to 4096 arcs, and a joining node needs peers")
+        self._keeper = min(node.founders or node.config.peers)
+        options = {**node.options, "directory": f"{self._keeper}/directory"}
+        self._store = node.host(StoreNode, options=options)
+        self._store.describe = self._describe
+        self._directory: Hosted[Directory] | None = None
+        if node.name == self._keeper:
+            options = {"arcs": self._settings.arcs}
+            self._directory = node.host(Directory, part="directory", options=options)
+            self._directory.describe = _describe_directory
+
+    def is_ready(self) -> bool:
+        """True once the node has a view of the ring."""
+        return bool(self._store.core.views)
+
+    def tick(self) -> None:
+        """Publish the first ring."""
+        if self._directory and not self._directory.core.views:
+            self._directory.handle(Publish(self._ring({*self.node.founders}, None)))
+
+    @route("GET", "/kv/{*}")
+    async def get(self, _: Request, key: str) -> object:
+        """Get a key's `value`, or null."""
+        done = await self._store.ask(Read(secrets.token_hex(8), key))
+        return {"value": None if done.value is None else json.loads(done.value)}
+
+    @route("PUT", "/kv/{*}")
+    async def put(self, request: Request, key: str) -> object:
+        """Set a key's `value`; null deletes it."""
+        value = request.read(_Put).value
+        text = None if value is None else json.dumps(value)
+        await self._store.ask(Write(secrets.token_hex(8), key, text))
+        return {"ok": True}
+
+    @route("GET", "/ring")
+    async def ring(self, _: Request) -> object:
+        """Get the latest `version` of the ring, and its `nodes`."""
+        return await self._authority().ask(Inspect())
+
+    @route("PUT", "/ring/{}")
+    async def join(self, request: Request, name: str) -> object:
+        """Add a node, which all others must have as a peer. It takes over its arcs."""
+        directory = self._authority()
+        if name != self.node.name and name not in self.node.config.peers:
+            raise HttpError(409, "that is no peer of this node")
+        return await self._publish(directory, {*directory.core.report()["nodes"], name})
+
+    @route("DELETE", "/ring/{}")
+    async def leave(self, request: Request, name: str) -> object:
+        """Remove a node, which may be down. The others take over its arcs."""
+        directory = self._authority()
+        return await self._publish(directory, {*directory.core.report()["nodes"]} - {name})
+
+    def _authority(self) -> Hosted[Directory]:
+        if self._directory is None:
+            raise Elsewhere(self._keeper)
+        self.tick()
+        return self._directory
+
+    async def _publish(self, directory: Hosted[Directory], members: set[str]) -> object:
+        last = directory.core.views[-1].ring
+        if not members:
+            raise HttpError(409, "the last node cannot leave")
+        if members != last.shares().keys():
+            await directory.ask(Publish(self._ring(members, last)))
+        return await directory.ask(Inspect())
+
+    def _ring(self, members: set[str], last: Ring | None) -> Ring:
+        sizes = self._settings
+        arcs, copies = (len(last.arcs), last.copies) if last else (sizes.arcs, sizes.copies)
+        tokens = Tokens.hashed(members, arcs=arcs, copies=copies, flaws=self.node.config.flaws)
+        return tokens.ring(members, last.version + 1 if last else 0)
+
+    def _describe(self, event: Any, effects: Sequence[Any]) -> Iterator[Line]:
+        """A line for each arc that an event concerns. Keys and values appear as checksums."""
+        core, message = self._store.core, getattr(event, "message", None)
+        records = [one.record for one in effects if isinstance(one, Persist)]
+        line: Line = {"event": type(message or event).__name__, "version": len(core.views) - 1}
+        arcs = {one.arc for one in records if isinstance(one, Round)}
+        if isinstance(event, Start) or (records and isinstance(message, View)):
+            yield {**line, "event": "Start" if message is None else "Learn"}
+            line["event"] = "Resumed"
+        elif isinstance(message, Message) and core.views:
+            fields = {name: value for name, value in vars(message).items() if name != "data"}
+            line |= {"sender": event.sender, "message": fields}
+            arcs.add(message.arc)
+        elif isinstance(getattr(event, "timer", None), int):
+            arcs.add(event.timer)
+        for arc in sorted(arcs):
+            replica, last = core.replicas[arc], core.replicas[arc].copy.last
+            rounds = [_summary(x) for x in records if isinstance(x, Round) and x.arc == arc]
+            state = {"epoch": last.epoch, "serial": last.serial, "source": replica.source}
+            yield {**line, "arc": arc, "rounds": rounds, **state, "waiting": [*replica.waiting]}
+
+
+def _summary(record: Round) -> tuple[object, ...]:
+    data = [(crc32(k.encode()), None if v is None else crc32(v.encode())) for k, v in record.data]
+    return type(record).__name__, record.epoch, record.serial, data
+
+
+def _describe_directory(_: object, effects: Sequence[Any]) -> Iterator[Line]:
+    for ring in (one.record.ring for one in effects if isinstance(one, Persist)):
+        sizes = {"arcs": len(ring.arcs), "copies": ring.copies}
+        yield {"event": "Publish", "members": sorted(ring.shares()), **sizes}
+
+
+service = ShardedStore
