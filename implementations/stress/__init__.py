@@ -5,7 +5,9 @@ injects them into a `cluster`, whose links are `proxies` or the router of `maels
 `clients` follow one of the `workloads`. `search` repeats a failure with fewer faults.
 """
 
+from ...checkers.histories.history import Operation
 from .calls import Call, Calls, Endpoint, Refused, Workload
 from .places import Place
+from .web import JsonClient
 
-__all__ = ["Call", "Calls", "Endpoint", "Place", "Refused", "Workload"]
+__all__ = ["Call", "Calls", "Endpoint", "JsonClient", "Operation", "Place", "Refused", "Workload"]

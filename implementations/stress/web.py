@@ -139,6 +139,31 @@ class Web:
         self._link.close()
 
 
+class JsonClient:
+    """The base of a Python client for the nodes of `quorate serve`, whose port is named `http`."""
+
+    def __init__(self, node: Endpoint) -> None:
+        self._link = HTTPConnection(node.host, node.ports["http"], timeout=node.timeout)
+        self._timeout = node.timeout
+        self._link.connect()
+
+    def ask(self, method: str, path: str, missing: Any = None, **body: object) -> Any:
+        """The answer's JSON, or `missing` for a 404. A `Refused` begins with the status."""
+        self._link.request(method, path, json.dumps(body) if body else None)
+        with self._link.getresponse() as answer:
+            data = _body(answer, time.monotonic() + self._timeout)
+        if answer.status == 200:
+            return json.loads(data)
+        if answer.status == 404 and missing is not None:
+            return missing
+        problem = f"{answer.status} {data[:80].decode(errors='replace').strip()}"
+        raise HTTPException(problem) if answer.status in (500, 504) else Refused(problem)
+
+    def close(self) -> None:
+        """Close the connection."""
+        self._link.close()
+
+
 def _body(answer: HTTPResponse, deadline: float) -> bytes:
     data = bytearray()
     while piece := answer.read1(1 << 16):
