@@ -59,7 +59,8 @@ class _Work:
     connection: Connection | None
     """None once the transaction is no longer open."""
     began: float = field(default_factory=monotonic)
-    is_voting: bool = False
+    is_busy: bool = False
+    """True while it is being prepared or finished."""
     finished: asyncio.Event = field(default_factory=asyncio.Event)
 
 
@@ -154,14 +155,14 @@ class Transactions(Service):
         if work is None or work.connection is None or database is None:
             yield False
             return
-        connection, work.connection, work.is_voting, yes = work.connection, None, True, False
+        connection, work.connection, work.is_busy, yes = work.connection, None, True, False
         try:
             with self._warning():
                 await database.prepare(connection, name.gid(self.identity.log))
                 yes = True
             yield yes
         finally:
-            work.is_voting = False
+            work.is_busy = False
             self.node.driver.spawn(self._settle(name))
 
     # The node's life
@@ -298,11 +299,13 @@ class Transactions(Service):
         """Carry out the log's decision. Without a record, this node has never voted yes."""
         self.node.driver.commit()
         work, stage = self._works.get(name.work), self.stages.get(name, {}).get("")
-        if not self._database or (work and work.is_voting) or (stage and not stage.is_final):
+        if not self._database or (work and work.is_busy) or (stage and not stage.is_final):
             return
         if work and work.connection:
             await self._roll_back(name.work)
             return
+        if work:
+            work.is_busy = True
         with self._warning():
             await self._database.finish(
                 name.gid(self.identity.log), commit=stage is Stage.COMMITTED
