@@ -220,8 +220,7 @@ class Hosted(Generic[C]):
 
     def stop(self) -> None:
         """Cancel the core's timers."""
-        while self._timers:
-            self._timers.popitem()[1].handle.cancel()
+        self._driver.timers.cancel_if(lambda key: key[0] is self)
 
     def receive(self, sender: str, data: bytes) -> None:
         """Give the core an encoded message. Raises a ProtocolError or msgspec's DecodeError."""

@@ -42,6 +42,11 @@ class Timers(Generic[K]):
         if running := self._running.pop(key, None):
             running.handle.cancel()
 
+    def cancel_if(self, chosen: Callable[[K], bool]) -> None:
+        """Stop the timers with some keys."""
+        for key in list(filter(chosen, self._running)):
+            self.cancel(key)
+
     def put_off(self, seconds: float) -> None:
         """Let all timers expire later."""
         for timer in self._running.values():

@@ -16,6 +16,9 @@ T = TypeVar("T")
 LEASE = 15
 """A lease in the spec's ticks. A real one lasts one tick more, which covers the rounding."""
 
+_STAMPS = {"event", "node", "time", "write", "heard"}
+"""A line with only these keys is the runtime's own, and no step of a core."""
+
 
 class ServedLog:
     """Turns the lines of all nodes, in the order of their times, into the steps of a spec.
@@ -84,7 +87,7 @@ class ServedLog:
     def _survey(
         cls, numbered: Numbered, given: Mapping[str, Setting]
     ) -> tuple[Numbered, Mapping[str, Setting]]:
-        lines = consistent_cut(numbered)
+        lines = [one for one in consistent_cut(numbered) if one[1].keys() - _STAMPS]
         try:
             for _, line in lines:
                 if line["event"] == "Start":  # A core reads its clock before the node is up.

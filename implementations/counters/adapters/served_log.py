@@ -23,7 +23,13 @@ class Gossip(ServedLog):
         total = sum(abs(one["parameters"]["amount"]) for one in lines if one["event"] == "Add")
         if total > _MOST_STEPS:
             raise ValueError(f"the spec counts by one, and {total:,} steps are too many")
-        sizes = {"max_increments": total, "max_decrements": total, "max_messages": len(lines) + 1}
+        self._most = total + 1
+        """Stands for all higher counts, which the spec cannot hold and no correct run has."""
+        sizes = {
+            "max_increments": self._most,
+            "max_decrements": total,
+            "max_messages": len(lines) + 1,
+        }
         self.parameters |= {**sizes, "max_incarnation": 0, "keeps_copies": True}
 
     def steps(self, line: Line) -> Iterator[Line]:
@@ -51,7 +57,9 @@ class Gossip(ServedLog):
             counts = dict.fromkeys(self.names, 0)
             for identity, count in counter[half]["entries"]:
                 counts[identity.partition("/")[0]] += count
-            payload[half] = {self.names[name]: {"0": count} for name, count in counts.items()}
+            payload[half] = {
+                self.names[name]: {"0": min(count, self._most)} for name, count in counts.items()
+            }
         return payload
 
 
@@ -64,12 +72,16 @@ class Shared(ServedLog):
         """Size the instance."""
         super().__init__(lines)
         self.name_nodes(sorted({line["node"] for line in lines}), "client")
-        self.parameters["max_increments"] = 1 + sum(line["event"] == "Add" for line in lines)
+        self._most = 1 + sum(line["event"] == "Add" for line in lines)
+        self.parameters["max_increments"] = self._most
 
     def steps(self, line: Line) -> Iterator[Line]:
         """See `ServedLog`."""
-        if line["event"] not in ("Stop", "Cut"):
-            yield from self._server(line) if line["core"] == "server" else self._client(line)
+        for fields in (line["state"], line.get("message", {})):
+            # The spec's counts cannot hold these, and a wrong count is no malformed log.
+            wrong = [x for x in ("seen", "value") if not 0 <= fields.get(x, 0) <= self._most]
+            fields.update(dict.fromkeys(wrong, self._most))
+        return self._server(line) if line["core"] == "server" else self._client(line)
 
     def _server(self, line: Line) -> Iterator[Line]:
         if line["event"] == "Start":
