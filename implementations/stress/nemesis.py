@@ -118,8 +118,9 @@ class Nemesis:
         if now >= self._sample and not starting:
             if len(self.usage) == _MOST_SAMPLES:
                 self.usage, self._every = self.usage[::2], 2 * self._every
-            self._sample = now + self._every
             self.usage.append((now, [*map(self._cluster.usage, self._cluster.nodes.values())]))
+            # Measuring a database's thousands of files must not hold the faults up.
+            self._sample = now + max(self._every, 20 * (self._journal.now() - now))
 
 
 def _due(one: Struck) -> float:
