@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 
 import numpy as np
@@ -17,8 +17,10 @@ from ..language.instance import Instance
 from ..language.ir.nodes import Assign, Const, Do, For, If, Path, SpecIR, Stmt, Variable
 from ..language.ir.types import BOOL
 from ..language.ir.walk import children, find
+from ..language.values.universe import Universe
+from .explorer.bfs.expansion import Rows
 from .explorer.bfs.search import Reason
-from .explorer.jit.native import compile_quickly
+from .explorer.jit.native import NativeSpec, compile_quickly
 from .explorer.queries.graph import Graph, graph_of
 from .explorer.states.layout import StateLayout
 
@@ -90,23 +92,38 @@ class _Marker:
     def _block(self, body: tuple[Stmt, ...]) -> tuple[Stmt, ...]:
         if not body:
             return body
-        name = f"block {len(self.lines)}"  # no spec has a variable with a space in its name
+        name = f"block {len(self.lines)}"
         self.lines[name] = frozenset(_lines_of(body))
-        return (Assign(Path(name, (), BOOL), Const(BOOL, True)), *self.body(body))
+        return (flag(name), *self.body(body))
 
 
 def _times(graph: Graph, spec: SpecIR, marker: _Marker) -> Counter[str]:
     """Count the steps that enter each block."""
-    found: Counter[str] = Counter()
     if not marker.lines:
-        return found
-    more = [Variable(name, BOOL, Const(BOOL, False)) for name in marker.lines]
+        return Counter()
+    native = with_flags(spec, marker.lines, graph.instance.universe)
+    return flags_set(native, marker.lines, graph.noted(native))
+
+
+def flag(name: str) -> Assign:
+    """The statement that sets a flag. Its name has a space, which no variable of a spec has."""
+    return Assign(Path(name, (), BOOL), Const(BOOL, True))
+
+
+def with_flags(spec: SpecIR, flags: Iterable[str], universe: Universe) -> NativeSpec:
+    """Compile actions that set flags, which are kept in words behind the state."""
+    more = [Variable(name, BOOL, Const(BOOL, False)) for name in flags]
     layout = StateLayout.of(spec.variables).extended(more)
     noted = dataclasses.replace(spec, variables=(*spec.variables, *more))
-    native = compile_quickly(noted, universe=graph.instance.universe, layout=layout)
-    for rows in graph.noted(native):
-        for name in marker.lines:
-            part = layout.parts[name]
+    return compile_quickly(noted, universe=universe, layout=layout)
+
+
+def flags_set(native: NativeSpec, flags: Collection[str], steps: Iterable[Rows]) -> Counter[str]:
+    """Count the steps of such code that have set each flag."""
+    found: Counter[str] = Counter()
+    for rows in steps:
+        for name in flags:
+            part = native.codec.layout.parts[name]
             bits = rows[:, part.word] >> np.uint64(part.shift) & np.uint64(1)
             found[name] += int(bits.sum())
     return found

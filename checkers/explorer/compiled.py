@@ -43,31 +43,42 @@ class Compiled:
         *,
         once: bool = False,
         marked: bool = False,
+        lenient: bool = False,
         doubted: Sequence[For | Fairness] = (),
     ) -> Compiled:
         """Compile for the named properties, or all. Raises UsageError, SpecErrors.
 
         The code of a spec that is needed `once` is not kept. `doubted`: see `Reduction`.
-        Partial order reduction needs `marked` code.
+        Partial order reduction needs `marked` code. `lenient` code skips steps that trap.
         """
         try:
             ir = chosen(instance.ir, names)
-            if not symmetry:
-                return cls._compiled(instance, ir, None, once, marked)
-            return cls._compiled(instance, ir, Reduction.of(ir, doubted), once, marked)
+            reduction = Reduction.of(ir, doubted) if symmetry else None
+            return cls._compiled(instance, ir, reduction, once, marked, lenient)
         except LayoutError as error:
             advice = "give it tighter bounds: between(...), at_most(...)"
             raise SpecErrors([Diagnostic(Code.SIZE, str(error), error.span, advice)]) from None
 
     @classmethod
     def _compiled(
-        cls, instance: Instance, ir: SpecIR, reduction: Reduction | None, once: bool, marked: bool
+        cls,
+        instance: Instance,
+        ir: SpecIR,
+        reduction: Reduction | None,
+        once: bool,
+        marked: bool,
+        lenient: bool,
     ) -> Compiled:
         ir = ir if reduction is None else reduction.ir
         possible = PropertyKind.ALWAYS_POSSIBLE
         subsets = tuple(dict.fromkeys(p.by for p in ir.properties if p.kind is possible))
         native = compile_quickly(
-            ir, universe=instance.universe, subsets=subsets, once=once, marked=marked
+            ir,
+            universe=instance.universe,
+            subsets=subsets,
+            once=once,
+            marked=marked,
+            lenient=lenient,
         )
         abstract = tuple(compile_quickly(r.abstract, abstract=True) for r in ir.refinements)
         symmetric = reduction is not None and "canonical" in native.addresses

@@ -78,7 +78,9 @@ def mistakes(ir: SpecIR) -> tuple[Mistake, ...]:
         claimed = set(map(id, parts_of(checks)))
         for node in parts_of(body):
             if id(node) not in claimed:
-                found.update(dict.fromkeys(one for one in _mistakes(node) if not one.span.is_empty))
+                found.update(
+                    dict.fromkeys(one for one in mistakes_at(node) if not one.span.is_empty)
+                )
     return tuple(
         sorted(found, key=lambda one: (one.span.file, one.span.line, one.span.column, one.kind))
     )
@@ -92,7 +94,7 @@ def _changed(root: Any, apply: Callable[[Any], Any]) -> Any:
     return root if wrong == root else wrong
 
 
-def _mistakes(node: Any) -> Iterator[Mistake]:
+def mistakes_at(node: Any) -> Iterator[Mistake]:
     """The ways to get one node wrong."""
     match node:
         case Require(condition):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ctypes
 import math
+from collections import Counter
 
 import numpy as np
 from numpy.typing import NDArray
@@ -34,10 +35,14 @@ def found_by(search: Search) -> Rows:
 
 
 class Expansion:
-    """Takes all steps of compiled code out of states. `trapped`: one of them had no next state."""
+    """Takes all steps of compiled code out of states. `trapped`: one of them had no next state.
+
+    `left_out` counts the steps that each bound of the model has left out so far.
+    """
 
     def __init__(self, native: NativeSpec) -> None:
         self.trapped = False
+        self.left_out: Counter[str] = Counter()
         self._native = native
         self._call = EXPAND(native.addresses["expand"])
         self._room = RAW_LIMIT
@@ -75,6 +80,8 @@ class Expansion:
             state += given.strides[0]
             taken += counts.strides[0]
         self.trapped = self.trapped or trap.value != 0
+        behind = counts[:, len(self._native.spec.actions) :].sum(axis=0).tolist()
+        self.left_out.update(dict(zip(self._native.bounds, behind, strict=False)))
         actions = max(len(self._native.spec.actions), 1)
         return np.concatenate([*parts, out[:filled]]), counts[:, :actions]
 

@@ -8,7 +8,7 @@ from contextlib import closing
 from typing import NamedTuple
 
 from ....language.ir.nodes import Property, PropertyKind
-from ...result import INTERRUPTED, Violation
+from ...result import INTERRUPTED, NEVER_ASKED, Violation
 from ..bfs.paths import path_to
 from ..bfs.search import Search
 from ..compiled import Compiled
@@ -102,5 +102,4 @@ def _answer(claim: Property, found: Finding, witness: Witness) -> Answer:
         why = "the claim is empty: no run satisfies its assumptions"
         advice = "weaken `once`, or leave the fairness that contradicts them out of `assuming`"
         return Answer(name, open=f"{why}; {advice}", fair_run=False)
-    idle = "`when` is never true on a run that satisfies the assumptions"
-    return Answer(name, fair_run=True, remark="" if found.asked else idle)
+    return Answer(name, fair_run=True, remark="" if found.asked else NEVER_ASKED)

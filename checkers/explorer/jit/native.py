@@ -157,15 +157,17 @@ def compile_quickly(
     once: bool = False,
     abstract: bool = False,
     marked: bool = False,
+    lenient: bool = False,
 ) -> NativeSpec:
     """Fast code where the cache has it, else code that is made quickly. See `compile_instance`.
 
     `layout` is that of the states, where it is not the usual one of the variables. What is needed
     `once` is neither looked for in the cache nor kept there. Of an `abstract` spec, which another
     one refines, `expand` leaves out the steps that run into a trap, and goes on. `marked` code
-    can skip single transitions (`lowering/marks.py`).
+    can skip single transitions (`lowering/marks.py`). `lenient` code is like `abstract` code, but
+    still reports a trap that may be a lack of room.
     """
-    source = _Source.of(ir, universe, cache_dir, subsets, layout, abstract, marked)
+    source = _Source.of(ir, universe, cache_dir, subsets, layout, abstract, marked, lenient)
     if once:
         return source.compiled(QUICK, kept=False)
     return source.kept(FAST) or source.kept(QUICK) or source.compiled(QUICK)
@@ -233,10 +235,11 @@ def module_text(
     *,
     abstract: bool = False,
     marked: bool = False,
+    lenient: bool = False,
 ) -> ModuleText:
     """Write the LLVM IR of a spec."""
     module, traps = Module(), TrapTable()
-    functions = SpecFunctions(ir, layout, module, traps, abstract, marked)
+    functions = SpecFunctions(ir, layout, module, traps, abstract, marked, lenient)
     functions.write_all(subsets)
     return ModuleText(module.text(), tuple(module.exported()), tuple(traps.traps))
 
@@ -252,6 +255,7 @@ class _Source:
     folder: Path
     abstract: bool
     marked: bool
+    lenient: bool
     facts: str  # all that the code depends on, the level left out
 
     @classmethod
@@ -264,6 +268,7 @@ class _Source:
         layout: StateLayout | None = None,
         abstract: bool = False,
         marked: bool = False,
+        lenient: bool = False,
     ) -> _Source:
         states = len(state_properties(ir)) + len(excuses(ir))
         if max(states, len(step_properties(ir))) > MOST_PROPERTIES:
@@ -271,6 +276,7 @@ class _Source:
                 f"more than {MOST_PROPERTIES} properties at once: choose some of them"
             )
         wanted = tuple(tuple(names) for names in subsets)
+        kinds = " abstract" * abstract + " marked" * marked + " lenient" * lenient
         return cls(
             ir,
             layout or StateLayout.of(ir.variables),
@@ -279,7 +285,8 @@ class _Source:
             folder or cache_directory(),
             abstract,
             marked,
-            f"{_facts(ir, wanted, layout)}{' abstract' * abstract}{' marked' * marked}",
+            lenient,
+            _facts(ir, wanted, layout) + kinds,
         )
 
     def key(self, level: int) -> str:
@@ -289,7 +296,12 @@ class _Source:
     def text(self) -> ModuleText:
         """The LLVM IR, which code of every level is made from."""
         return module_text(
-            self.ir, self.layout, self.subsets, abstract=self.abstract, marked=self.marked
+            self.ir,
+            self.layout,
+            self.subsets,
+            abstract=self.abstract,
+            marked=self.marked,
+            lenient=self.lenient,
         )
 
     def kept(self, level: int) -> NativeSpec | None:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from ....language.evaluation.traps import trap_at
+from ....language.ir.capacity import has_room
 from ....language.ir.nodes import (
     Apply,
     Assign,
@@ -60,7 +61,7 @@ class Context:
     variable) or a location (`Bind` and `Choose` targets, which change). `on_trap` is the block that
     handles the trap numbered in `trap_slot`. `left_out` has a counter for each bound of the model,
     if they are counted. With `goes_on`, a step that traps is skipped and later steps are still
-    taken.
+    taken. A trap that may only be a lack of room goes to `on_no_room` instead, if there is one.
     """
 
     fn: Function
@@ -74,6 +75,7 @@ class Context:
     left_out: Mapping[str, Pointer] = field(default_factory=dict)
     on_cut: Callable[[str], None] = lambda _: None  # writes code for a step that a bound ends
     goes_on: bool = False
+    on_no_room: str = ""
     place: Span | None = None  # of the expression at hand
 
     def step_ends_at(self, following: str) -> None:
@@ -83,14 +85,15 @@ class Context:
 
     def refuse(self, kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Refuse:
         """Code that runs into a trap at a node."""
-        return self.refuse_with(trap_at(kind, node))
+        declared = not (self.on_no_room and kind is TrapKind.BOUND and _has_room(node))
+        return self.refuse_with(trap_at(kind, node), declared=declared)
 
-    def refuse_with(self, trap: Trap) -> Refuse:
-        """Code that runs into a given trap."""
+    def refuse_with(self, trap: Trap, *, declared: bool = False) -> Refuse:
+        """Code that runs into a given trap; a `declared` one is part of the spec's meaning."""
 
         def write() -> None:
             self.fn.store(self.trap_slot, self.traps.number(trap))
-            self.fn.jump(self.on_trap)
+            self.fn.jump(self.on_trap if declared else self.on_no_room or self.on_trap)
 
         return write
 
@@ -98,6 +101,10 @@ class Context:
         """Code for a set that outgrew what compiled code has room for, where no bound is given."""
         line = None if self.place is None else self.place.line
         return self.refuse_with(Trap(TrapKind.BOUND, subject, NO_ROOM, line))
+
+
+def _has_room(node: Apply | Comprehension | Assign | Mutate) -> bool:
+    return has_room(node.place.type if isinstance(node, Assign | Mutate) else node.type)
 
 
 def state_places(layout: StateLayout, pointer: Pointer, fn: Function) -> dict[str, Location]:

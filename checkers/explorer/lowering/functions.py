@@ -103,6 +103,8 @@ class SpecFunctions:
     """True for the abstract spec of a refinement, where a trap skips only its own step."""
     marked: bool = False
     """True if the counters of `expand` end with marks (`marks.py`)."""
+    lenient: bool = False
+    """True if a trap skips only its own step, unless more room might have avoided it."""
     tables: Tables = field(init=False)
     bounds: tuple[str, ...] = field(init=False)
     roles: list[Role] = field(init=False)
@@ -142,7 +144,8 @@ class SpecFunctions:
 
     def _context(self, fn: Function, on_trap: str) -> Context:
         cx = Context(fn, self.traps, fn.slot(), on_trap, self.tables)
-        cx.goes_on = self.abstract
+        cx.goes_on = self.abstract or self.lenient
+        cx.on_no_room = on_trap if self.lenient else ""
         return cx
 
     # Successors
