@@ -213,11 +213,17 @@ class Batch(UnorderedNetwork[Message], CrashRestart):
         }
 
     def sequential(self, task: Task) -> set[Task]:
-        """The splits that a sequential run puts into a partition."""
-        tasks = {task}
-        for _ in range(self.stages - 1):
-            tasks = tasks | {parent for one in tasks for parent in self.parents(one)}
-        return {one for one in tasks if one.stage < self.sources}
+        """The splits that a sequential run puts into a partition: all, after any shuffle.
+
+        It judges what the steps make of `parents`, so it must not use that.
+        """
+        shuffled = task.stage > self.sources or self.narrow_stage != self.sources
+        return {
+            Task(stage, partition)
+            for stage in range(self.sources)
+            for partition in range(self.partitions)
+            if shuffled or partition == task.partition
+        }
 
     def is_done(self) -> bool:
         """True once the master has all partitions of the last stage."""
