@@ -80,9 +80,7 @@ class ImplementationEntry:
             raise ManifestError(f"expected = {self.expected!r} (allowed: {allowed})")
         if (self.expected == "diverges") != bool(self.because.strip()):
             raise ManifestError("`because` and expected = 'diverges' must be given together")
-        for name, reason in self.mistakes.items():
-            if not isinstance(reason, str) or not reason.strip():
-                raise ManifestError(f"mistakes: {name!r} needs a reason, not {reason!r}")
+        _require_reasons("mistakes", self.mistakes)
 
 
 @dataclass(frozen=True)
@@ -211,6 +209,8 @@ class InstanceEntry:
     """The index of the state that the explorer's lasso returns to; less than `length`."""
     partial_order: bool = False
     """Search with `--partial-order`; the counts are then those of the reduced search."""
+    empty: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """Claims that `quorate review` finds empty here, each with the reason to list it anyway."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""
@@ -235,6 +235,13 @@ class InstanceEntry:
             raise ManifestError("counts need a `provenance`: who measured them")
         if self.control and self.expected != "holds":
             raise ManifestError("a `control` is expected to hold")
+        _require_reasons("empty", self.empty)
+
+
+def _require_reasons(key: str, reasons: Mapping[str, Setting]) -> None:
+    for name, reason in reasons.items():
+        if not isinstance(reason, str) or not reason.strip():
+            raise ManifestError(f"{key}: {name!r} needs a reason, not {reason!r}")
 
 
 @dataclass(frozen=True)

@@ -384,6 +384,17 @@ def extended(model: Model) -> list[Manifest]:
     return [found for one in bases if (found := _manifest_of(one, sys.modules[one.__module__]))]
 
 
+def inherited_files(model: Model) -> frozenset[str]:
+    """The files of base specs that have their own manifest, and of everything those extend."""
+    own = inspect.getsourcefile(model.spec)
+    found = set()
+    for base in model.spec.__mro__[1:-1]:
+        file = inspect.getsourcefile(base)
+        if file and file != own and manifest_beside(file).is_file():
+            found |= {inspect.getsourcefile(one) for one in base.__mro__[:-1]}
+    return frozenset(file for file in found if file and file != own)
+
+
 def owners(model: Model, has: Callable[[Model], bool]) -> list[str]:
     """The registered models for which `has` is true, but `model`; names like its own come first.
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import inspect
 import os
 import sys
 from collections import Counter
@@ -15,9 +14,8 @@ from ...language.base.escaping import plain
 from ...language.base.failures import UsageError
 from ...language.base.files import from_here
 from ...language.base.plurals import counted
-from ...language.declare.flaws import manifest_beside
 from ..catalog.manifest import InstanceEntry
-from ..catalog.registry import Model, find
+from ..catalog.registry import Model, find, inherited_files
 from ..catalog.settings import settle
 from ..catalog.survivors import Score, reasons, score
 from ..running.instances import build
@@ -137,18 +135,7 @@ def _in_spec(
     from ...checkers.mutation.judging import survey
 
     expected = [_expected(model, entry) for entry in entries]
-    return survey(expected, elsewhere=_elsewhere(model), progress=progress.say)
-
-
-def _elsewhere(model: Model) -> frozenset[str]:
-    """Files to skip: base specs that have their own manifest, and everything those extend."""
-    own = inspect.getsourcefile(model.spec)
-    found = set()
-    for base in model.spec.__mro__[1:-1]:
-        file = inspect.getsourcefile(base)
-        if file and file != own and manifest_beside(file).is_file():
-            found |= {inspect.getsourcefile(one) for one in base.__mro__[:-1]}
-    return frozenset(file for file in found if file and file != own)
+    return survey(expected, elsewhere=inherited_files(model), progress=progress.say)
 
 
 def _in_code(model: Model, of_code: OfCode, progress: Progress) -> Iterator[Judged]:

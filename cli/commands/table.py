@@ -20,6 +20,7 @@ _COMMANDS = {
     "conform": ("conform", "Test an implementation against a model's state graph."),
     "interleave": ("interleave", "Find races in asyncio code by trying many schedules."),
     "mutate": ("mutate", "Run mutation tests on a spec or an implementation."),
+    "review": ("review", "Find empty claims, and parts of a spec that no instance uses."),
     "ci": ("ci", "Check everything in a project's manifests."),
     "replay": ("replay", "Replay traces on a spec and an implementation."),
     "validate": ("validate", "Validate an implementation's log against a spec."),

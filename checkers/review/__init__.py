@@ -1,0 +1,1 @@
+"""The review of a spec: how much each "holds" is worth, and which parts no instance uses."""

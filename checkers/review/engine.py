@@ -1,0 +1,92 @@
+"""Reviews a model within a time limit, and gathers the findings."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+
+from .bench import Version
+from .claims import Claims
+from .result import Finding, Kind, Rating, Review, Worth
+from .session import Part, Session
+from .subject import Subject
+from .usage import Usage
+
+_RATE = 100_000
+"""States a second, roughly. A large instance waits until the others have had its check's time."""
+_LEAD = 5
+"""Each of the smallest instances begins a second before the next: what they find saves time."""
+
+
+def review(
+    subject: Subject,
+    *,
+    time_limit: float,
+    workers: int = 1,
+    progress: Callable[[str], None] = lambda _: None,
+) -> Review:
+    """Say how much each claim is worth in each instance. Raises UsageError, SpecErrors.
+
+    At the time limit or an interrupt, the review has what is known by then.
+    """
+    begun, interrupted = time.monotonic(), False
+    session = Session(subject, time_limit, workers)
+    hints: dict[str, list[Version]] = {}
+    claims = [Claims(session, case, hints) for case in subject.cases]
+    usage = Usage(session, sorted(claims, key=lambda one: one.case.states))
+    parts = [
+        Part(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE)
+        for rank, one in enumerate(usage.claims)
+    ]
+    parts += [
+        Part("options", usage.combinations(), weight=2),
+        Part("guards and branches", usage.coverage(), delay=_LEAD, weight=2),
+        Part("parameters", usage.parameters(), delay=_LEAD + 1),
+    ]
+    try:
+        session.run(parts, progress)
+    except KeyboardInterrupt:
+        interrupted = True
+    ratings = [one.rating(name) for one in claims for name in one.case.claims]
+    findings = [*_merged(claims), *usage.findings]
+    return Review(
+        model=subject.name,
+        instances=tuple(case.name for case in subject.cases),
+        findings=tuple(sorted(findings, key=lambda one: list(Kind).index(one.kind))),
+        ratings=tuple(ratings),
+        unfinished=(*_unfinished(claims, ratings), *usage.unfinished()),
+        seconds=time.monotonic() - begun,
+        interrupted=interrupted,
+    )
+
+
+def _merged(claims: Sequence[Claims]) -> Iterator[Finding]:
+    """The findings about claims, each with all instances in which it is the same."""
+    instances: dict[Finding, list[str]] = {}
+    for one in claims:
+        told = [(Kind.VIOLATED, name, "is violated") for name in one.base.failed]
+        for name, (kind, why) in one.empty.items():
+            reason = one.case.accepted.get(name)
+            told.append((Kind.ACCEPTED if reason else kind, name, f"is empty: {reason or why}"))
+        told += [(Kind.BLIND, name, f"holds with the flaw {flaw}") for name, flaw in one.blind]
+        for kind, name, text in told:
+            span = one.base.places.get(name)
+            place = (span.file, span.line) if span else ("", 0)
+            instances.setdefault(Finding(kind, name, text, (), *place), []).append(one.case.name)
+    return (replace(finding, instances=tuple(names)) for finding, names in instances.items())
+
+
+def _unfinished(claims: Sequence[Claims], ratings: Sequence[Rating]) -> Iterator[str]:
+    unchecked: dict[str, list[str]] = {}
+    for one in claims:
+        name = one.case.name
+        if not one.base.holding and not one.base.idle and one.case.claims:
+            unchecked.setdefault(one.base.reason, []).append(name)
+            continue
+        for rating in ratings:
+            if rating.instance == name and rating.worth is Worth.UNDECIDED:
+                yield f"{rating.claim} in {name}: {rating.why}"
+    yield from (f"all claims in {', '.join(names)}: {why}" for why, names in unchecked.items())
+    if names := [one.case.name for one in claims if one.unasked]:
+        yield f"known flaws in {', '.join(names)}"

@@ -1,0 +1,97 @@
+"""Runs the steps of a review in one other process, and shares the time among its parts."""
+
+from __future__ import annotations
+
+import heapq
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+
+from ...language.ir.capacity import LimitError
+from ..explorer.jit.native import NativeError
+from ..processes import Assistant, Overdue, Pool, ProcessDied
+from .bench import Bench
+from .hunting import Effort
+from .subject import Case, Subject
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+NO_TIME = "there was no time to check the instance"
+
+_SHARE = 1 / 3
+"""The part of the whole time that one step may take."""
+_GRACE = 5.0
+"""Seconds after its own limit at which a step is ended by force: compiling ignores the clock."""
+
+
+class _OutOfTime(Exception):
+    """The time limit of the review is reached."""
+
+
+@dataclass(frozen=True)
+class Part:
+    """A part of a review, which yields between steps.
+
+    It begins once the others have had `delay` seconds each, and gets `weight` times their time.
+    """
+
+    name: str
+    steps: Iterator[None]
+    delay: float = 0.0
+    weight: float = 1.0
+
+
+class Session:
+    """The process that does the work, and the clock."""
+
+    def __init__(self, subject: Subject, seconds: float, workers: int) -> None:
+        self.subject = subject
+        self._deadline = time.monotonic() + seconds
+        self._step, self._workers = seconds * _SHARE, workers
+        self._benches = {case.name: Bench(subject, case) for case in subject.cases}
+        self._assistant = Assistant(Pool(reuse=True), self._work)
+
+    def _work(self, task: tuple[Callable[..., Any], str, Any, Any]) -> Any:
+        step, name, args, kwargs = task
+        try:
+            return step(self._benches[name], *args, **kwargs)
+        except (LimitError, NativeError, MemoryError):
+            return None
+
+    def effort(self, states: int = 1 << 40) -> Effort:
+        """The limits of a search that begins now."""
+        return Effort(states, min(self._deadline, time.monotonic() + self._step), self._workers)
+
+    def ask(
+        self,
+        step: Callable[Concatenate[Bench, P], R],
+        case: Case,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> R | None:
+        """Take a step on an instance; None if a limit has ended it."""
+        seconds = min(self._deadline - time.monotonic(), self._step + _GRACE)
+        if seconds <= 0:
+            raise _OutOfTime
+        try:
+            return cast(R, self._assistant.do((step, case.name, args, kwargs), seconds).result())
+        except (Overdue, ProcessDied):
+            return None
+
+    def run(self, parts: Sequence[Part], progress: Callable[[str], None]) -> None:
+        """Advance the part that has had the least time, until all are done or the time is up."""
+        waiting = sorted((part.delay, number) for number, part in enumerate(parts))
+        try:
+            while waiting:
+                spent, number = heapq.heappop(waiting)
+                part, begun = parts[number], time.monotonic()
+                progress(f"reviewing {part.name}; {len(waiting) + 1} of {len(parts)} parts to go")
+                if next(part.steps, StopIteration) is None:
+                    spent += (time.monotonic() - begun) / part.weight
+                    heapq.heappush(waiting, (spent, number))
+        except _OutOfTime:
+            pass
+        finally:
+            self._assistant.close()

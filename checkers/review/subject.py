@@ -1,0 +1,71 @@
+"""The input of a review: a spec with its instances, flaws and parameters."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+from ...language.instance import Instance
+from ...traces.trace import Setting
+
+DEADLOCK = "deadlock"
+"""The claim that there is no deadlock."""
+
+TOGETHER = " + "
+"""Joins the names of flaws that an instance switches on together."""
+
+Parameters = Mapping[str, Setting]
+
+
+@dataclass(frozen=True)
+class Case:
+    """An instance that is meant to hold. `states` is an estimate, for the order of the work.
+
+    `accepted` has the claims that may be empty, with the reasons.
+    """
+
+    name: str
+    parameters: Parameters
+    claims: tuple[str, ...]
+    flaws: tuple[str, ...] = ()
+    symmetry: bool = False
+    states: int = 0
+    accepted: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Option:
+    """A parameter. `values` are those of a bool or an enumeration; a number has none."""
+
+    name: str
+    default: Setting | None = None
+    values: tuple[Setting, ...] = ()
+
+    def neighbours(self, value: Setting) -> list[Setting]:
+        """The values next to one."""
+        if self.values:
+            return [other for other in self.values if other != value]
+        return [int(value) - 1, int(value) + 1]
+
+
+@dataclass(frozen=True)
+class Subject:
+    """A model under review.
+
+    1. `build` translates the spec with parameters and flaws. It raises UsageError or SpecErrors.
+       `allows` only says if the spec accepts the parameters.
+    2. `flaws` has each flaw with the claims that it is known to violate in some instance.
+    3. `settings` are all parameters of every instance that holds, also of those not in `cases`.
+    4. The files in `environment` are assumptions, and not mutated. Those in `inherited` belong to
+       another model: they are mutated, but need not be covered.
+    """
+
+    name: str
+    build: Callable[[Parameters, tuple[str, ...]], Instance]
+    allows: Callable[[Parameters], bool]
+    cases: tuple[Case, ...]
+    flaws: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    options: tuple[Option, ...] = ()
+    settings: tuple[Parameters, ...] = ()
+    environment: frozenset[str] = frozenset()
+    inherited: frozenset[str] = frozenset()

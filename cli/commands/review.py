@@ -1,0 +1,128 @@
+"""`quorate review`: how much each "holds" of a model is worth."""
+
+from __future__ import annotations
+
+import dataclasses
+import shutil
+import sys
+import textwrap
+from collections.abc import Iterator
+from typing import Annotated, Any
+
+import typer
+
+from ...checkers.review.result import Finding, Kind, Review, Worth
+from ...language.base.escaping import plain
+from ...language.base.files import from_here
+from ..catalog.registry import find
+from ..judging.reviewing import subject_of
+from ..running.opinions import require_same
+from ..terminal.options import (
+    JsonOption,
+    ModelArgument,
+    SetOption,
+    SlowOption,
+    WorkersOption,
+    seconds_option,
+    text_option,
+)
+from ..terminal.outputs import JsonOutput
+from ..terminal.progress import Progress
+from ..terminal.status import Status, guarded, say, unread
+
+SECONDS = 50.0
+"""The default time limit. With the start of the program, a review ends within a minute."""
+
+_SHOWN = 8
+"""Lines of each list, without `--verbose`."""
+
+
+def _on_interrupt(model: str, json: str | None, **_: Any) -> None:
+    JsonOutput(json).write(dataclasses.asdict(Review(model, interrupted=True)))
+
+
+@guarded(interrupted=_on_interrupt, doing="reviewing")
+def command(
+    model: ModelArgument,
+    instance: Annotated[
+        list[str] | None,
+        text_option("NAME", "Instance to review. Default: all fast ones that hold."),
+    ] = None,
+    set_: SetOption = None,
+    slow: SlowOption = None,
+    time_limit: Annotated[
+        float | None, seconds_option(f"Stop after this time. Default: {SECONDS:.0f}.")
+    ] = None,
+    workers: WorkersOption = 1,
+    verbose: Annotated[
+        bool, typer.Option("--verbose", "-v", help="Show all findings, and what tests each claim.")
+    ] = False,
+    json: JsonOption = None,
+) -> Status:
+    """Find claims that cannot fail, and parts of a spec that no instance uses."""
+    from ...checkers.review.engine import review
+
+    output, found = JsonOutput(json), find(model)
+    subject = subject_of(found, instances=instance or (), set_=set_ or (), slow=bool(slow))
+    first = subject.build(subject.cases[0].parameters, subject.cases[0].flaws)
+    if first.compiled:
+        require_same(found, first)
+    with Progress(quiet=output.on_stdout) as progress:
+        seconds = time_limit or SECONDS
+        result = review(subject, time_limit=seconds, workers=workers, progress=progress.say)
+    if not output.on_stdout:
+        with unread():
+            sys.stdout.write(plain("\n".join(_lines(result, verbose=verbose))) + "\n")
+    output.write(dataclasses.asdict(result))
+    if result.interrupted:
+        say("interrupted: inconclusive")
+    return _status(result)
+
+
+def _status(result: Review) -> Status:
+    if any(one.kind.is_empty or one.kind is Kind.VIOLATED for one in result.findings):
+        return Status.VIOLATED
+    return Status.INCONCLUSIVE if result.interrupted or result.unknown else Status.HOLDS
+
+
+def _lines(result: Review, *, verbose: bool) -> Iterator[str]:
+    yield from _wrapped(f"{result.model}: {result.summary}", "")
+    yield from _wrapped(result.tally, "")
+    for kind, findings in result.by_kind.items():
+        yield from ("", kind.heading)
+        yield from _listed([_told(one) for one in findings], every=verbose or kind.is_empty)
+        yield from _wrapped(kind.advice, "  → ")
+    if verbose and result.claims(Worth.TESTED):
+        yield from ("", "Claims that can fail")
+        tested = (one for one in result.ratings if one.worth is Worth.TESTED)
+        yield from _listed([f"{r.claim} in {r.instance}: by {r.why}" for r in tested], every=True)
+    if result.unfinished:
+        yield from ("", "Not finished")
+        yield from _listed(list(result.unfinished), every=verbose)
+        yield from _wrapped("Raise --time-limit, or choose an --instance.", "  → ")
+
+
+def _told(finding: Finding) -> str:
+    place = f"{from_here(finding.file)}:{finding.line}: " if finding.file else ""
+    where = f", in {', '.join(finding.instances)}" if finding.instances else ""
+    return f"{place}{finding.subject} {finding.text}{where}"
+
+
+def _listed(texts: list[str], *, every: bool) -> Iterator[str]:
+    shown = texts if every or len(texts) <= _SHOWN + 1 else texts[:_SHOWN]
+    for text in shown:
+        yield from _wrapped(text, "  ")
+    if len(shown) < len(texts):
+        yield f"  and {len(texts) - len(shown)} more, which -v shows"
+
+
+def _wrapped(text: str, indent: str) -> list[str]:
+    width = max(shutil.get_terminal_size((100, 24)).columns, 40)
+    return textwrap.wrap(
+        text,
+        width,
+        initial_indent=indent,
+        subsequent_indent="    ",
+        break_long_words=False,
+        break_on_hyphens=False,
+    )

@@ -1,0 +1,97 @@
+"""Turns a model and its manifest into the subject of a review."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+
+from ...checkers.review.subject import TOGETHER, Case, Option, Parameters, Subject
+from ...language.base.failures import UsageError
+from ...language.declare.members import DeclarationError, DeclarationErrors
+from ...language.schema.shape import shape_of
+from ...language.settable import with_parameters
+from ..catalog.built_in import SUITE
+from ..catalog.manifest import DEADLOCK, InstanceEntry
+from ..catalog.registry import Model, Parameter, extended, inherited_files
+from ..catalog.settings import Settings, full, settle, values
+from ..running.instances import runnable
+from ..terminal.suggest import unknown
+
+
+def subject_of(
+    model: Model, *, instances: Sequence[str] = (), set_: Sequence[str] = (), slow: bool = False
+) -> Subject:
+    """The named instances, or else all that hold without flaws. Raises UsageError.
+
+    Parameters in `set_` change the named instances, or else the first.
+    """
+    clean = [one for one in model.instances if one.expected == "holds" and not one.flaws]
+    names: Sequence[str | None] = list(dict.fromkeys(instances))
+    if not names and not set_:
+        names = [one.name for one in clean if one.fast or slow]
+        if clean and not names:
+            raise UsageError(f"{model.name} has only slow instances: add --slow")
+    settled = [settle(model, instance=name, set_=set_) for name in names or [None]]
+    cases = tuple(_case(model, one) for one in settled)
+    settings = [full(model, settle(model, instance=one.name).parameters) for one in clean]
+    return Subject(
+        name=model.name,
+        build=partial(runnable, model),
+        allows=partial(_allows, model),
+        cases=cases,
+        flaws=_flaws(model),
+        options=tuple(_option(model, one) for one in model.parameters.values()),
+        settings=tuple(settings),
+        environment=frozenset(map(str, (SUITE / "models" / "environment").glob("*.py"))),
+        inherited=inherited_files(model),
+    )
+
+
+def _allows(model: Model, parameters: Parameters) -> bool:
+    try:
+        shape_of(with_parameters(model.spec, parameters), values(model, parameters))
+    except (UsageError, DeclarationError, DeclarationErrors):
+        return False
+    return True
+
+
+def _case(model: Model, settings: Settings) -> Case:
+    entry = settings.entry
+    if entry is not None and entry.expected != "holds":
+        raise UsageError(f"{model.name} {entry.name} is expected to fail: review one that holds")
+    listed = model.properties if settings.properties is None else settings.properties
+    claims = [name for name in listed if not model.is_witness(name)]
+    parameters = {n: v for n, v in full(model, settings.parameters).items() if v is not None}
+    name = entry.name if entry else ""
+    given = " ".join(f"{key}={value}".lower() for key, value in settings.given.parameters.items())
+    accepted = {key: str(why) for key, why in entry.empty.items()} if entry else {}
+    for key in accepted.keys() - {*claims, DEADLOCK}:
+        raise unknown(f"claim of {name} in `empty`", key, claims)
+    return Case(
+        name=f"{name} {given}".strip() or "the defaults",
+        parameters=parameters,
+        claims=(*claims, *([DEADLOCK] if settings.deadlock else [])),
+        flaws=settings.flaws,
+        symmetry=bool(settings.symmetry),
+        states=(entry and entry.distinct) or 0,
+        accepted={} if given else accepted,
+    )
+
+
+def _flaws(model: Model) -> dict[str, frozenset[str]]:
+    """The flaws, with the claims that they violate in an instance of the spec or a base."""
+    entries: list[InstanceEntry] = [*model.instances]
+    entries += [one for manifest in extended(model) for one in manifest.instances]
+    found = {flaw: frozenset[str]() for flaw in model.flaws}
+    for one in entries:
+        if one.violates and one.flaws and set(one.flaws) <= model.flaws.keys():
+            name = TOGETHER.join(one.flaws)
+            found[name] = found.get(name, frozenset()) | {one.violates}
+    return found
+
+
+def _option(model: Model, parameter: Parameter) -> Option:
+    default = None if parameter.default is None else full(model, {})[parameter.name]
+    if isinstance(parameter.kind, tuple):
+        return Option(parameter.name, default, tuple(member.name for member in parameter.type))
+    return Option(parameter.name, default, (False, True) if parameter.kind == "bool" else ())

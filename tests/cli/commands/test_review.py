@@ -1,0 +1,255 @@
+"""`quorate review` on written specs whose findings are known."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.review import claims
+from quorate.checkers.review.session import Session
+
+SHOP = '''
+from typing import Annotated
+from quorate.language import *
+
+class Shop(Spec):
+    clients: Nodes
+    colour: int = parameter(1, at_least=0)
+    express: bool = parameter(False)
+    refunds: bool = parameter(False)
+    careless: bool = flaw("the third client is served out of turn")
+    inside: set[Node] = set()
+    served: Annotated[int, between(0, 3)] = 0
+    closed: bool = False
+    signed: bool = True
+
+    @action
+    def enter(self, client: Node) -> None:
+        require(self.signed)
+        require(not self.inside or (self.careless and self.served == 2))
+        self.inside.add(client)
+
+    @action
+    def leave(self, client: Node) -> None:
+        require(client in self.inside)
+        within(self.served < (3 if self.express else 2), "more sales")
+        self.inside.remove(client)
+        self.served += 1
+        if len(self.inside) > 0:
+            self.closed = True
+
+    @action
+    def refund(self) -> None:
+        require(self.refunds and self.served > 0)
+        self.served = 0
+
+    goes_on = weak_fairness(enter, leave)
+
+    @invariant
+    def exclusive(self) -> bool:
+        return len(self.inside) <= 1
+
+    @invariant
+    def typed(self) -> bool:
+        return self.inside <= self.clients
+
+    @invariant
+    def closed_late(self) -> bool:
+        if not self.closed:
+            return True
+        return self.served > 1
+
+    @invariant
+    def has_sign(self) -> bool:
+        assert self.signed
+        return True
+
+    def is_closed(self) -> bool:
+        return self.closed
+
+    @leads_to(when=is_closed)
+    def empties(self) -> bool:
+        return not self.inside
+
+    @eventually
+    def sells(self) -> bool:
+        return self.served > 0
+'''
+MANIFEST = """
+[model]
+name = "shop"
+spec = "shop:Shop"
+title = "A shop"
+
+[[instances]]
+name = "two"
+parameters = { clients = 2, express = true }
+
+[[instances]]
+name = "one"
+parameters = { clients = 1, refunds = true }
+properties = ["exclusive"]
+
+[[instances]]
+name = "careless"
+parameters = { clients = 2 }
+flaws = ["careless"]
+expected = "violated"
+violates = "exclusive"
+"""
+LONG = ("--time-limit", 600)
+
+
+@pytest.fixture
+def shop(quorate):
+    Path("shop.py").write_text(SHOP)
+    Path("manifest.toml").write_text(MANIFEST)
+    return lambda *words: quorate("review", "shop.py", *LONG, *words)
+
+
+def found(document):
+    return [(one["kind"], one["subject"], *one["instances"]) for one in document["findings"]]
+
+
+def test_all_kinds_of_findings_come_in_order(shop):
+    ran = shop("--json", "-")
+    assert (ran.status, ran.json["unfinished"]) == (1, [])
+    assert found(ran.json) == [
+        ("types", "typed", "two"),
+        ("types", "exclusive", "one"),
+        ("premise", "closed_late", "two"),
+        ("premise", "empties", "two"),
+        ("untested", "has_sign", "two"),
+        ("combination", "express=true"),
+        ("branch", "`len(self.inside) > 0`"),
+        ("guard", "`self.signed`"),
+        ("parameter", "colour"),
+    ]
+    tested = {one["claim"]: one["why"] for one in ran.json["ratings"] if one["worth"] == "tested"}
+    assert tested.keys() == {"exclusive", "sells"}
+    assert tested["exclusive"] == "the flaw careless"
+
+
+def test_the_text_leads_with_the_empty_claims_and_the_manifest_can_accept_them(shop):
+    ran = shop("--instance", "one")
+    assert ran.status == 1
+    assert ran.out.startswith("shop.py:Shop: 1 claim is empty: exclusive\n")
+    assert "shop.py:40: exclusive is empty: it is true of all values" in ran.out
+    listed = 'properties = ["exclusive"]'
+    for name, status in (("exclusive", 0), ("exclusiv", 2)):
+        accepted = f'{listed}\nempty = {{ {name} = "see two" }}'
+        Path("manifest.toml").write_text(MANIFEST.replace(listed, accepted))
+        ran = shop("--instance", "one")
+        assert ran.status == status
+        assert ("is empty: see two" in ran.out) == (status == 0)
+
+
+def test_a_claim_that_survives_its_known_flaw_is_named(shop):
+    Path("shop.py").write_text(SHOP.replace("3 if self.express else 2", "1 if self.express else 2"))
+    Path("manifest.toml").write_text(
+        MANIFEST.replace("true }", 'true }\nproperties = ["exclusive"]', 1)
+    )
+    ran = shop("--instance", "two", "--json", "-")
+    assert (ran.status, found(ran.json)[0]) == (0, ("blind", "exclusive", "two"))
+
+
+def test_an_instance_that_fails_is_not_reviewed(shop):
+    assert shop("--instance", "careless").status == 2
+    Path("shop.py").write_text(SHOP.replace("<= 1", "< 1"))
+    ran = shop("--instance", "one", "--json", "-")
+    assert (ran.status, found(ran.json)[0]) == (1, ("violated", "exclusive", "one"))
+
+
+def test_without_time_nothing_is_found(shop):
+    ran = shop("--time-limit", 0.001, "--json", "-")
+    assert (ran.status, ran.json["findings"]) == (3, [])
+    assert "all claims in two, one: there was no time" in ran.json["unfinished"][0]
+
+
+def test_an_interrupt_keeps_what_is_known(shop, monkeypatch):
+    ask = Session.ask
+
+    def until_the_first_hunt(self, step, *rest):
+        if step.__name__ == "hunt":
+            raise KeyboardInterrupt
+        return ask(self, step, *rest)
+
+    monkeypatch.setattr(Session, "ask", until_the_first_hunt)
+    ran = shop("--instance", "one", "--json", "-")
+    assert (ran.status, ran.json["interrupted"]) == (3, True)
+    assert "not searched to the end" in ran.json["unfinished"][0]
+
+
+OPEN = """
+from quorate.language import *
+
+class Open(Spec):
+    {variable}
+    on: bool = False
+
+    @action
+    def add(self) -> None:
+        require({size} < 2)
+        {update}
+
+    @invariant
+    def claim(self) -> bool:
+        return {claim}
+"""
+COUNTER = {"variable": "n: int = 0", "size": "self.n", "update": "self.n += 2"}
+LOG = {"variable": "log: list[bool] = []", "size": "len(self.log)"}
+LOG["update"] = "self.log.append(True)"
+
+
+@pytest.mark.parametrize(
+    ("parts", "claim", "status"),
+    [
+        (COUNTER, "self.n >= 0", 1),  # a mutant without end keeps it by induction
+        (COUNTER, "self.n != 7", 3),  # that mutant keeps it too, but no search can tell
+        (COUNTER, "self.n < 8000", 0),  # it is violated beyond the first searches
+        (LOG, "len(self.log) < 12", 0),  # and beyond the room that the list has at first
+    ],
+)
+def test_a_mutant_without_bounds_never_makes_a_claim_empty_wrongly(
+    quorate, monkeypatch, parts, claim, status
+):
+    monkeypatch.setattr(claims, "_ENDLESS", 1)
+    monkeypatch.setattr(claims, "_GLANCE", 100)
+    Path("open.py").write_text(OPEN.format(**parts, claim=claim))
+    assert quorate("review", "open.py", *LONG).status == status
+
+
+HIDDEN = """
+from typing import Annotated
+from quorate.language import *
+
+class Hidden(Spec):
+    full: Annotated[int, between(0, 1)] = 1
+    far: Annotated[int, between(0, 4)] = 0
+
+    def may(self, now: int) -> None:
+        require(now < 1)
+
+    @action
+    def fill(self) -> None:
+        self.may(self.full)
+        self.full += 1
+
+    @action
+    def go(self) -> None:
+        self.may(self.far)
+        self.far += 1
+
+    @invariant
+    def near(self) -> bool:
+        return self.far < 4
+
+    @invariant
+    def listed(self) -> bool:
+        return [True, True, True][self.far]
+"""
+
+
+def test_neither_a_failing_step_nor_a_claim_without_a_value_hides_a_violation(quorate):
+    Path("hidden.py").write_text(HIDDEN)
+    ran = quorate("review", "hidden.py", *LONG, "--json", "-")
+    assert [one["worth"] for one in ran.json["ratings"]] == ["tested", "tested"]
