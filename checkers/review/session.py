@@ -5,6 +5,7 @@ from __future__ import annotations
 import heapq
 import time
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
@@ -50,15 +51,16 @@ class Session:
         self.subject = subject
         self._deadline = time.monotonic() + seconds
         self._step, self._workers = seconds * _SHARE, workers
+        self._used = 0.0  # processor time, so that the order is the same on a busy machine
         self._benches = {case.name: Bench(subject, case) for case in subject.cases}
         self._assistant = Assistant(Pool(reuse=True), self._work)
 
-    def _work(self, task: tuple[Callable[..., Any], str, Any, Any]) -> Any:
+    def _work(self, task: tuple[Callable[..., Any], str, Any, Any]) -> tuple[Any, float]:
         step, name, args, kwargs = task
-        try:
-            return step(self._benches[name], *args, **kwargs)
-        except (LimitError, NativeError, MemoryError):
-            return None
+        answer, begun = None, time.process_time()
+        with suppress(LimitError, NativeError, MemoryError):
+            answer = step(self._benches[name], *args, **kwargs)
+        return answer, time.process_time() - begun
 
     def effort(self, states: int = 1 << 40) -> Effort:
         """The limits of a search that begins now."""
@@ -76,20 +78,22 @@ class Session:
         if seconds <= 0:
             raise _OutOfTime
         try:
-            return cast(R, self._assistant.do((step, case.name, args, kwargs), seconds).result())
+            answer, used = self._assistant.do((step, case.name, args, kwargs), seconds).result()
         except (Overdue, ProcessDied):
-            return None
+            answer, used = None, seconds
+        self._used += used
+        return cast("R | None", answer)
 
     def run(self, parts: Sequence[Part], progress: Callable[[str], None]) -> None:
         """Advance the part that has had the least time, until all are done or the time is up."""
         waiting = sorted((part.delay, number) for number, part in enumerate(parts))
         try:
-            while waiting:
+            while waiting and time.monotonic() < self._deadline:
                 spent, number = heapq.heappop(waiting)
-                part, begun = parts[number], time.monotonic()
+                part, begun = parts[number], self._used + time.process_time()
                 progress(f"reviewing {part.name}; {len(waiting) + 1} of {len(parts)} parts to go")
                 if next(part.steps, StopIteration) is None:
-                    spent += (time.monotonic() - begun) / part.weight
+                    spent += (self._used + time.process_time() - begun) / part.weight
                     heapq.heappush(waiting, (spent, number))
         except _OutOfTime:
             pass

@@ -7,7 +7,7 @@ import pytest
 from quorate.checkers.review import claims
 from quorate.checkers.review.session import Session
 
-SHOP = '''
+SHOP = """
 from typing import Annotated
 from quorate.language import *
 
@@ -73,7 +73,7 @@ class Shop(Spec):
     @eventually
     def sells(self) -> bool:
         return self.served > 0
-'''
+"""
 MANIFEST = """
 [model]
 name = "shop"
@@ -133,7 +133,8 @@ def test_the_text_leads_with_the_empty_claims_and_the_manifest_can_accept_them(s
     ran = shop("--instance", "one")
     assert ran.status == 1
     assert ran.out.startswith("shop.py:Shop: 1 claim is empty: exclusive\n")
-    assert "shop.py:40: exclusive is empty: it is true of all values" in ran.out
+    line = SHOP[: SHOP.index("def exclusive")].count("\n") + 1
+    assert f"shop.py:{line}: exclusive is empty: it is true of all values" in ran.out
     listed = 'properties = ["exclusive"]'
     for name, status in (("exclusive", 0), ("exclusiv", 2)):
         accepted = f'{listed}\nempty = {{ {name} = "see two" }}'
