@@ -50,7 +50,7 @@ class Baseline:
 
     `holding` are the claims that hold, and `idle` says of a claim why it demands nothing. `failed`
     names what is violated, and `reason` says why a claim is none of these. The mutants in `cheap`
-    need no compiling, as far as the claims in `safety` go.
+    need no compiling, as far as the claims in `safety` go. `taken` and `places` are by action.
     """
 
     holding: tuple[str, ...] = ()
@@ -140,7 +140,7 @@ class Bench:
             complete=not (result.cut_short or result.at_capacity or failed),
             states=result.distinct_states or 0,
             taken=result.coverage,
-            places={one.name: one.span for one in ir.actions + ir.properties + ir.refinements},
+            places={one.name: one.span for one in ir.actions},
             mutants=tuple(self._mistakes),
             cheap=frozenset(k for k, one in self._mistakes.items() if one in self._schema.numbers),
             safety=frozenset(safety_claims(ir)),

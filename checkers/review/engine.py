@@ -71,8 +71,7 @@ def _merged(claims: Sequence[Claims]) -> Iterator[Finding]:
             told.append((Kind.ACCEPTED if reason else kind, name, f"is empty: {reason or why}"))
         told += [(Kind.BLIND, name, f"holds with the flaw {flaw}") for name, flaw in one.blind]
         for kind, name, text in told:
-            span = one.base.places.get(name)
-            place = (span.file, span.line) if span else ("", 0)
+            place = one.session.subject.places.get(name, ("", 0))
             instances.setdefault(Finding(kind, name, text, (), *place), []).append(one.case.name)
     return (replace(finding, instances=tuple(names)) for finding, names in instances.items())
 

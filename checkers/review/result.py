@@ -98,6 +98,12 @@ class Finding:
     file: str = ""
     line: int = 0
 
+    @property
+    def sentence(self) -> str:
+        """The finding in words, without its place."""
+        where = f" (in {', '.join(self.instances)})" if self.instances else ""
+        return f"{self.subject} {self.text}{where}"
+
 
 @dataclass(frozen=True)
 class Rating:

@@ -58,6 +58,7 @@ class Subject:
     3. `settings` are all parameters of every instance that holds, also of those not in `cases`.
     4. The files in `environment` are assumptions, and not mutated. Those in `inherited` belong to
        another model: they are mutated, but need not be covered.
+    5. `places` has the file and line of each claim.
     """
 
     name: str
@@ -69,3 +70,4 @@ class Subject:
     settings: tuple[Parameters, ...] = ()
     environment: frozenset[str] = frozenset()
     inherited: frozenset[str] = frozenset()
+    places: Mapping[str, tuple[str, int]] = field(default_factory=dict)

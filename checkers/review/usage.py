@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
+from ...language.base.files import from_here
 from ...language.declare.processes import ALL_ENDED
 from ...language.ir.nodes import Span
 from ..mutation.sites import place_of
@@ -71,7 +72,7 @@ class Usage:
         for span, event in sorted(sites - seen, key=_in_order):
             kind = Kind.GUARD if event is Event.REFUSES else Kind.BRANCH
             text = f"`{place_of(span).text}`"
-            self.findings.append(Finding(kind, text, event.value, (), span.file, span.line))
+            self.findings.append(Finding(kind, text, event.value, (), *_place(span)))
         self._undone.remove(_COVERAGE)
 
     def _idle_actions(self) -> Iterator[Finding]:
@@ -83,7 +84,7 @@ class Usage:
         for name in (name for name in taken if not taken[name] and name != ALL_ENDED):
             span = places[name]
             if span and span.file not in subject.environment | subject.inherited:
-                yield Finding(Kind.BRANCH, name, "is never taken", (), span.file, span.line)
+                yield Finding(Kind.BRANCH, name, "is never taken", (), *_place(span))
 
     def parameters(self) -> Iterator[None]:
         """Find the parameters whose neighbouring values change no instance."""
@@ -122,6 +123,10 @@ class Usage:
             yield effect
             if effect is not False:
                 return
+
+
+def _place(span: Span) -> tuple[str, int]:
+    return from_here(span.file), span.line
 
 
 def _in_order(site: Site) -> tuple[str, int, int, str]:

@@ -13,7 +13,6 @@ import typer
 
 from ...checkers.review.result import Finding, Kind, Review, Worth
 from ...language.base.escaping import plain
-from ...language.base.files import from_here
 from ..catalog.registry import find
 from ..judging.reviewing import subject_of
 from ..running.opinions import require_same
@@ -103,9 +102,7 @@ def _lines(result: Review, *, verbose: bool) -> Iterator[str]:
 
 
 def _told(finding: Finding) -> str:
-    place = f"{from_here(finding.file)}:{finding.line}: " if finding.file else ""
-    where = f", in {', '.join(finding.instances)}" if finding.instances else ""
-    return f"{place}{finding.subject} {finding.text}{where}"
+    return (f"{finding.file}:{finding.line}: " if finding.file else "") + finding.sentence
 
 
 def _listed(texts: list[str], *, every: bool) -> Iterator[str]:

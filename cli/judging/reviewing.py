@@ -16,6 +16,7 @@ from ..catalog.registry import Model, Parameter, extended, inherited_files
 from ..catalog.settings import Settings, full, settle, values
 from ..running.instances import runnable
 from ..terminal.suggest import unknown
+from .locations import place_of
 
 
 def subject_of(
@@ -44,7 +45,13 @@ def subject_of(
         settings=tuple(settings),
         environment=frozenset(map(str, (SUITE / "models" / "environment").glob("*.py"))),
         inherited=inherited_files(model),
+        places={name: _place(model, name) for name in model.properties},
     )
+
+
+def _place(model: Model, claim: str) -> tuple[str, int]:
+    place = place_of(model.definition(claim).__code__)
+    return place.file, place.line
 
 
 def _allows(model: Model, parameters: Parameters) -> bool:
