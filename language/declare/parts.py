@@ -132,7 +132,7 @@ def written_in(path: str) -> str:
 def _require_renamed(copy: type, one: Part, path: str) -> None:
     """Refuse functions and names from outside the class: they would mean members of the spec."""
     for name, member in vars(copy).items():
-        used: list[object] = [member]
+        used: list[object] = [] if name in expansion_of(copy).generated else [member]
         if isinstance(member, FairnessDeclaration):
             used = [step for step in member.steps if isinstance(step, str)]
         elif mark := mark_of(member):
@@ -159,7 +159,7 @@ def _uses(node: Any, one: Part, lines: list[bytes]) -> Iterator[tuple[int, int]]
     seen: set[str] = set()
     for statement in node.body:
         inner = set()
-        if isinstance(statement, ast.FunctionDef):
+        if isinstance(statement, ast.FunctionDef | ast.AsyncFunctionDef):
             start = lines[statement.lineno - 1].index(b" " + statement.name.encode() + b"(")
             yield statement.lineno, start + 1
             inner = {found for line in statement.body for found in ast.walk(line)}
@@ -176,7 +176,9 @@ def _uses(node: Any, one: Part, lines: list[bytes]) -> Iterator[tuple[int, int]]
         seen.add(getattr(statement, "name", ""))
 
 
-def _through_self(method: ast.FunctionDef, one: Part) -> Iterator[tuple[int, int]]:
+def _through_self(
+    method: ast.FunctionDef | ast.AsyncFunctionDef, one: Part
+) -> Iterator[tuple[int, int]]:
     member = vars(one.mixin).get(method.name)
     if isinstance(member, staticmethod):
         return

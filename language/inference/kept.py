@@ -14,6 +14,7 @@ from ..base.source_maps import original
 from ..declare.members import Attribute
 from ..declare.processes import expansion_of
 from ..process.loops import sources
+from ..runtime.collections import Map
 from .expressions import Scope, text_of
 from .hints import hint_of
 from .library import copied
@@ -63,11 +64,11 @@ class Kept:
         return box(dict, [], held) if self._keys[variable] else held
 
     def hint(self, one: Attribute) -> Any:
-        """The annotation of the variable of a local."""
+        """The annotation of a local's variable: a `Map`, since compiled code copies anyway."""
         held = present(self._slots[one.name].held)
         found = hint_of([*held, NONE]) if held or not self._slots[one.name].held else bool | None
         key = typing.get_args(one.annotation)[:1]
-        return GenericAlias(dict, (*key, found)) if key else found
+        return GenericAlias(Map, (*key, found)) if key else found
 
     def assign(self, scope: Scope, node: ast.Assign) -> bool:
         """Run an assignment if it is one of those statements, and say so."""

@@ -23,6 +23,7 @@ from ..declare.flaws import GENERATED
 from ..declare.members import spec_classes, type_variables, value_of
 from ..declare.processes import ALL_ENDED, ENDED, EXPANSIONS, Expansion, expansion_of
 from ..values.core import Node
+from .calls import require_right_calls
 from .declaration import Process
 from .graph import Graph
 from .source import MEMBERS, Function, RefusedError, code, expression, name_of
@@ -48,6 +49,7 @@ class _Class:
         self.spec, self.expansion = spec, Expansion()
         self.classes = spec_classes(spec)
         self.inherited = [expansion_of(one) for one in self.classes[:-1]]
+        self._points: dict[str, set[str]] = {}
 
     @cached_property
     def syntax(self) -> list[ast.AST]:
@@ -106,11 +108,19 @@ class _Class:
             self._add_process(one)
         self._add_crashes(made)
         self._add_ending(made)
+        require_right_calls(self.spec, self._points)
 
     def _watched(self, name: str) -> set[str]:
-        """The names in `self.worker.NAME`."""
-        members = (one for one in self.syntax if isinstance(one, ast.Attribute))
-        return {one.attr for one in members if getattr(one.value, "attr", "") == name}
+        """The names in `self.worker.NAME`, outside other classes. A part gives it a prefix."""
+        own = {one.__name__ for one in self.classes}
+        classes = (one for one in self.syntax if isinstance(one, ast.ClassDef))
+        others = {part for one in classes if one.name not in own for part in ast.walk(one)}
+        members = (o for o in self.syntax if isinstance(o, ast.Attribute) and o not in others)
+        return {
+            one.attr
+            for one in members
+            if f"_{name}".endswith(f"_{getattr(one.value, 'attr', ' ')}")
+        }
 
     def _initial(self, name: str) -> str:
         """A spec shares its variables, and so their initial values, with its class of flaws."""
@@ -128,13 +138,10 @@ class _Class:
         expansion.tables[one.name] = table
         expansion.members |= {(one.name, member) for member in (*MEMBERS, *one.watched)}
         expansion.loops |= set(map(table.variable, one.graph.loops))
-        counters = [
-            c
-            for old in self.inherited
-            if one.name in old.tables
-            for c in old.tables[one.name].places
-        ]
-        for name, hint, value in one.variables(counters):
+        tables = (old.tables[one.name] for old in self.inherited if one.name in old.tables)
+        former = [pair for old in tables for pair in old.places.items()]
+        self._points[one.name] = {place.name for _, place in (*former, *table.places.items())}
+        for name, hint, value in one.variables([counter for counter, _ in former]):
             self._set(name, value, one)
             self.spec.__annotations__[name] = hint
             if Any in (hint, *typing.get_args(hint)[1:]):
@@ -147,7 +154,9 @@ class _Class:
         ]
         actions = list(one.actions(vars(expansion.owners[one.name])[one.name].kind, alive))
         self._add_methods(
-            one, [*dict(actions), *one.helpers()], {n.name: kind for n, kind in actions}
+            one,
+            [*dict(actions), *one.helpers(place for _, place in former)],
+            {n.name: kind for n, kind in actions},
         )
 
     def _add_methods(self, one: Translation, methods: list[Any], kinds: dict[str, Kind]) -> None:
@@ -197,6 +206,11 @@ class _Class:
         for prefix in self._crashing:
             hosted = [(one, at) for one in made for at in self._hosts(one, prefix)]
             body = [line for one, at in hosted for line in self._crashed(one, at, prefix)]
+            crash = getattr(self.spec, f"{prefix}crash_node")
+            if body and {"super", "crash_node", prefix + HOOK}.isdisjoint(crash.__code__.co_names):
+                advice = f"call `super().{prefix}crash_node(node)`, or `self.{prefix}{HOOK}(node)`"
+                message = "this crash would leave the node's processes as they are"
+                raise RefusedError(Function.read(crash, None).node, message, advice)
             if body:
                 hook: Any = code(f"def {prefix}{HOOK}(self, node): pass")[0]
                 hook.body = body
@@ -225,7 +239,7 @@ class _Class:
             return
         every = made[0].graph.names.constant("all", all)
         tests = (
-            f"{every}(pc == {ENDED!r} for pc in self.{one.name}_pc.values())"
+            f"{every}(self.{one.name}_pc[key] == {ENDED!r} for key in self.{one.name}_pc)"
             if one.graph.parameters
             else f"self.{one.name}_pc == {ENDED!r}"
             for one in made

@@ -10,6 +10,7 @@ from typing import Any
 
 from ..base.kinds import Span
 from ..declare.members import MISSING
+from ..declare.parts import members_of
 from . import loops
 from .awaits import Awaits, assignment, waits
 from .declaration import Process, kind_of, point
@@ -62,6 +63,7 @@ class Graph:
             if one.arg in main.assigned:
                 message = f"{one.arg} names the instance of the process, so it cannot be assigned"
                 raise RefusedError(one, message, "assign to a local with another name")
+        self._parts = members_of(spec)
         self.loops: set[str] = set()
         self._awaits, self._size = Awaits(self.names, self._is_stable), 0
         self.end = Node()
@@ -77,8 +79,11 @@ class Graph:
     def _body(self, same: dict[str, ast.expr], context: Context) -> Node:
         function = context.functions[-1]
 
-        def without_super(node: Any) -> Any:
+        def resolved(node: Any) -> Any:
             match node:
+                case ast.Attribute(ast.Attribute(ast.Name(self.own) as own, part), member):
+                    if (part, member) in self._parts:
+                        node.value, node.attr = own, f"{part}_{member}"
                 case ast.Call(ast.Attribute(ast.Call(ast.Name("super"), []), name)):
                     owner = self._owner(name, function.owner, node)
                     holder = self.names.constant(owner.__name__, owner)
@@ -86,7 +91,7 @@ class Graph:
                     node.args.insert(0, expression(self.own))
             return node
 
-        body = rebuilt(self.names.body(function, same), without_super)
+        body = rebuilt(self.names.body(function, same), resolved)
         return self.block([*body, ast.Return(None)], context.returns, context)
 
     def _owner(self, name: str, behind: type | None, at: ast.AST) -> type:
@@ -188,7 +193,7 @@ class Graph:
         return self.block(first, Branch(arms + [then] * (not always), statement=statement), context)
 
     def _captures(self, case: ast.match_case) -> Iterator[ast.stmt]:
-        """Capture into other names, and assign from those: compiled code ends them with the case."""
+        """Capture into other names, and assign from those: the compiler ends them with a case."""
         for one in () if case.guard else ast.walk(case.pattern):
             if field := binding_field(one):
                 name = getattr(one, field)

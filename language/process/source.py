@@ -32,6 +32,10 @@ class RefusedError(Exception):
         self.diagnostic = Diagnostic(Code.DECLARATION, message, span, advice)
 
 
+class UnreadableError(RefusedError):
+    """The source of a function cannot be had."""
+
+
 def origin(node: ast.AST) -> Span | None:
     """The place in the author's files that some syntax comes from."""
     return getattr(node, "origin", None)
@@ -106,10 +110,10 @@ def bound_in(node: ast.AST) -> set[str]:
 
 @dataclass(frozen=True)
 class Function:
-    """An `async def`, its syntax, and the class that defines it."""
+    """A function, its syntax, and the class that defines it."""
 
     python: Any
-    node: ast.AsyncFunctionDef
+    node: ast.AsyncFunctionDef | ast.FunctionDef
     owner: type | None
 
     @classmethod
@@ -120,7 +124,7 @@ class Function:
             text = read_source(own.co_filename)
             tree = syntax_tree(own.co_filename, text)
         except (OSError, SyntaxError, ValueError):
-            raise RefusedError(at, f"{own.co_name} must be in a file") from None
+            raise UnreadableError(at, f"{own.co_name} must be in a file") from None
         lines = lines_of(text)
 
         def placed(node: Any) -> Any:
@@ -128,13 +132,15 @@ class Function:
                 node.origin = original(span_of(node, own.co_filename, lines))
             return node
 
-        for node in (one for one in ast.walk(tree) if isinstance(one, ast.AsyncFunctionDef)):
+        for node in (
+            one for one in ast.walk(tree) if isinstance(one, ast.AsyncFunctionDef | ast.FunctionDef)
+        ):
             if (
                 min([node.lineno, *(one.lineno for one in node.decorator_list)])
                 == own.co_firstlineno
             ):
                 return cls(python, rebuilt(node, placed), owner)
-        raise RefusedError(at, f"the source of {own.co_name} is not in {own.co_filename}")
+        raise UnreadableError(at, f"the source of {own.co_name} is not in {own.co_filename}")
 
     @property
     def locals(self) -> set[str]:

@@ -47,7 +47,7 @@ class Step:
         if isinstance(head, Loop) and head not in self._cycles:
             ahead = list(reachable(head, lambda one: not (_arrives(one) or one in head.outer)))
             inside = [one for one in ahead if not (_arrives(one) or one in head.outer)]
-            found = self._cycles[head] = {head}.intersection(inside)
+            found = self._cycles[head] = {one for one in inside if one is head}
             while more := {one for one in inside if not found.isdisjoint(one.edges())} - found:
                 found |= more
             if found == set(ahead):

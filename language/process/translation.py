@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import contextlib
 import itertools
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from functools import partial
 from types import GenericAlias
@@ -16,6 +16,7 @@ from ..declare.declarations import each, require
 from ..declare.members import evaluated
 from ..declare.parts import written_in
 from ..declare.processes import ENDED, START, Place, ProcessTable
+from ..runtime.collections import Map
 from .graph import Graph
 from .liveness import live_locals
 from .nodes import Loop, Node, Run, Stop, reachable
@@ -143,14 +144,15 @@ class Translation:
         lines = [f"{self.slot(name, key)} = None" for name in self.locals]
         return code("\n".join([*lines, f"{self.slot('pc', key)} = {counter!r}"]))
 
-    def helpers(self) -> Iterator[ast.FunctionDef]:
-        """The methods behind `self.worker.at` and its like."""
-        counters: dict[str, tuple[str, ...]] = {}
+    def helpers(self, former: Iterable[Place]) -> Iterator[ast.FunctionDef]:
+        """The methods behind `self.worker.at` and its like. Bases have the `former` places."""
+        tests: dict[str, list[str]] = {one.name: [] for one in former}
         for counter, place in self.table.places.items():
-            counters[place.name] = (*counters.get(place.name, ()), counter)
+            tests.setdefault(place.name, []).append(f"{self.slot()} == {counter!r}")
         name = self.graph.names.local("point", "point")
-        tests = (f"{one!r}: {self.slot()} in {those!r}" for one, those in counters.items())
-        yield self.method(f"{self.name}_at", code(f"return {{{', '.join(tests)}}}[{name}]"), name)
+        lines = [f"if {name} == {n!r}: return {' or '.join(t) or False}" for n, t in tests.items()]
+        lines.append(f"return {{{ENDED!r}: False}}[{name}]")  # An unknown name is an error.
+        yield self.method(f"{self.name}_at", code("\n".join(lines)), name)
         yield self.method(f"{self.name}_ended", code(f"return {self.slot()} == {ENDED!r}"))
         yield self.method(f"{self.name}_stop", self.moved(ENDED))
         yield self.method(f"{self.name}_reset", self.moved(self.table.initial))
@@ -200,5 +202,6 @@ class Translation:
         for local in ("pc", *self.locals):
             hint, value = hints.get(local, Any), self.table.initial if local == "pc" else None
             if keys:
-                hint, value = GenericAlias(dict, (key, hint)), each(value)
+                # A `Map` is the faster, but would copy what a local holds.
+                hint, value = GenericAlias(Map if local == "pc" else dict, (key, hint)), each(value)
             yield self.table.variable(local), hint, value

@@ -27,7 +27,7 @@ CODE_NAME = Note[str]()
 def flattened(function: ast.FunctionDef, parts: frozenset[tuple[str, str]]) -> ast.FunctionDef:
     """A function with `self.control_send` for `self.control.send`, where `control` is a part."""
     made = cloned(function)
-    for node in ast.walk(made):
+    for node in reversed(list(ast.walk(made))):  # A part may have a process.
         match node:
             case ast.Attribute(ast.Attribute(ast.Name() as spec, part), member):
                 if (part, member) in parts:

@@ -34,6 +34,9 @@ class CrashRestart(Spec, Generic[N]):
     def recover(self, node: N) -> None:
         """Rebuild a node's volatile state after a restart. Does nothing by default."""
 
+    def crash_processes(self, node: N) -> None:
+        """End or reset each `@process` of a node. The language writes this method."""
+
     @crash
     def crash_node(self, node: N) -> None:
         """A node crashes and loses its volatile state."""
@@ -42,6 +45,7 @@ class CrashRestart(Spec, Generic[N]):
         self.crashes += 1
         self.up[node] = False
         self.lose_volatile(node)
+        self.crash_processes(node)
 
     @restart
     def restart_node(self, node: N) -> None:

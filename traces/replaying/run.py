@@ -13,7 +13,7 @@ from copy import deepcopy
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast
 
 from ...language.base.plurals import counted
-from ...language.declare.processes import ProcessTable
+from ...language.declare.processes import ALL_ENDED, ProcessTable
 from ...language.ir.nodes import Kind, SpecIR
 from ...language.ir.types import is_string
 from ...language.ir.walk import types_of
@@ -263,6 +263,8 @@ class Run:
 
     def take(self, label: Label, before: Named, after: Named) -> None:
         """Take a step without comparing the resulting state."""
+        if label.action == ALL_ENDED and before == after:  # No code stands for it.
+            return
         session, text = self._given(), step_text(label)
         self.background.enter()
         self._work(f"apply {text}", lambda: session.apply(label, dict(before), dict(after)))

@@ -1,0 +1,185 @@
+"""Every engine and command takes a spec with processes, and speaks of the author's lines."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from quorate.language.cpython import failures
+from quorate.tests.cli.specs import write
+from quorate.tests.depth import when_deep
+
+SPEC = """\
+from quorate.language import *
+
+
+class Counter(Spec):
+    workers: Nodes = parameter(2)
+    count = 0
+    holder: Node | None = None
+
+    async def lock(self, me: Node) -> None:
+        await point("lock", until=lambda: self.holder is None)
+        self.holder = me
+
+    @process
+    async def worker(self, me: Node) -> None:
+        await self.lock(me)
+        seen = self.count
+        await point("write")
+        self.count = seen + 1
+        self.holder = None
+
+    workers_run = weak_fairness(worker, per="me")
+
+    @invariant
+    def counted(self) -> bool:
+        return self.count == sum(1 for n in self.workers if self.worker.ended(n))
+
+    @invariant
+    def alone(self) -> bool:
+        return all(self.holder == n for n in self.workers if self.worker.at("write", n))
+
+    @eventually
+    def done(self) -> bool:
+        return all(self.worker.ended(n) for n in self.workers)
+"""
+FLAWS = """\
+from quorate.language import flaw, point
+from counter import Counter
+
+
+class Flawed(Counter):
+    careless: bool = flaw("only looks at the lock")
+
+    async def lock(self, me):
+        if not self.careless:
+            return await super().lock(me)
+        free = self.holder is None
+        await point("look")
+        if free:
+            self.holder = me
+"""
+MANIFEST = """\
+[model]
+name = "counter"
+spec = "counter:Counter"
+title = "A counter under a lock"
+flawed = "flaws:Flawed"
+
+[[instances]]
+name = "two"
+properties = ["counted", "alone"]
+parameters = {}
+"""
+CODE = """\
+from quorate.traces.direct import Direct
+
+
+class Code:
+    count = 0
+
+    def worker_lock(self, me):
+        self.seen = self.count
+
+    def worker_write(self, me):
+        self.count = self.seen + 1
+
+
+adapter = Direct(Code)
+"""
+FILE = "counter.py"
+
+
+@pytest.fixture(autouse=True)
+def counter(quorate):
+    for name, text in {FILE: SPEC, "flaws.py": FLAWS, "manifest.toml": MANIFEST}.items():
+        write(Path.cwd(), name, text)
+
+
+@pytest.mark.parametrize(
+    ("options", "said"),
+    [
+        (["--property", "deadlock", "--property", "done"], "8 distinct states, 10 generated"),
+        (["--engine", "python", "--property", "deadlock", "--property", "done"], "8 distinct"),
+        (["--symmetry", "--set", "workers=3", "--property", "counted"], "7 distinct states"),
+        *when_deep(
+            (["--engine", "prove", "--property", "alone"], "proved for any number of workers"),
+            (["--partial-order", "--property", "counted"], "partial order reduction skipped"),
+            (["--engine", "induction", "--property", "alone"], "kept by 3 actions"),
+        ),
+    ],
+)
+def test_the_correct_spec_holds(quorate, options, said):
+    ran = quorate("check", FILE, *options)
+    assert (ran.status, said in ran.out, "never taken" in ran.out) == (0, True, False), ran
+
+
+@pytest.mark.parametrize("engine", ["explore", "python", *when_deep("bmc", "stateful")])
+def test_a_counterexample_shows_the_process_its_line_and_its_locals(quorate, engine):
+    ran = quorate("check", FILE, "--flaw", "careless", "--property", "counted", "--engine", engine)
+    (file,) = Path("quorate-traces").iterdir()
+    assert ran.status == 1, ran
+    assert "to look (flaws.py:12), with lock_free=True\n" in ran.out
+    assert "from look (flaws.py:12) to write (counter.py:17), with seen=0\n" in ran.out
+    assert "worker_seen[" not in ran.out
+    assert str(Path.cwd()) not in json.dumps(json.loads(file.read_text())["#meta"]["processes"])
+    assert "reproduced on spec" in quorate("replay", file).out
+
+
+def test_the_report_shows_them_too(quorate):
+    more = '[[instances]]\nname = "bad"\nflaws = ["careless"]\nparameters = {}\n'
+    write(
+        Path.cwd(),
+        "manifest.toml",
+        MANIFEST + more + 'properties = ["counted"]\nexpected = "violated"\nviolates = "counted"',
+    )
+    ran = quorate("report", FILE, "--out", "report.html")
+    assert ran.status == 0, ran
+    assert "to write (counter.py:17), with seen=0" in Path("report.html").read_text("utf-8")
+
+
+def test_a_damaged_table_of_points_is_refused(quorate):
+    quorate("check", FILE, "--flaw", "careless", "--engine", "python")
+    (file,) = Path("quorate-traces").iterdir()
+    file.write_text(file.read_text().replace('"points"', '"spots"'))
+    ran = quorate("replay", file)
+    assert (ran.status, "#meta, processes" in ran.err + ran.out) == (2, True)
+
+
+def test_only_the_authors_code_is_mutated(quorate):
+    ran = quorate("mutate", FILE, "--json", "-")
+    places = [(one["place"]["line"], one["place"]["text"]) for one in ran.json["mutants"]]
+    assert places == [
+        (10, "self.holder is None"),
+        (11, "self.holder = me"),
+        (18, "self.count = seen + 1"),
+        (19, "self.holder = None"),
+    ]
+
+
+def test_a_log_is_validated(quorate):
+    for nodes, status in (((1, 1, 2, 2), 0), ((1, 2, 2, 1), 1)):
+        events = zip(["worker_lock", "worker_write"] * 2, nodes, strict=True)
+        log = "".join(
+            json.dumps({"event": name, "node": f"worker{node}"}) + "\n" for name, node in events
+        )
+        assert quorate("validate", write(Path.cwd(), "log", log), "--model", FILE).status == status
+
+
+def test_code_conforms_without_counters_and_locals(quorate):
+    write(Path.cwd(), "code_of_counter.py", CODE)
+    ran = quorate("conform", FILE, "--against", "code_of_counter.py:adapter")
+    assert ran.status == 0, ran
+
+
+@pytest.mark.parametrize("engine", ["explore", *when_deep("python")])
+def test_a_step_that_never_reaches_a_point_is_an_error(quorate, monkeypatch, engine):
+    monkeypatch.setattr(failures, "PATIENCE", 0.25)
+    busy = "while self.holder is not None:\n            pass"
+    waiting = 'await point("lock", until=lambda: self.holder is None)'
+    write(Path.cwd(), FILE, SPEC.replace(waiting, busy))
+    ran = quorate("check", FILE, "--engine", engine)
+    assert ran.status == 2
+    assert re.search("error: .* in line 10 (goes on after 32 rounds|is still running)", ran.out)
