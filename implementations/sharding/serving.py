@@ -18,7 +18,7 @@ from ..runtime.service import Service, route
 from .directory import Directory
 from .ring import Ring
 from .store import StoreNode
-from .store_messages import Message, Publish, Read, Round, View, Write
+from .store_messages import Done, Message, Publish, Read, Round, View, Write
 from .tokens import Tokens
 
 _FLAWS = (
@@ -138,6 +138,9 @@ class ShardedStore(Service):
             arcs.add(message.arc)
         elif isinstance(getattr(event, "timer", None), int):
             arcs.add(event.timer)
+        elif not arcs and any(isinstance(one, Done) for one in effects):
+            line["event"] = "Answered"  # without a round, which only a flawed core does
+            arcs.add(core.views[-1].arc_of(event.request.key))
         for arc in sorted(arcs):
             replica, last = core.replicas[arc], core.replicas[arc].copy.last
             rounds = [_summary(x) for x in records if isinstance(x, Round) and x.arc == arc]

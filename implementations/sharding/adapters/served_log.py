@@ -84,8 +84,8 @@ class Store(ServedLog):
             number = message.get("data", 0) if line["rounds"] and event != "Stored" else number
             ends = {"sender": self.names[sender], "to": self.names[node]}
             yield self.step(_DELIVERIES[event], node, message=message | ends)
-        elif event == "TimedOut":
-            yield self.step("retry", node, parameters=arc)
+        elif event in ("TimedOut", "Answered"):
+            yield self.step("retry" if event == "TimedOut" else "get", node, parameters=arc)
         for kind, epoch, serial, changes in line["rounds"]:
             data = {} if kind == "Snapshot" else self._data[node]
             self._data[node] = {k: v for k, v in (data | dict(changes)).items() if v is not None}

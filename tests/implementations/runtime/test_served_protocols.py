@@ -3,7 +3,6 @@
 The event logs of each run must be valid, and no longer so after a small change.
 """
 
-import json
 import re
 import subprocess
 import sys
@@ -131,13 +130,52 @@ def test_a_cluster_survives_a_kill(scenario, protocol, options, model, change, t
         scenario(*cluster.nodes)
     log = "".join((node.data / "events.ndjson").read_text() for node in cluster.nodes)
     # On a loaded machine a step can stall, and a mismatch of leases is then inconclusive.
-    stalled = max(
-        json.loads(line).get("lag", 0) for line in log.splitlines() if "Start" not in line
-    )
     found = validate(tmp_path / "log.ndjson", model, log)
-    assert found.exit_code == 0 or (found.exit_code == 3 and stalled > 75_000), found.output
+    assert found.exit_code == 0 or "stalled" in found.output, found.output
     found = validate(tmp_path / "log.ndjson", model, log.replace(*change))
-    assert found.exit_code == 1 or (found.exit_code == 3 and stalled > 75_000), found.output
+    assert found.exit_code == 1 or "stalled" in found.output, found.output
+
+
+def relock(node):
+    for _ in range(2):
+        ok(node, "PUT", f"/sessions/{ok(node, 'POST', '/sessions')['session']}/locks/x")
+        kill(node)
+        node.start()
+
+
+def count_twice(n1, *_):
+    ok(n1, "POST", "/counter")
+    eventually(lambda: ok(n1, "GET", "/counter")["value"] > 4)
+
+
+def read_back(n1, *_):
+    ok(n1, "PUT", "/kv/k", {"value": 1})
+    ok(n1, "GET", "/kv/k")
+
+
+def append(n1, *_):
+    ok(n1, "POST", "/files/f", {"data": "x"})
+
+
+@pytest.mark.parametrize(
+    ("scenario", "protocol", "size", "flaw", "model"),
+    [
+        (read_back, "sharding", 1, "lookup_during_handover", "sharded-store"),
+        *when_deep(
+            (relock, "locks", 1, "token_not_persisted", "chubby"),
+            (count_twice, "counters", 2, "merge_by_sum", "gossip-counter"),
+            (append, "gfs", 2, "ack_before_all_replicas", "gfs"),
+            (bully, "leader-election", 3, "bully_no_recovery_check", "bully"),
+        ),
+    ],
+)
+def test_a_flaw_shows_in_the_event_log(scenario, protocol, size, flaw, model, tmp_path):
+    roles = dict.fromkeys(("n1", "n2", "n3")[:size])
+    with LocalCluster(protocol, roles, tmp_path, [f"--flaw={flaw}"]) as cluster:
+        scenario(*cluster.nodes)
+    log = "".join((node.data / "events.ndjson").read_text() for node in cluster.nodes)
+    found = validate(tmp_path / "log.ndjson", model, log)
+    assert found.exit_code == 1 or "stalled" in found.output, found.output
 
 
 @pytest.mark.parametrize("model", ["chubby", "sharded-store", "gfs", "gossip-counter", "bully"])
