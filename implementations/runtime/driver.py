@@ -232,7 +232,8 @@ class Hosted(Generic[C]):
     def _note(self, event: object, effects: Sequence[Any]) -> None:
         for line in self.describe(event, effects):
             self._driver.events.add(line)
-        records, work = [], []
+        records: list[object] = []
+        work: list[_Deferred] = []
         for effect in effects:
             if isinstance(effect, Send):
                 work.append((self.send, effect))

@@ -98,7 +98,7 @@ class HttpServer:
         slow = [one for one in waiting if not one.is_proven]
         idle = [one for one in waiting if one.is_proven]
         if waiting:
-            min(max(slow, idle, key=len), key=lambda one: one.deadline).abort()
+            min(slow if len(slow) >= len(idle) else idle, key=lambda one: one.deadline).abort()
         return bool(waiting)
 
 

@@ -66,7 +66,8 @@ class _Names:
 
     def __init__(self, lines: list[Line]) -> None:
         starts = sorted((one for one in lines if one["event"] == "Start"), key=lambda x: x["time"])
-        self._founders = next((one["voters"] for one in starts if one["voters"]), [])
+        self._founders: list[str] = next((one["voters"] for one in starts if one["voters"]), [])
+        self._size = 10 ** len(str(len(lines)))
         changes = [one["entry"][1] for one in lines if "peer" in one]
         nodes = {one["node"] for one in lines}.union(self._founders, *changes)
         self._servers = {name: f"server{at}" for at, name in enumerate(sorted(nodes), 1)}
@@ -77,6 +78,9 @@ class _Names:
 
     def parameters(self) -> dict[str, Setting]:
         found: dict[str, Setting] = {"servers": len(self._servers), "values": _COMMANDS}
+        # A line adds at most one term, entry or crash, and one message for each server.
+        found |= dict.fromkeys(("max_term", "max_log", "batch", "max_crashes"), self._size)
+        found["max_messages"] = self._size * len(self._servers)
         if self._commands == 1:
             found["membership"] = "single_server"
             found["values"] = 2 + len(self._changes)
@@ -86,7 +90,7 @@ class _Names:
     def translate(self, line: Line) -> Line:
         event, node = line["event"], self._servers[line["node"]]
         step: Line = {"event": event, "node": node, "time": line["time"]}
-        given = {name: line[name] for name in ("term", "index") if name in line}
+        given: Line = {name: line[name] for name in ("term", "index") if name in line}
         if "entry" in line:
             given["value"] = self._entry(*line["entry"])["value"]
         if "peer" in line:
