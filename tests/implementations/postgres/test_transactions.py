@@ -31,7 +31,7 @@ SCHEMA = """
     CREATE CONSTRAINT TRIGGER gate AFTER INSERT ON t INITIALLY DEFERRED
         FOR EACH ROW EXECUTE FUNCTION gate()
 """
-PATIENT = ["--timeout=0.1", "--set=request_seconds=120", "--set=lock_seconds=120"]
+PATIENT = ["--timeout=600", "--set=request_seconds=120", "--set=lock_seconds=120"]
 
 
 class Server:
@@ -89,13 +89,12 @@ def server(running):
 
 @contextmanager
 def nodes_of(protocol, server, folder, *options):
-    """n1 and n2 have the databases. n3 has none, and waits a minute for votes."""
+    """n1 and n2 have the databases. n3 has none. No timer expires."""
     cluster = LocalCluster(
         protocol, dict.fromkeys(("n1", "n2", "n3")), folder, [*PATIENT, *options]
     )
     for node in cluster.nodes[:2]:
         node.arguments.append(f"--set=database={server.address('{node}')}")
-    cluster.nodes[2].arguments.append("--timeout=30")
     with cluster:
         for node in cluster.nodes:
             eventually(lambda node=node: is_connected(node))
@@ -160,53 +159,66 @@ def check_requests(server, nodes):
             nodes[0].request("POST", "/transactions", {"statements": {name: missed}})[0] == status
         )
     assert nodes[0].request("POST", "/peer/pending")[0] == 403
-    eventually(lambda: not any(health(one).get("remembered", 1) for one in nodes[:2]))
     assert server.run("n1", "SELECT x FROM t") == server.run("n2", "SELECT x FROM t") == [1]
     assert not server.prepared()
 
 
-@pytest.mark.parametrize("options", [[], *when_deep(["--set=presumption=abort"])])
-def test_two_phase_commit_blocks_and_resolve_needs_the_coordinators_log(
-    server, quorate, tmp_path, options
-):
-    with nodes_of("two-phase-commit", server, tmp_path, *options) as nodes:
-        check_requests(server, nodes)
-        with held_up(server, nodes, 5):
-            kill(nodes[2])
-        eventually(lambda: health(nodes[1]).get("undecided"))
-        assert resolve(quorate, server, nodes)[0] == 2  # The logs of running nodes may change.
+def crash(server, nodes, quorate):
+    """Leave 6 committed but for n1's database, and 5 prepared in both and undecided."""
+    with held_up(server, nodes, 6) as answer:
+        server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS false")
+        cut = "SELECT pg_terminate_backend(pid, 9000) FROM pg_stat_activity WHERE datname = 'n1'"
+        server.run("postgres", cut)
+    assert answer.result()[0] == 200
+    server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS true")
+    with held_up(server, nodes, 5):
+        kill(nodes[2])
+    eventually(lambda: health(nodes[1]).get("undecided"))
+    assert resolve(quorate, server, nodes)[0] == 2  # The logs of running nodes may change.
+    kill(*nodes)
+    assert resolve(quorate, server, []) == (3, ["in doubt"] * 3)
+    assert server.having(6) == ["n2"]
+    assert resolve(quorate, server, nodes[1:2]) == (3, ["commit", "in doubt", "in doubt"])
+    assert server.having(6) == ["n1", "n2"]
     assert resolve(quorate, server, nodes[:2]) == (3, ["in doubt"] * 2)
     assert resolve(quorate, server, nodes[2:], "--dry-run") == (0, ["abort"] * 2)
     assert server.prepared() == ["n1", "n2"]
-    assert resolve(quorate, server, nodes[2:]) == (0, ["abort"] * 2)
+
+
+def restart(nodes):
+    for node in nodes:
+        node.arguments.append("--timeout=0.2")
+        node.start()
+
+
+def forget_all(nodes):
+    eventually(lambda: all(health(one).get("remembered") == 0 for one in nodes))
+
+
+def test_resolve_finishes_what_the_logs_determine_and_nothing_else(server, quorate, tmp_path):
+    with nodes_of("two-phase-commit", server, tmp_path) as nodes:
+        check_requests(server, nodes)
+        crash(server, nodes, quorate)
+        assert resolve(quorate, server, nodes[2:]) == (0, ["abort"] * 2)
     assert (server.prepared(), server.having(5)) == ([], [])
 
 
-def test_three_phase_commit_goes_on_and_resolve_finishes_a_commit(server, quorate, tmp_path):
-    with nodes_of("three-phase-commit", server, tmp_path) as nodes:
+@pytest.mark.parametrize(
+    ("protocol", "setting", "needed"),
+    [
+        ("three-phase-commit", "quorum=true", 2),
+        *when_deep(
+            ("three-phase-commit", "quorum=false", 3),
+            *(("two-phase-commit", f"presumption={x}", 3) for x in ("nothing", "abort", "commit")),
+        ),
+    ],
+)
+def test_restarted_nodes_finish_and_forget(server, quorate, tmp_path, protocol, setting, needed):
+    with nodes_of(protocol, server, tmp_path, f"--set={setting}") as nodes:
         check_requests(server, nodes)
-        with held_up(server, nodes, 5):
-            kill(nodes[2])
-        eventually(lambda: not any(health(one).get("remembered") != 1 for one in nodes[:2]))
+        crash(server, nodes, quorate)
+        restart(nodes[:needed])
         eventually(lambda: not server.prepared())
-        assert server.having(5) == []
-
-        # With their timers short, the others would abort the next one before it can commit.
-        kill(*nodes[:2])
-        for node in nodes:
-            node.arguments.append("--timeout=30")
-            node.start()
-        eventually(lambda: all(map(is_connected, nodes)))
-        with held_up(server, nodes, 6) as answer:
-            server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS false")
-            cut = (
-                "SELECT pg_terminate_backend(pid, 9000) FROM pg_stat_activity WHERE datname = 'n1'"
-            )
-            server.run("postgres", cut)
-        assert answer.result()[0] == 200
-        kill(*nodes)
-    server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS true")
-    assert server.having(6) == ["n2"]
-    assert resolve(quorate, server, []) == (3, ["in doubt"])
-    assert resolve(quorate, server, nodes[1:2]) == (0, ["commit"])
-    assert (server.prepared(), server.having(6)) == ([], ["n1", "n2"])
+        restart(nodes[needed:])
+        forget_all(nodes)
+    assert server.having(5) == []

@@ -6,11 +6,13 @@ from pathlib import Path
 
 import pytest
 
+from quorate.implementations.contract import Discard
 from quorate.implementations.storage import MemoryLog, SqliteLog
 from quorate.implementations.three_phase_commit import (
     AskVote,
     Decide,
     Decision,
+    Forget,
     LocalError,
     Notify,
     Persist,
@@ -350,3 +352,13 @@ def test_a_foreign_record_is_refused(entry: bytes) -> None:
 def test_an_unknown_flaw_is_refused() -> None:
     with pytest.raises(LocalError, match="unknown flaws"):
         QuorumSite("S1", flaws=["quorum3pc"])
+
+
+def test_only_a_decided_transaction_can_be_forgotten() -> None:
+    site = QuorumSite("a")
+    site.handle(QuorumBegin("open", ("a", "b")))
+    site.handle(QuorumBegin("decided", ("a",)))
+    with pytest.raises(LocalError, match="not decided"):
+        site.handle(Forget("open"))
+    assert site.handle(Forget("decided")) == (Discard(("decided",)),)
+    assert (site.state("decided"), site.report()["transactions"]) == (None, 1)
