@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from itertools import product
 from typing import NamedTuple
 
@@ -85,6 +86,27 @@ def described(fairness: Fairness) -> str:
     return f"{text}, for each {' and '.join(fairness.per)}" if fairness.per else text
 
 
+_BOUND = "the bound of "
+
+
+def is_bound(assumption: str) -> bool:
+    """True if one of `assumptions` is a bound of the model."""
+    return assumption.startswith(_BOUND)
+
+
+def without(spec: SpecIR, assumption: str) -> SpecIR:
+    """The spec in which no claim rests on one of `assumptions` any more, unless it is a bound."""
+
+    def stronger(claim: Property) -> Property:
+        options = [claim, replace(claim, faults_stop=False), replace(claim, once=None)]
+        for name in claim.fairness:
+            others = tuple(one for one in claim.fairness if one != name)
+            options.append(replace(claim, fairness=others))
+        return next((one for one in options if assumption not in assumptions(spec, one)), claim)
+
+    return replace(spec, properties=tuple(map(stronger, spec.properties)))
+
+
 def assumptions(spec: SpecIR, claim: Property) -> tuple[str, ...]:
     """The conditions on the runs that a claim is about, in words."""
     found = [f"{one.name} ({described(one)})" for one in assumed(spec, claim)]
@@ -94,7 +116,7 @@ def assumptions(spec: SpecIR, claim: Property) -> tuple[str, ...]:
     if claim.once is not None:
         found.append(f"in the end {claim.once_name} stays true")
     found += [
-        f"the bound of {action.name} (it leaves out {guard.beyond})"
+        f"{_BOUND}{action.name} (it leaves out {guard.beyond})"
         for action in spec.actions
         if is_budget(spec, claim, action)
         for guard in find(action, Require)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+from functools import cached_property
 
 from .counterexample import Counterexample
 from .implementations import Implementation
@@ -89,8 +91,37 @@ class OutOfReach:
 
 
 @dataclass(frozen=True)
+class Premise:
+    """An assumption of some `claims`, or of all, and what was found without it.
+
+    `told` is a sentence, or with `breaks`, the name of a claim, where that is violated. The
+    counterexample is `shown`, or that of `instance`. Nothing is told of one that was not tried.
+    """
+
+    text: str
+    meaning: str = ""
+    claims: tuple[str, ...] = ()
+    told: str = ""
+    breaks: str = ""
+    instance: str = ""
+    shown: Counterexample | None = None
+
+
+@dataclass(frozen=True)
+class Glossary:
+    """The author's words on the actions, variables and parameters of a spec; some have none."""
+
+    steps: Mapping[str, str] = field(default_factory=dict)
+    variables: Mapping[str, str] = field(default_factory=dict)
+    parameters: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
 class Protocol:
-    """A model. `about` is its spec's docstring; `assumptions` constrain its parameters."""
+    """A model. `about` is its spec's docstring; `assumptions` constrain its parameters.
+
+    `declared` are all its properties, checked or not, and `definitions` their code.
+    """
 
     name: str
     title: str
@@ -103,6 +134,10 @@ class Protocol:
     out_of_reach: tuple[OutOfReach, ...] = ()
     listing: Listing | None = None
     code: tuple[Implementation, ...] = ()
+    declared: tuple[Claim, ...] = ()
+    definitions: Mapping[str, str] = field(default_factory=dict)
+    premises: tuple[Premise, ...] = ()
+    glossary: Glossary = Glossary()
 
     @property
     def found(self) -> tuple[Case, ...]:
@@ -136,10 +171,11 @@ class Protocol:
         whole = len(self.clean)
         return {note: () if len(of) == whole else tuple(of) for note, of in notes.items()}
 
-    @property
+    @cached_property
     def claims(self) -> tuple[Answer, ...]:
         """The properties with their results."""
-        named = {claim.name: claim for one in self.cases for claim in one.judged.claims}
+        checked = (claim for one in self.cases for claim in one.judged.claims)
+        named = {claim.name: claim for claim in (*self.declared, *checked)}
         return tuple(Answer(claim, *self._answers(name)) for name, claim in named.items())
 
     @property
@@ -151,15 +187,40 @@ class Protocol:
         asked = [(one, one.judged.document.get("properties", {}).get(name)) for one in self.cases]
         yield tuple(one for one, answer in asked if answer in GOOD)
         yield tuple(one for one, answer in asked if answer in ("violated", "unreached"))
+        yield tuple(one for one, answer in asked if answer == "inconclusive")
 
 
 @dataclass(frozen=True)
 class Answer:
-    """A property, with the instances in which it holds and those in which it fails."""
+    """A property, with the instances in which it holds, fails, and is not decided."""
 
     claim: Claim
     holds: tuple[Case, ...]
     broken: tuple[Case, ...]
+    undecided: tuple[Case, ...] = ()
+
+    @property
+    def is_witness(self) -> bool:
+        """True for something that has to be possible, as opposed to a promise."""
+        return "sometimes" in self.claim.kind
+
+    @property
+    def failures(self) -> tuple[Case, ...]:
+        """The instances without flaws in which the property fails."""
+        return tuple(one for one in self.broken if not one.flaws)
+
+    @property
+    def verdict(self) -> str:
+        """One word for all instances without flaws.
+
+        A property is `limited` if it holds in some, and fails only where the manifest says so.
+        """
+        holds = self.unflawed or self.proofs
+        if any(one.judged.violates != self.claim.name or not holds for one in self.failures):
+            return "unreached" if self.is_witness else "violated"
+        if holds:
+            return "limited" if self.failures else "reached" if self.is_witness else "holds"
+        return "inconclusive" if any(not one.flaws for one in self.undecided) else "not checked"
 
     @property
     def unflawed(self) -> tuple[Case, ...]:
@@ -178,13 +239,30 @@ class Answer:
 
 
 @dataclass(frozen=True)
+class Change:
+    """A fact of a model that differs from an earlier report; None where there is no such fact."""
+
+    model: str
+    topic: str
+    subject: str
+    before: str | None
+    now: str | None
+    link: str
+
+
+@dataclass(frozen=True)
 class Contents:
-    """A whole report, with the time, version and command that produced it."""
+    """A whole report, with the time, version and command that produced it.
+
+    `changes` are those `since` a revision, if one is given.
+    """
 
     made: str
     version: str
     command: str
     protocols: tuple[Protocol, ...]
+    since: str = ""
+    changes: tuple[Change, ...] = ()
 
 
 def states(case: Case) -> int | None:

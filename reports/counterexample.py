@@ -13,7 +13,7 @@ from ..language.values.labels import Label
 from ..language.values.universe import Universe
 from ..traces.adapter import Named
 from ..traces.claims.properties import Truth, truths
-from ..traces.display.events import SYSTEM, Event, events_of, lanes, sent_in
+from ..traces.display.events import SYSTEM, Event, events_of, lanes, message_text, sent_in
 from ..traces.formatting import move_text, show, sorted_values, step_text
 from ..traces.judgement import Reading
 from ..traces.replay import IMPLEMENTATION, PARTED, ReplayResult
@@ -56,7 +56,7 @@ class Step:
     `changes` are by variable and, in a map, by key; those of the first state have no left side.
     `truth` has a character for each property of the counterexample. `sent` is the step that sent
     the message which is received or lost here, where a state shows it. `move` tells the course of
-    a process's step.
+    a process's step, and `message` labels its arrow.
     """
 
     number: int
@@ -66,6 +66,7 @@ class Step:
     truth: str
     sent: int | None = None
     move: str = ""
+    message: str = ""
 
 
 @dataclass(frozen=True)
@@ -112,7 +113,7 @@ def counterexample(
         flaws=trace.meta.flaws,
         command=trace.meta.command,
         processes=tuple(lanes(found)) or (SYSTEM,),
-        nodes=tuple(dict.fromkeys(_nodes(trace.named(0)))),
+        nodes=tuple(dict.fromkeys(one for at in range(len(trace)) for one in _nodes(trace.named(at)))),
         properties=properties,
         steps=tuple(_steps(trace, labels, found, sent, properties)),
         lanes=tuple(
@@ -136,10 +137,11 @@ def _steps(
         changes: tuple[Difference, ...] = ()
         truth = ""
         if number < len(trace):
-            changes = tuple(_changes(trace.named(number - 1), trace.named(number)))
+            changes = tuple(changes_of(trace.named(number - 1), trace.named(number)))
             truth = _truth(properties, number)
         told = move_text(move) if (move := trace.move(number)) else ""
-        yield Step(number, step_text(label), event, changes, truth, sent[number - 1], told)
+        message = message_text(label, event) if event.source else ""
+        yield Step(number, step_text(label), event, changes, truth, sent[number - 1], told, message)
 
 
 def _is_map(value: Value) -> bool:
@@ -181,6 +183,8 @@ def _first(state: Named) -> Iterator[Difference]:
         if of_nodes and all(one == held[0] for one in held):
             nodes = " ".join(show(key) for key in sorted_values(value))
             yield _there(f"{name}[{nodes}]", held[0])
+        elif _is_map(value) and not value:
+            yield _there(name, value)
         else:
             yield from (_there(*cell) for cell in _cells({name: value}))
 
@@ -192,7 +196,8 @@ def _there(name: str, value: Value) -> Difference:
     return Difference(name, (), elements, elements=True)
 
 
-def _changes(before: Named, after: Named) -> Iterator[Difference]:
+def changes_of(before: Named, after: Named) -> Iterator[Difference]:
+    """The cells of a state that a step changes."""
     old, now = dict(_cells(before)), dict(_cells(after))
     for name in (name for name in old if name not in now):  # a key that a dict has lost
         yield Difference(name, (show(old[name]),), ())

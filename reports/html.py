@@ -2,40 +2,45 @@
 
 from __future__ import annotations
 
+import functools
 import html
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from types import SimpleNamespace
 
-from jinja2 import Environment, FileSystemLoader, StrictUndefined
+from jinja2 import Environment, FileSystemLoader, StrictUndefined, Template
 from markupsafe import Markup
 
+from ..language.base.plurals import counted
 from ..traces.replaying.compare import Difference
 from .charts import Chart, by_depth, by_size
 from .contents import Case, Contents, Protocol, states
 from .counterexample import FALSE, Counterexample, Step
 from .judged import Standing
+from .problems import assurance, problems, promise
 
 PAGE = Path(__file__).parent / "page"
 PACKAGE = Path(__file__).parents[1]
-STYLES = ("stepper.css", "page.css", "print.css")
-SCRIPTS = ("trace.js", "lanes.js", "state.js", "stepper.js", "route.js")
+STYLES = ("page.css", "stepper.css", "print.css")
+STEPPER = ("trace.js", "lanes.js", "state.js", "stepper.js")
+SCRIPTS = (*STEPPER, "route.js")
 
 BREAKABLE = ("always", "step", "refinement")
 """Kinds of property that a state or a step can violate by itself."""
 
 _KINDS = {
-    "always": "in every state",
-    "sometimes": "in some state",
-    "step": "on every step",
-    "sometimes_step": "on some step",
+    "always": "true in every state",
+    "sometimes": "has to be possible",
+    "step": "true of every step",
+    "sometimes_step": "has to be possible in some step",
     "always_possible": "stays possible",
-    "eventually": "in the end",
-    "always_eventually": "again and again",
-    "eventually_always": "in the end for ever",
-    "leads_to": "whenever awaited",
-    "refinement": "refinement",
-    "deadlock": "in every state",
+    "eventually": "true sooner or later",
+    "always_eventually": "true again and again",
+    "eventually_always": "true in the end, for ever",
+    "leads_to": "true sooner or later, whenever it is awaited",
+    "refinement": "every step is one of a simpler design",
+    "deadlock": "true in every state",
 }
 _ENGINES = {"explore": "every state visited", "prove": "proof by induction"}
 _FAULTS = {
@@ -51,6 +56,23 @@ _FAULTS = {
 
 def render(contents: Contents) -> str:
     """The whole page."""
+    return template("page.html").render(
+        contents=contents,
+        total=_total(contents),
+        problems=problems(contents.protocols),
+        assurance=assurance(contents.protocols),
+        style=inlined(STYLES),
+        script=inlined(SCRIPTS),
+    )
+
+
+def template(name: str) -> Template:
+    """A template of `page/`. It escapes all that it is given."""
+    return _environment().get_template(name)
+
+
+@functools.cache
+def _environment() -> Environment:
     environment = Environment(
         loader=FileSystemLoader(PAGE),
         autoescape=True,
@@ -65,6 +87,7 @@ def render(contents: Contents) -> str:
         states=states,
         figure=_figure,
         most=_most,
+        count=counted,
         counted=lambda protocol, word: protocol.count(Standing(word)),
         charts=_charts,
         fallen=_fallen,
@@ -73,20 +96,15 @@ def render(contents: Contents) -> str:
         properties=_properties,
         usual_properties=_usual_properties,
         where=_where,
-        premises=_premises,
+        promise=promise,
         file=_file,
         between_tags=_between_tags,
         sentence=lambda text: text[:1].upper() + text[1:],
     )
-    return environment.get_template("page.html").render(
-        contents=contents,
-        total=_total(contents),
-        style=_inlined(STYLES),
-        script=_inlined(SCRIPTS),
-    )
+    return environment
 
 
-def _inlined(names: tuple[str, ...]) -> Markup:
+def inlined(names: tuple[str, ...]) -> Markup:
     """Concatenate assets unescaped; none of them contains a closing tag."""
     return Markup("\n".join((PAGE / name).read_text(encoding="utf-8") for name in names))
 
@@ -120,7 +138,7 @@ def _figure(number: int | None) -> str:
 
 
 def _most(protocol: Protocol) -> str:
-    return _figure(max((states(case) or 0 for case in protocol.cases), default=None))
+    return _figure(max((states(case) or 0 for case in protocol.cases), default=0) or None)
 
 
 def _deepest(protocol: Protocol) -> Case | None:
@@ -142,15 +160,6 @@ def _charts(protocol: Protocol) -> tuple[Chart | None, Chart | None]:
         by_depth(levels, deepest.judged.instance) if deepest and len(levels) > 1 else None,
         by_size(sizes) if len(sizes) > 1 else None,
     )
-
-
-def _premises(protocol: Protocol) -> dict[tuple[str, ...], list[str]]:
-    """The instances in which a claim of progress has the same assumptions: (name, *lines)."""
-    found: dict[tuple[str, ...], list[str]] = {}
-    for case in protocol.cases:
-        for name, lines in case.judged.premises.items():
-            found.setdefault((name, *lines), []).append(case.judged.instance)
-    return found
 
 
 def _fallen(shown: Counterexample, number: int) -> Iterator[str]:
@@ -193,6 +202,6 @@ def _where(step: Step) -> str:
 
 def _sort(change: Difference) -> Markup:
     """The class of a change, which the stepper reads: of elements, or of several keys."""
-    several = "g" if " " in change.field.partition("[")[2] else ""
+    several = "g" if re.fullmatch(r"\w+\[\w+( \w+)+\]", change.field) else ""
     names = f"{'s' if change.elements else ''}{several}"
     return Markup(f" class={names}" if names else "")

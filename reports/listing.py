@@ -43,10 +43,10 @@ class Listing:
         return sum(line.mark == mark for line in self.lines)
 
     @property
-    def share(self) -> int:
-        """Per cent of the lines that can run in a step and did; rounded down."""
+    def share(self) -> int | None:
+        """Per cent of the lines that can run in a step and did, rounded down; None of no lines."""
         ran, never = self.count(RAN), self.count(NEVER)
-        return 100 * ran // (ran + never) if ran + never else 100
+        return 100 * ran // (ran + never) if ran + never else None
 
 
 def listing(path: Path, shown: str, instance: str, lines: Lines) -> Listing:

@@ -109,7 +109,8 @@ class TraceMeta:
     `model` is a registered name or `path.py:Class`, instantiated with `parameters` and `flaws`.
     `outcome` is the expected result of a replay, `command` reproduces the trace, and `versions`
     lists the packages involved. `explored` counts the distinct states of the search, if known.
-    `processes` say which actions and variables belong to a `@process`.
+    `processes` say which actions and variables belong to a `@process`. `roles` name the lifelines
+    that are no nodes (see `display/glossary.py`); they come from the spec, and are not stored.
 
     1. `property` and `property_kind` are given both or not at all (a path without a claim).
     2. `property_kind` is one of `PROPERTY_KINDS`.
@@ -134,6 +135,7 @@ class TraceMeta:
     forbidden: Label | None = None
     processes: tuple[ProcessTable, ...] = dataclasses.field(default=(), compare=False)
     overlap: Overlap | None = None
+    roles: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
 
     def validate(self) -> None:
         """Raise TraceError unless the invariants hold."""

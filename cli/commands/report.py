@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import os
+import pickle
 import shlex
+import subprocess
 import sys
 import time
 from collections.abc import Iterator, Sequence
@@ -19,14 +22,16 @@ from ...language.base.diagnostics import SpecErrors
 from ...language.base.escaping import plain
 from ...language.base.failures import UsageError
 from ...language.version import VERSION
+from ...reports.changes import Facts, changes, facts_of
 from ...reports.contents import Contents, Protocol
 from ...reports.findings import findings
 from ...reports.judged import Judged, Standing
 from ..catalog.configuration import Configuration, changed, manifests_of, read_configuration
-from ..catalog.manifest import MANIFEST, Manifest
+from ..catalog.manifest import MANIFEST, Manifest, ManifestError, load
 from ..catalog.registry import find
 from ..judging.locations import relative
 from ..judging.report_data import Effort, protocol_of, without_more
+from ..judging.revisions import Copy, Revision
 from ..judging.specs import Case, cases_of
 from ..running.engines import PROVE
 from ..terminal.options import (
@@ -35,14 +40,17 @@ from ..terminal.options import (
     ConfigOption,
     JobsOption,
     SlowOption,
+    int_option,
     path_option,
+    text_option,
 )
 from ..terminal.outputs import Output
 from ..terminal.progress import Progress
-from ..terminal.status import Status, gravest, guarded, unread
+from ..terminal.status import Status, gravest, guarded, outcome, quit_with, unread
 from .ci import STATUS_OF, judge_cases, judge_implementations
 
 DEFAULT_OUT = Path("quorate-report.html")
+_TRIALS = "Time per model for checks without each of its assumptions."
 
 
 @guarded(doing="judging and replaying instances")
@@ -56,6 +64,10 @@ def command(
     slow: SlowOption = None,
     workers: JobsOption = None,
     cache: CacheOption = True,
+    since: Annotated[
+        str | None, text_option("REVISION", "Also show what has changed since this commit of git.")
+    ] = None,
+    trials: Annotated[int, int_option(_TRIALS, 0, metavar="SECONDS")] = int(Effort.trials),
 ) -> Status:
     """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
     if models and config is None:
@@ -63,7 +75,8 @@ def command(
     else:
         configuration, folder = read_configuration(config)
     configuration = changed(configuration, slow=slow, workers=workers)
-    return report(models or (), configuration, folder, out or DEFAULT_OUT, cache=cache)
+    out, effort = out or DEFAULT_OUT, Effort(trials=trials)
+    return report(models or (), configuration, folder, out, cache=cache, since=since, effort=effort)
 
 
 def report(
@@ -73,6 +86,8 @@ def report(
     out: Path,
     *,
     cache: bool = True,
+    since: str | None = None,
+    effort: Effort | None = None,
 ) -> Status:
     """Judge `models`, or else the configured manifests, and write the page.
 
@@ -81,12 +96,20 @@ def report(
     """
     output = Output(str(out), "--out")
     manifests = _named(models) if models else _configured(configuration, folder)
-    protocols = contents_of(manifests, configuration, cache=cache)
+    revision = None if since is None else Revision.named(since)
+    protocols = contents_of(manifests, configuration, effort=effort, cache=cache)
     from ...reports.html import render
 
     made = time.strftime("%Y-%m-%d %H:%M")
     command = shlex.join(["quorate", *sys.argv[1:]])
-    written = output.write_text(render(Contents(made, VERSION, command, protocols)))
+    contents = Contents(made, VERSION, command, protocols)
+    if revision is not None:
+        with revision.copied() as copy:
+            paths = _manifests_then(copy, manifests if models else (), configuration, folder)
+            before = _facts_then(copy, paths, configuration, cache)
+        found = changes(before, facts_of(protocols))
+        contents = replace(contents, since=revision.title, changes=found)
+    written = output.write_text(render(contents))
     stream = sys.stderr if output.on_stdout else sys.stdout
     with unread():
         for line in _surprises(protocols):
@@ -95,6 +118,53 @@ def report(
             stream.write(plain(f"{out}\n"))
     status = gravest([STATUS_OF[protocol.standing] for protocol in protocols])
     return Status.USAGE if status is Status.HOLDS and not written else status
+
+
+def _manifests_then(
+    copy: Copy, named: Sequence[Manifest], configuration: Configuration, folder: Path
+) -> list[Path]:
+    """The earlier manifests of the named models, or else all that the configuration matches."""
+    if named:
+        return [path for one in named if (path := copy.of(one.path)).is_file()]
+    found = []
+    for pattern in configuration.manifests:
+        with contextlib.suppress(ManifestError):  # It matched nothing then.
+            matches = manifests_of(replace(configuration, manifests=(pattern,)), copy.of(folder))
+            found += [path for path, _ in matches]
+    return list(dict.fromkeys(found))
+
+
+def _facts_then(copy: Copy, paths: list[Path], configuration: Configuration, cache: bool) -> Facts:
+    """Judge earlier manifests in a new process, since this one has imported today's modules."""
+    if not paths:
+        return {}
+    here, exchange = copy.of(Path()), copy.root.with_name("facts")
+    here.mkdir(parents=True, exist_ok=True)
+    configuration = replace(configuration, trace_dir=str(copy.root.with_name("traces")))
+    exchange.write_bytes(pickle.dumps((paths, configuration, cache)))
+    ran = subprocess.run(
+        [sys.executable, "-P", "-m", __name__, str(exchange)],
+        cwd=here,
+        env=os.environ | {"PYTHONPATH": copy.search_path(sys.path)},
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
+        check=False,
+    )
+    if ran.returncode:
+        why = ran.stderr.strip().replace(f"{copy.root}{os.sep}", "").rpartition("error: ")[2]
+        raise UsageError(f"--since: that revision cannot be judged: {why}")
+    found: Facts = pickle.loads(exchange.read_bytes())
+    return found
+
+
+def _tell_facts(exchange: Path) -> Status:
+    """The other process of `_facts_then`."""
+    paths, configuration, cache = pickle.loads(exchange.read_bytes())
+    manifests = [load(Path(relative(str(path)))) for path in paths]
+    protocols = contents_of(manifests, configuration, effort=Effort(0, 0, 0), cache=cache)
+    exchange.write_bytes(pickle.dumps(facts_of(protocols)))
+    return Status.HOLDS
 
 
 def _named(models: Sequence[str]) -> list[Manifest]:
@@ -172,3 +242,7 @@ def _surprises(protocols: Sequence[Protocol]) -> Iterator[str]:
             for finding in findings(code.judged):
                 told = finding.text.partition("\n")[0]
                 yield f"{finding.judged.standing.value}: {finding.title}: {told}"
+
+
+if __name__ == "__main__":
+    quit_with(outcome(lambda: _tell_facts(Path(sys.argv[1]))))

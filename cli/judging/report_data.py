@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import inspect
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+import textwrap
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Any
 
 from ...checkers.errors import SpecProblem
 from ...language import Spec
@@ -15,11 +18,12 @@ from ...language.base.failures import UsageError
 from ...language.instance import Instance
 from ...language.ir.capacity import RoomLimitError
 from ...language.ir.nodes import Kind
-from ...reports.contents import Case, Conformed, Fault, Flaw, OutOfReach, Protocol
+from ...reports.contents import Case, Conformed, Fault, Flaw, Glossary, OutOfReach, Protocol
 from ...reports.counterexample import Counterexample, counterexample
 from ...reports.implementations import implementations, instances
 from ...reports.judged import Judged, Standing
 from ...reports.listing import Listing, listing
+from ...traces.display.glossary import attribute_meanings, step_meanings
 from ...traces.itf.document import Document
 from ...traces.judgement import of_correct, reading, same_end
 from ..catalog.flaws import named, source_of
@@ -32,6 +36,8 @@ from ..running.instances import CORRECT as WITHOUT_FLAWS
 from ..running.instances import runnable
 from .implementations import REPLAY
 from .locations import relative
+from .premises import premises
+from .specs import claims
 
 FLAWED, CORRECT, CODE = "code with the flaw", "code without the flaw", "code"
 """Lanes beside a counterexample: the last where the code has no switch for the flaw."""
@@ -48,10 +54,11 @@ _FAULTS = (
 
 @dataclass(frozen=True)
 class Effort:
-    """Limits for measuring line coverage."""
+    """Limits for measuring line coverage, and the seconds of `trials` without assumptions."""
 
     max_states: int = 100_000
     seconds: float = 10.0
+    trials: float = 15.0
 
 
 def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) -> Protocol:
@@ -64,6 +71,7 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
     cases = tuple(
         _case(model, one, flaws, _code_of(model, one.instance, judged)) for one in instances(judged)
     )
+    glossary = glossary_of(model, instance)
     return Protocol(
         name=manifest.name,
         title=manifest.title,
@@ -79,7 +87,29 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
             for one in manifest.out_of_reach
         ),
         listing=_listing(model, instance, entry, effort),
+        declared=claims(model, replace(settings, properties=None, deadlock=False)),
+        definitions={name: _source(model.definition(name)) for name in model.properties},
+        premises=premises(model, cases, glossary.parameters, effort.trials),
+        glossary=glossary,
     )
+
+
+def glossary_of(model: Model, instance: Instance) -> Glossary:
+    """The author's words on a model. An action that a flaw overrides keeps its own."""
+    meanings = attribute_meanings(model.flawed)
+    return Glossary(
+        steps=step_meanings(model.flawed) | step_meanings(model.spec),
+        variables={one.name: meanings.get(one.name, "") for one in instance.ir.variables},
+        parameters={name: meanings.get(name, "") for name in model.parameters},
+    )
+
+
+def _source(function: Callable[..., Any]) -> str:
+    """The code of a function without its layout and comments."""
+    try:
+        return ast.unparse(ast.parse(textwrap.dedent(inspect.getsource(function))))
+    except (OSError, TypeError, SyntaxError):
+        return ""
 
 
 def without_more(manifest: Manifest, judged: Sequence[Judged], problem: str) -> Protocol:
@@ -117,7 +147,9 @@ def _flaws(model: Model) -> dict[str, Flaw]:
 def _case(model: Model, judged: Judged, flaws: dict[str, Flaw], code: str | None) -> Case:
     entry = model.instance(judged.instance)
     found = judged.counterexamples
-    trace = found.get(judged.violates or "") or next(iter(found.values()), None)
+    unexpected = (trace for name, trace in found.items() if name != judged.violates)
+    trace = next(unexpected, None) if judged.surprises else None
+    trace = trace or found.get(judged.violates or "") or next(iter(found.values()), None)
     return Case(
         judged=judged,
         flaws=tuple(flaws[name] for name in entry.flaws),
@@ -195,7 +227,7 @@ def _listing(model: Model, instance: Instance, entry: str, effort: Effort) -> Li
     """Measure line coverage; None if the spec is not compiled, or a step fails."""
     from ...checkers.lines import lines_of
 
-    if not instance.compiled:
+    if not (instance.compiled and effort.seconds):
         return None
     path = Path(sys.modules[model.spec.__module__].__file__ or "")
     try:

@@ -17,6 +17,7 @@ from ...traces import itf
 from ...traces.adapter import Adapter, Control
 from ...traces.claims.continuation import goes_on, way_out
 from ...traces.claims.lifted import Lifted
+from ...traces.display.glossary import roles_of
 from ...traces.formatting import step_text
 from ...traces.itf.document import Document, read_document
 from ...traces.judgement import Reading, of_correct, reading
@@ -77,7 +78,9 @@ def load(path: Path | Document, model: str | None = None, *, anywhere: bool = Fa
         )
     except UsageError as error:
         raise TraceError(f"{path}: {error}") from None
-    return Loaded(path, known, instance, _decode(document, instance))
+    trace = _decode(document, instance)
+    trace = replace(trace, meta=replace(trace.meta, roles=roles_of(known.spec)))
+    return Loaded(path, known, instance, trace)
 
 
 def _own(model: str, path: Path, anywhere: bool) -> Model:

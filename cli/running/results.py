@@ -15,6 +15,7 @@ from ...language.declare.temporal import left_out_of
 from ...language.instance import Instance
 from ...language.progress import assumptions
 from ...language.version import VERSION
+from ...traces.display.glossary import roles_of
 from ...traces.trace import Setting, Trace
 from ..catalog.registry import Model
 from ..catalog.settings import Settings, assignments, instance_options, stored
@@ -132,6 +133,7 @@ def sign(
         flaws=settings.flaws,
         command=command,
         versions=versions,
+        roles=roles_of(model.spec),
     )
     return dataclasses.replace(trace, meta=meta)
 

@@ -12,24 +12,32 @@ function parseAddress(hash) {
   return { target, page, step: found ? Number(found[1]) : null };
 }
 
+const STEPPERS = new WeakMap();
+
+/** The stepper of an article, made when it is first looked at. */
+function stepperOf(article) {
+  if (!STEPPERS.has(article)) STEPPERS.set(article, new Stepper(article));
+  return STEPPERS.get(article);
+}
+
 let current = null; // the stepper that keys are for
 
 function follow() {
   const { target, page, step } = parseAddress(location.hash);
-  for (const one of PAGES) hide(one, one !== page);
+  // A single protocol stands below the overview.
+  for (const one of PAGES) hide(one, PAGES.length > 2 && one !== page);
   for (const link of document.querySelectorAll("nav a")) {
     const here = link.hash === `#${page.id}`;
     if (here) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");
-    if (here) link.scrollIntoView({ block: "nearest" });
   }
   const article = target.closest("article.trace");
-  for (const one of page.querySelectorAll("article.trace")) hide(one, one !== article);
+  for (const one of document.querySelectorAll("article.trace")) hide(one, one !== article);
   current = article ? stepperOf(article) : null;
-  if (current && (step !== null || current.number < 0)) current.show(step ?? current.last);
+  if (current) current.show(step ?? 0);
   const place = article && step !== null && wasHere === article ? null : target;
   wasHere = article;
-  if (place === page) window.scrollTo(0, 0);
+  if (place === page && (PAGES.length > 2 || page === PAGES[0])) window.scrollTo(0, 0);
   else place?.scrollIntoView({ block: "start" });
   document.title = `${page.dataset.title} · Quorate`;
 }
@@ -42,32 +50,18 @@ function hide(node, hidden) {
   else node.removeAttribute("hidden");
 }
 
-function showKeys() {
-  document.getElementById("keys").showModal();
+/** Let each cell know its column, for screens on which the rows of a table are stacked. */
+function labelCells(table) {
+  const heads = [...(table.tHead?.rows[0].cells ?? [])].map((head) => head.textContent.trim());
+  for (const cell of table.querySelectorAll(":scope > tbody > tr > td:not([colspan])")) cell.dataset.label = heads[cell.cellIndex] ?? "";
 }
 
-function onKey(event) {
-  const typing = event.target.closest("input, textarea, select, dialog");
-  if (typing || event.ctrlKey || event.metaKey || event.altKey) return;
-  if (event.key === "?") {
-    showKeys();
-    return;
-  }
-  if (current === null) return;
-  const within = current.element.contains(document.activeElement);
-  const steps = {
-    ArrowRight: current.number + 1,
-    ArrowLeft: current.number - 1,
-    Home: 0,
-    End: current.last,
-    ...(within ? { ArrowDown: current.number + 1, ArrowUp: current.number - 1 } : {}),
-  };
-  if (!(event.key in steps)) return;
-  event.preventDefault();
-  current.go(steps[event.key]);
-  if (within && current.list.contains(document.activeElement)) {
-    current.list.children[current.number].firstChild.focus({ preventScroll: true });
-  }
+/** On paper every counterexample has its diagram, and all but the source is unfolded. */
+function preparePrint() {
+  for (const article of document.querySelectorAll("article.trace")) stepperOf(article);
+  const folded = [...document.querySelectorAll("details:not([open], .listing)")];
+  for (const one of folded) one.open = true;
+  window.addEventListener("afterprint", () => folded.forEach((one) => (one.open = false)), { once: true });
 }
 
 function setUpScheme() {
@@ -97,7 +91,9 @@ function setUpScheme() {
 document.documentElement.classList.add("scripted");
 setUpScheme();
 window.addEventListener("hashchange", follow);
-document.addEventListener("keydown", onKey);
+window.addEventListener("beforeprint", preparePrint);
+document.querySelectorAll("table.data").forEach(labelCells);
+listenToKeys((event) => current?.onKey(event));
 document.addEventListener("beforematch", (event) => {
   const found = event.target.closest("article.trace, main > section");
   if (found) location.hash = found.id;

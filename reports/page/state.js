@@ -5,6 +5,7 @@ function drawState(trace, number, article) {
   const step = trace.steps[number];
   const title = number === 0 ? "Initial state" : step.text;
   const parts = [make("h5", {}, make("span", { class: "number" }, String(number)), " ", make("code", {}, ...breakable(title)))];
+  if (trace.actions.get(step.action)) parts.push(make("p", { class: "meaning" }, trace.actions.get(step.action)));
   if (step.move) parts.push(make("p", {}, step.move));
   const parting = [...article.querySelectorAll(".parting")].filter((one) => Number(one.dataset.step) === number);
   parts.push(...parting.map((one) => one.cloneNode(true)));
@@ -12,52 +13,64 @@ function drawState(trace, number, article) {
     const why = article.querySelector(".trapped");
     return [...parts, make("p", { class: "trapped" }, why ? why.textContent : "There is no next state.")];
   }
+  const broken = trace.properties.filter((one, index) => one.breakable && step.truth[index] === "-");
+  if (broken.length) parts.push(make("p", { class: "trapped" }, `✗ Violated here: ${broken.map((one) => one.name).join(", ")}`));
   if (trace.loop !== null && number === trace.steps.length - 1) {
     const end = trace.loop === number ? "Nothing more happens, for ever." : `This is state ${trace.loop} again: the loop repeats for ever.`;
     parts.push(make("p", { class: "trapped" }, end));
   }
-  const state = stateAt(trace, number);
-  const perNode = [...state].filter(([, cells]) => [...cells.keys()].some((key) => trace.nodes.includes(key)));
-  const others = [...state].filter(([, cells]) => ![...cells.keys()].some((key) => trace.nodes.includes(key)));
-  const groups = new Map(); // variables of the same nodes share a table
-  for (const entry of perNode) {
-    const nodes = [...entry[1].keys()].join(" ");
-    if (!groups.has(nodes)) groups.set(nodes, []);
-    groups.get(nodes).push(entry);
-  }
-  for (const entries of groups.values()) parts.push(matrix([...entries[0][1].keys()], entries));
-  if (others.length) parts.push(plain(others));
+  parts.push(stateTable(trace, stateAt(trace, number)));
   return [...parts, truthList(trace, number)];
 }
 
-/** Allow line breaks after brackets: names of actions and messages are long. */
+/** Text that may break after brackets and inside names: those of actions and messages are long. */
 function breakable(text) {
-  return text.split(/(?<=\()/).flatMap((part) => [part, make("wbr")]);
+  return text.split(/(?<=[(_=])/).flatMap((part) => [part, make("wbr")]);
 }
 
-function matrix(nodes, entries) {
-  const head = make("tr", {}, make("td", {}), ...nodes.map((name) => make("th", { scope: "col" }, name)));
-  const rows = entries.map(([name, cells]) =>
-    make("tr", {}, make("th", { scope: "row" }, name), ...nodes.map((node) => drawCell(cells.get(node)))),
-  );
-  return make("div", { class: "wide" }, make("table", { class: "matrix" }, make("thead", {}, head), make("tbody", {}, ...rows)));
+const MOST_COLUMNS = 4;
+const NARROW_CELL = 16; // characters
+
+/** The variables in their order, each group above its meaning; short values of nodes side by side. */
+function stateTable(trace, state) {
+  const table = make("div", { class: "variables" });
+  const names = [...state.keys()];
+  let heading = "";
+  for (const [index, name] of names.entries()) {
+    const cells = state.get(name);
+    const keys = [...cells.keys()].sort(naturally);
+    const short = [...cells.values()].every((cell) => [...cell.values, ...cell.removed].every((text) => text.length <= (NARROW_CELL * 3) / keys.length));
+    const columns = keys.length > 1 && keys.length <= MOST_COLUMNS && short && keys.every((key) => trace.nodes.includes(key));
+    const row = (title, values) => make("tr", {}, make("th", { scope: "row" }, ...breakable(title)), ...values.map(drawCell));
+    const wanted = columns ? keys.join(" ") : "";
+    if (wanted !== heading || !table.lastChild) {
+      const head = columns ? make("thead", {}, make("tr", {}, make("td"), ...keys.map((key) => make("th", { scope: "col" }, key)))) : null;
+      table.append(make("table", {}, make("colgroup", {}, make("col"), make("col", { span: columns ? keys.length : 1 })), head, make("tbody")));
+    }
+    heading = wanted;
+    const body = table.lastChild.lastChild;
+    if (columns) body.append(row(name, keys.map((key) => cells.get(key))));
+    else if (!keys.length) body.append(row(name, [{ isSet: true, values: [], removed: [], added: [] }]));
+    else body.append(...keys.map((key) => row(key === "" ? name : `${name}[${key}]`, [cells.get(key)])));
+    const meaning = trace.variables.get(name);
+    if (meaning && meaning === trace.variables.get(names[index + 1])) continue;
+    if (meaning) body.append(make("tr", {}, make("td", { class: "meaning", colspan: columns ? keys.length + 1 : 2 }, meaning)));
+    body.lastChild.classList.add("last");
+  }
+  return table;
 }
 
-function plain(entries) {
-  const rows = entries.flatMap(([name, cells]) =>
-    [...cells].map(([key, cell]) => make("tr", {}, make("th", { scope: "row" }, key === "" ? name : `${name}[${key}]`), drawCell(cell))),
-  );
-  return make("div", { class: "wide" }, make("table", { class: "plain" }, make("tbody", {}, ...rows)));
+function naturally(one, other) {
+  return one.localeCompare(other, "en", { numeric: true });
 }
 
 function drawCell(cell) {
-  if (cell === undefined) return make("td", {});
   const node = make("td", { class: cell.changed ? "changed" : null });
   const line = (tag, text) => make(tag, { title: { ins: "new", del: "gone" }[tag] }, text.replaceAll(": ", ":\u00a0"));
   if (cell.isSet) {
     const added = new Set(cell.added);
     for (const text of cell.removed) node.append(line("del", text));
-    const ordered = [...cell.values].sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
+    const ordered = [...cell.values].sort(naturally);
     for (const text of ordered) node.append(line(added.has(text) ? "ins" : "span", text));
     if (!cell.values.length) node.append(make("span", { class: "none" }, "empty"));
   } else {

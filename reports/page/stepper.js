@@ -1,18 +1,17 @@
 // The stepper: the diagram and the list of steps, and what the state is after the chosen one.
 
 class Stepper {
-  constructor(article) {
-    this.article = article;
-    this.trace = readTrace(article);
-    this.number = -1;
+  /** `link` gives the address of a step, and `onShow` is told of each step that is shown. */
+  constructor(article, { link = (number) => `#${article.id}/step-${number}`, onShow = () => {} } = {}) {
+    Object.assign(this, { article, link, onShow, trace: readTrace(article), number: -1 });
+    const strips = drawLanes(this.trace);
     this.panel = make("div", { class: "state", "aria-live": "polite" });
-    this.list = make("ol", { class: "rows", "aria-label": "Steps" }, ...this.trace.steps.map((step) => this.row(step)));
+    this.list = make("ol", { class: "rows", "aria-label": "Steps" }, ...this.trace.steps.map((step) => this.row(step, strips[step.number])));
     this.element = make(
       "div",
-      // The lanes, and room for the list: what page.css makes columns of.
-      { class: "stepper", style: `--run:${laneWidth(this.trace) * this.trace.processes.length + 330}px` },
+      { class: "stepper", style: `--lanes:${this.trace.processes.length};--marks:${this.trace.lanes.length}` },
       this.toolbar(),
-      make("div", { class: "run" }, this.head(), make("div", { class: "scroll" }, drawLanes(this.trace), this.list)),
+      make("div", { class: "run" }, this.head(), this.list),
       this.panel,
     );
     article.querySelector("table.steps").before(this.element);
@@ -26,10 +25,6 @@ class Stepper {
   /** True if the last step leads back to an earlier state. */
   get circles() {
     return this.trace.loop !== null && this.trace.loop < this.last;
-  }
-
-  link(number) {
-    return `#${this.trace.id}/step-${number}`;
   }
 
   toolbar() {
@@ -61,32 +56,36 @@ class Stepper {
   }
 
   head() {
-    const width = laneWidth(this.trace);
-    const names = this.trace.processes.map((name) => make("span", { class: "process", style: `width:${width}px`, title: name }, shortened(name, width)));
-    const lanes = this.trace.lanes.map((name) => make("span", { class: "lane", title: name }, name));
-    return make("div", { class: "heads", "aria-hidden": "true" }, ...names, make("span", { class: "what" }, "step"), make("span", { class: "lane" }, "spec"), ...lanes);
+    const { processes, lanes } = this.trace;
+    const longest = Math.max(...processes.flatMap((name) => name.split(" ")).map((word) => word.length));
+    const names = processes.map((name) => make("span", { class: "process" }, name));
+    return make(
+      "div",
+      { class: "heads", "aria-hidden": "true" },
+      make("span", { class: longest * processes.length > 48 ? "strip crowded" : "strip" }, ...names),
+      make("span", { class: "marks" }, ...lanes.map((name) => make("span", { class: "lane" }, name))),
+    );
   }
 
-  row(step) {
-    const falls = this.falls(step);
+  row(step, strip) {
     const lanes = step.lanes.map((mark, index) => {
       const name = `${this.trace.lanes[index]}: ${{ same: "same state", parts: "diverges here", none: "not taken" }[mark]}`;
-      return make("span", { class: `lane ${mark}`, title: name }, make("span", { "aria-hidden": "true" }, SYMBOLS[mark]), make("span", { class: "unseen" }, name));
+      return make("span", { class: `lane ${mark}`, title: name, role: "img", "aria-label": name }, SYMBOLS[mark]);
     });
-    const verdict = falls.length
-      ? make("span", { class: "lane broken", title: `violated: ${falls.join(", ")}` }, "✗", make("span", { class: "unseen" }, ` violated: ${falls.join(", ")}`))
-      : step.number >= firstRepeated(this.trace)
-        ? make("span", { class: "lane broken", title: "for ever" }, "∞", make("span", { class: "unseen" }, " for ever"))
-        : make("span", { class: "lane" }, make("span", { "aria-hidden": "true" }, "·"));
-    const link = make(
-      "a",
-      { href: this.link(step.number), title: step.text },
-      make("span", { class: "number" }, String(step.number)),
-      make("span", { class: "what" }, brief(step)),
-      verdict,
-      ...lanes,
+    const [meaning] = (this.trace.actions.get(step.action) ?? "").split(/(?<=\.) (?=[A-Z])/);
+    const notes = this.falls(step).map((name) => `✗ ${name} violated`);
+    if (step.number >= firstRepeated(this.trace)) notes.push(this.circles ? "∞ repeats for ever" : "∞ nothing more happens");
+    const what = make(
+      "span",
+      { class: "what" },
+      // The arrow has the message.
+      make("code", {}, ...breakable(step.message && step.message !== step.action ? step.action : step.text)),
+      ...[meaning, step.move].filter(Boolean).map((text) => make("small", {}, text)),
+      ...notes.map((text) => make("b", { class: "bad" }, text)),
+      make("span", { class: "written" }, ...step.written.cloneNode(true).children),
     );
-    return make("li", {}, link);
+    const number = make("span", { class: "number" }, String(step.number));
+    return make("li", {}, make("a", { href: this.link(step.number) }, number, strip, what, make("span", { class: "marks" }, ...lanes)));
   }
 
   /** The properties that are violated there and were not before. */
@@ -103,7 +102,8 @@ class Stepper {
     const wanted = around ? firstRepeated(this.trace) : Math.min(Math.max(number, 0), this.last);
     if (wanted !== this.number) history.replaceState(null, "", this.link(wanted));
     this.show(wanted);
-    this.list.children[wanted].scrollIntoView({ block: "nearest" });
+    // On a narrow screen the state is above the list, and stays in view.
+    if (getComputedStyle(this.panel).position === "sticky") this.list.children[wanted].scrollIntoView({ block: "nearest" });
   }
 
   show(number) {
@@ -117,17 +117,36 @@ class Stepper {
       if (here) item.firstChild.setAttribute("aria-current", "step");
       else item.firstChild.removeAttribute("aria-current");
     }
-    for (const event of this.element.querySelectorAll(".event")) {
-      event.classList.toggle("here", Number(event.dataset.step) === this.number);
-    }
     this.panel.replaceChildren(...drawState(this.trace, this.number, this.article));
+    this.onShow(this.number);
+  }
+
+  /** Follow a key that steps. */
+  onKey(event) {
+    const listed = this.list.contains(document.activeElement);
+    const steps = {
+      ArrowRight: this.number + 1,
+      ArrowLeft: this.number - 1,
+      Home: 0,
+      End: this.last,
+      ...(listed ? { ArrowDown: this.number + 1, ArrowUp: this.number - 1 } : {}),
+    };
+    if (!(event.key in steps)) return;
+    event.preventDefault();
+    this.go(steps[event.key]);
+    if (listed) this.list.children[this.number].firstChild.focus({ preventScroll: true });
   }
 }
 
-const STEPPERS = new WeakMap();
+function showKeys() {
+  document.getElementById("keys").showModal();
+}
 
-/** The stepper of an article, made when it is first looked at. */
-function stepperOf(article) {
-  if (!STEPPERS.has(article)) STEPPERS.set(article, new Stepper(article));
-  return STEPPERS.get(article);
+/** Pass on the keys that are neither typed into a field nor meant for the browser. */
+function listenToKeys(handle) {
+  document.addEventListener("keydown", (event) => {
+    if (event.target.closest("input, textarea, select, dialog") || event.ctrlKey || event.metaKey || event.altKey) return;
+    if (event.key === "?") showKeys();
+    else handle(event);
+  });
 }

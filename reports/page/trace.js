@@ -10,10 +10,7 @@ const BROKEN_KINDS = ["always", "step", "refinement", "inductive"];
 
 /** An element with attributes and children; text is always text, never markup. */
 function make(tag, attributes = {}, ...children) {
-  const svg = ["svg", "line", "path", "circle", "text", "g", "rect", "title"].includes(tag);
-  const node = svg
-    ? document.createElementNS("http://www.w3.org/2000/svg", tag)
-    : document.createElement(tag);
+  const node = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
     if (value !== null && value !== undefined && value !== false) node.setAttribute(name, value);
   }
@@ -21,13 +18,10 @@ function make(tag, attributes = {}, ...children) {
   return node;
 }
 
-/** A step in few words: the diagram says who sent a message to whom. */
-function brief(step) {
-  if (!step.source) return step.text;
-  let text = step.text;
-  for (const end of [step.source, step.target]) text = text.replace(`(${end}, `, "(").replace(`(${end})`, "()");
-  text = text.replace(/^(\w+)\(\w+\((.*)\)\)$/, "$1($2)");
-  return text.replace(/\b(?:sender|source|src|from_|to|target|receiver|dest)=\w+(?:, )?/g, "").replace(/, \)$/, ")");
+/** The author's words on the variables or steps of the design that an article belongs to. */
+function readGlossary(article, of) {
+  const terms = article.closest("section").querySelectorAll(`.glossary [data-of=${of}] dt`);
+  return new Map([...terms].map((term) => [term.textContent, term.nextElementSibling.textContent.trim()]));
 }
 
 /** Parse the article of a counterexample. */
@@ -37,6 +31,8 @@ function readTrace(article) {
   const words = (name) => (table.dataset[name] ?? shared[name] ?? "").split("|").filter(Boolean);
   return {
     id: article.id,
+    variables: readGlossary(article, "variables"),
+    actions: readGlossary(article, "steps"),
     loop: "loop" in table.dataset ? Number(table.dataset.loop) : null,
     processes: words("processes"),
     nodes: words("nodes"),
@@ -64,9 +60,13 @@ function readStep(row, number) {
   // As in "deliver server1 → server2, sent in step 3", or "crash at server1".
   const told = row.cells[1].querySelector("small:not(.bad)")?.textContent ?? "";
   const [, kind, source, target, sent] = told.match(/^(\S+) (?:(.*) → |at )(.*?)(?:, sent in step (\d+))?$/) ?? [];
+  const text = row.cells[1].querySelector("code")?.textContent ?? "initial state";
   return {
     number,
-    text: row.cells[1].querySelector("code")?.textContent ?? "initial state",
+    text,
+    action: text.split("(")[0],
+    message: row.dataset.m ?? "",
+    written: row.cells[2],
     move: row.cells[1].querySelector("small.move")?.textContent ?? "",
     kind: kind || "",
     target: target || "",
@@ -106,7 +106,10 @@ function stateAt(trace, number) {
       if (!state.has(change.variable)) state.set(change.variable, new Map());
       const cells = state.get(change.variable);
       for (const key of change.keys) {
-        cells.set(key, changed(cells.get(key), change, last));
+        const gone = !change.isSet && !change.added.length; // a dict has lost the key
+        if (gone && !last) cells.delete(key);
+        else cells.set(key, changed(cells.get(key), change, last));
+        if (key !== "") cells.delete(""); // which stood for the empty dict
       }
     }
   }

@@ -9,14 +9,14 @@ from dataclasses import dataclass, replace
 from ...language.ir.nodes import Kind
 from ...language.values.core import FrozenBag, Node, Text, Value
 from ...language.values.labels import Label
-from ..formatting import is_record, record_fields, show, step_text
+from ..formatting import is_record, record_fields, record_name, show, step_text
 from ..trace import Trace
+from .glossary import ANY_STEP, RECEIVERS
 
 SYSTEM = "system"
-"""The process of a step that names none: the spec's single coordinator, server or environment."""
+"""The process of a step that names none, where no docstring of the spec names a role."""
 
 _SENDERS = ("source", "sender", "src", "origin", "from_")
-_RECEIVERS = ("target", "receiver", "destination", "recipient", "dest", "dst", "to")
 _CONTENTS = ("value", "command")
 """Message fields whose nodes are payload, not sender or receiver."""
 _MESSAGES = (Kind.DELIVER, Kind.DROP, Kind.DUPLICATE)
@@ -46,17 +46,22 @@ def events(labels: Iterable[Label], participants: Participants | None = None) ->
 def events_of(trace: Trace, participants: Participants | None = None) -> list[Event]:
     """The events of a trace, with its failing step.
 
-    A message that does not name its sender comes from the process whose step sent it.
+    A message that does not name its sender comes from the process whose step sent it. The
+    trace's roles take the place of the system.
     """
     labels = [*trace.labels, *([] if trace.meta.trap is None else [trace.meta.trap.label])]
     found = events(labels, participants)
-    if any(one.source == SYSTEM for one in found):
-        for at, step in enumerate(sent_in(trace, labels)):
-            if step is not None and found[at].source == SYSTEM and not _route(labels[at]):
-                source = found[step - 1].target
-                found[at] = replace(
-                    found[at], source=source if source != found[at].target else None
-                )
+    roles = trace.meta.roles
+    anyone = roles.get(ANY_STEP, SYSTEM)
+    sent = sent_in(trace, labels) if any(one.source == SYSTEM for one in found) else None
+    for at, (label, event) in enumerate(zip(labels, found, strict=True)):
+        source, target = event.source, event.target
+        if target == SYSTEM or (source is None and not participants):
+            target = roles.get(label.action, anyone if target == SYSTEM else target)
+        if source == SYSTEM:
+            step = sent[at] if sent and not _route(label) else None
+            source = anyone if step is None else found[step - 1].target
+        found[at] = replace(event, source=None if source == target else source, target=target)
     return found
 
 
@@ -65,7 +70,7 @@ def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
     sent: dict[Value, int] = {}
     found = []
     for number, label in enumerate(labels, start=1):
-        found.append(sent.get(_message(label)))
+        found.append(sent.get(message_of(label)))
         if number < len(trace):
             for before, after in zip(trace.states[number - 1], trace.states[number], strict=True):
                 sent |= dict.fromkeys(filter(is_record, _added(before, after)), number)
@@ -87,7 +92,8 @@ def _added(before: Value, after: Value) -> Iterator[Value]:
                 yield from _added(before.get(key, empty), value)
 
 
-def _message(label: Label) -> Value | None:
+def message_of(label: Label) -> Value | None:
+    """The first record among the parameters of a step."""
     return next((value for _, value in label.parameters if is_record(value)), None)
 
 
@@ -100,15 +106,15 @@ def _names_of_processes(labels: Iterable[Label]) -> set[str]:
     found = set()
     for label in labels:
         found |= {value for _, value in label.parameters if type(value) is str}
-        named = (*label.parameters, *_fields(_message(label)))
-        found |= {v for name, v in named if name in _SENDERS + _RECEIVERS and isinstance(v, str)}
+        named = (*label.parameters, *_fields(message_of(label)))
+        found |= {v for name, v in named if name in _SENDERS + RECEIVERS and isinstance(v, str)}
     return found
 
 
 def lanes(found: Iterable[Event]) -> list[str]:
-    """The processes that take part, the system first, then by name with numbers in order."""
+    """The processes that take part: the system, roles, then nodes with their numbers in order."""
     names = {name for one in found for name in (one.source, one.target) if name is not None}
-    return sorted(names, key=lambda name: (name != SYSTEM, _natural(name)))
+    return sorted(names, key=lambda name: (name != SYSTEM, name[-1:].isdigit(), _natural(name)))
 
 
 def derive(label: Label, names: Container[str] | None = None) -> Event:
@@ -121,7 +127,7 @@ def derive(label: Label, names: Container[str] | None = None) -> Event:
     A message with a method `route` says itself from where to where it goes.
     """
     nodes = {name: show(value) for name, value in label.parameters if _is_node(value, names)}
-    message = _message(label)
+    message = message_of(label)
     if label.kind in _MESSAGES and (message is not None or _both_ends(nodes)):
         source, target = _route(label) or _ends(message, nodes, names)
         return Event(target, step_text(label), label.kind, None if source == target else source)
@@ -131,12 +137,27 @@ def derive(label: Label, names: Container[str] | None = None) -> Event:
 def _route(label: Label) -> tuple[str, str] | None:
     """The ends that a message's method `route` returns, where None is the system."""
     try:
-        source, target = _message(label).route()  # type: ignore[union-attr]
+        source, target = message_of(label).route()  # type: ignore[union-attr]
     except Exception:  # noqa: BLE001 - there is none, or the user's means something else
         return None
     if not all(one is None or isinstance(one, Node) for one in (source, target)):
         return None
     return SYSTEM if source is None else show(source), SYSTEM if target is None else show(target)
+
+
+def message_text(label: Label, event: Event) -> str:
+    """The label of a step's arrow: its message without the ends, or else its action."""
+    message = message_of(label)
+    if message is None:
+        return label.action
+    ends = (event.source, event.target)
+    fields = [
+        (name, show(value))
+        for name, value in record_fields(message)
+        if name in _CONTENTS or show(value) not in ends
+    ]
+    inner = ", ".join(f"{name}={text}" for name, text in fields)
+    return record_name(message) + (f"({inner})" if inner else "")
 
 
 def _ends(
@@ -145,7 +166,7 @@ def _ends(
     held = () if message is None else _fields(message)
     fields = {name: show(value) for name, value in held if _is_node(value, names)}
     source = _first(_SENDERS, fields) or _first(_SENDERS, nodes)
-    target = _first(_RECEIVERS, fields) or _first(_RECEIVERS, nodes)
+    target = _first(RECEIVERS, fields) or _first(RECEIVERS, nodes)
     if target is None:
         target = next((one for one in nodes.values() if one != source), SYSTEM)
     if source is None:
@@ -162,7 +183,7 @@ def _fields(message: Value) -> tuple[tuple[str, Value], ...]:
 
 
 def _both_ends(nodes: dict[str, str]) -> bool:
-    return _first(_SENDERS, nodes) is not None and _first(_RECEIVERS, nodes) is not None
+    return _first(_SENDERS, nodes) is not None and _first(RECEIVERS, nodes) is not None
 
 
 def _first(names: tuple[str, ...], nodes: dict[str, str]) -> str | None:

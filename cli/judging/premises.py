@@ -1,0 +1,167 @@
+"""Finds the assumptions of a model, and checks it once more without each of them."""
+
+from __future__ import annotations
+
+import tempfile
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ...checkers.errors import SpecProblem
+from ...checkers.result import CheckResult, Verdict
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.failures import UsageError
+from ...language.instance import Instance
+from ...language.ir.capacity import LimitError
+from ...language.progress import is_bound, without
+from ...reports.contents import Case, Premise, states
+from ...reports.counterexample import counterexample
+from ...traces.display.glossary import roles_of
+from ..catalog.registry import Model
+from ..catalog.settings import assignments, settle
+from ..running.check import run
+from ..running.engines import Limits
+from ..running.instances import runnable
+
+MOST_STATES = 1_000_000
+"""States of one search without an assumption."""
+
+_Search = Callable[[Limits], tuple[Instance, CheckResult]]
+
+
+def premises(
+    model: Model, cases: Sequence[Case], meanings: Mapping[str, str], seconds: float
+) -> tuple[Premise, ...]:
+    """The assumptions under which claims hold. All searches together take about `seconds`."""
+    holding = [one for one in cases if one.holds and not (one.flaws or one.is_proof)]
+    trials = _Trials(model, time.monotonic() + seconds, seconds / 3)
+    limits = dict(_limits(cases, holding))
+    found = [
+        *limits.values(),
+        *_of_progress(holding, trials),
+        *_of_settings(holding, {name for names in limits for name in names}, meanings, trials),
+    ]
+    return tuple(sorted(found, key=lambda one: not one.breaks))
+
+
+def _parameters(case: Case) -> Mapping[str, Any]:
+    found: Mapping[str, Any] = case.judged.document.get("parameters", {})
+    return found
+
+
+def _settings(case: Case, names: Sequence[str]) -> str:
+    return ", ".join(assignments({name: _parameters(case).get(name, "") for name in names}))
+
+
+def _limits(
+    cases: Sequence[Case], holding: Sequence[Case]
+) -> Iterator[tuple[tuple[str, ...], Premise]]:
+    """The parameters that set each instance which breaks a claim apart from one that keeps it."""
+    for case in cases:
+        if case.flaws or case.shown is None or case.judged.expected == "holds":
+            continue
+        name, own = case.shown.property, _parameters(case)
+        differences = [
+            (one, tuple(key for key, value in own.items() if _parameters(one).get(key) != value))
+            for one in holding
+            if name in one.judged.document["properties"]
+        ]
+        nearest, names = min(differences, key=lambda one: len(one[1]), default=(case, ()))
+        if names:
+            tried = f"With {_settings(case, names)}"
+            found = Premise(_settings(nearest, names), "", (name,), tried, breaks=name)
+            yield (*names, case.judged.instance), replace(found, instance=case.judged.instance)
+
+
+def _of_progress(holding: Sequence[Case], trials: _Trials) -> Iterator[Premise]:
+    """Fairness and the like. Each is tried where it is assumed, until a claim breaks."""
+    uses: dict[str, list[tuple[Case, str, list[str]]]] = {}
+    for case in sorted(holding, key=lambda one: states(one) or 0):
+        assumed = case.judged.document.get("assumed", {})
+        for text in dict.fromkeys(text for texts in assumed.values() for text in texts):
+            if not text.startswith("no fairness"):
+                claims = [name for name in assumed if text in assumed[name]]
+                uses.setdefault(text.partition(" (")[0], []).append((case, text, claims))
+    for title, used in uses.items():
+        text = max((text for _, text, _ in used), key=len)
+        claims = list(dict.fromkeys(name for *_, names in used for name in names))
+        found = Premise(title, text.removeprefix(title).strip()[1:-1], tuple(claims))
+        if is_bound(text):
+            yield replace(found, told="Nothing is known beyond this bound.")
+            continue
+        for case, own, names in used:
+            search = partial(_without, trials.model, case.judged.instance, own, names)
+            answer = trials.tried(found, case, search)
+            found = answer if answer.told or not found.told else found
+            if found.breaks:
+                break
+        yield found
+
+
+def _without(
+    model: Model, entry: str, text: str, claims: list[str], limits: Limits
+) -> tuple[Instance, CheckResult]:
+    from ...checkers.explorer import explore
+
+    settings = settle(model, instance=entry)
+    instance = runnable(model, settings.parameters, ())
+    if not instance.compiled:
+        raise UsageError("the spec is not compiled")
+    instance = instance.edited(partial(without, assumption=text))
+    budget: Any = {"max_states": limits.max_states, "time_limit": limits.time_limit}
+    return instance, explore(instance, properties=claims, workers=1, once=True, **budget)
+
+
+def _of_settings(
+    holding: Sequence[Case], shown: set[str], meanings: Mapping[str, str], trials: _Trials
+) -> Iterator[Premise]:
+    """The switches, and the numbers that are 0, on which all instances that hold agree."""
+    for name, value in _parameters(holding[0]).items() if holding else ():
+        fixed = all(_parameters(one).get(name) == value for one in holding)
+        if fixed and name not in shown and (isinstance(value, bool) or value == 0):
+            other = assignments({name: not value if isinstance(value, bool) else 1})
+            found = Premise(_settings(holding[0], [name]), meanings.get(name, ""))
+            search = partial(_changed, trials.model, holding[0].judged.instance, other)
+            yield trials.tried(found, holding[0], search, f" with {other[0]}")
+
+
+def _changed(
+    model: Model, entry: str, given: Sequence[str], limits: Limits
+) -> tuple[Instance, CheckResult]:
+    settings = settle(model, instance=entry, set_=given)
+    with tempfile.TemporaryDirectory() as folder:
+        report = run(model, settings, limits=limits, trace_dir=Path(folder), quiet=True)
+    return report.instance, report.result
+
+
+class _Trials:
+    """Searches that end by `deadline`, and take at most `each` seconds."""
+
+    def __init__(self, model: Model, deadline: float, each: float) -> None:
+        self.model, self._deadline, self._each = model, deadline, each
+
+    def tried(self, premise: Premise, case: Case, search: _Search, change: str = "") -> Premise:
+        """The premise with the result of a search; unchanged if no time is left."""
+        left = min(self._deadline - time.monotonic(), self._each)
+        if left <= 0:
+            return premise
+        where = f"In {case.judged.instance}{change}"
+        try:
+            instance, result = search(Limits(max_states=MOST_STATES, time_limit=left))
+        except (UsageError, SpecErrors, SpecProblem, LimitError) as error:
+            return replace(premise, told=f"{where}, it cannot be tried: {error}")
+        if result.verdict is Verdict.HOLDS:
+            return replace(premise, told=f"{where}, nothing breaks without it.")
+        violation = next((one for one in result.violations if one.trace), None)
+        if violation is None or violation.trace is None:
+            why = result.reason or "; ".join(one.message for one in result.violations)
+            return replace(premise, told=f"{where}, there is no answer: {why}.")
+        trace = violation.trace
+        meta = replace(trace.meta, roles=roles_of(self.model.spec))
+        shown = counterexample(
+            replace(trace, meta=meta), instance.evaluator(), instance.ir, instance.universe, {}
+        )
+        return replace(premise, told=where, breaks=violation.property, shown=shown)

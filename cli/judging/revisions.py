@@ -1,0 +1,91 @@
+"""Copies a project as it was at a revision of git. Its working tree and index stay untouched."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from ...language.base.failures import UsageError
+from ..catalog.built_in import SUITE
+
+_TOOL = ("checkers", "cli", "language", "reports", "traces")
+"""The folders of Quorate that judge, as opposed to those that are judged."""
+
+
+@dataclass(frozen=True)
+class Revision:
+    """A commit of the repository at `root`. `title` is its short hash and its subject."""
+
+    root: Path
+    commit: str
+    title: str
+
+    @classmethod
+    def named(cls, name: str) -> Revision:
+        """The commit of that name in the current repository. Raises UsageError."""
+        root = Path(_git(Path.cwd(), ["rev-parse", "--show-toplevel"])).resolve()
+        wanted = ["rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}"]
+        commit = _git(root, wanted, f"git knows no revision {name!r}")
+        return cls(root, commit, _git(root, ["log", "-1", "--format=%h %s", commit]))
+
+    @contextlib.contextmanager
+    def copied(self) -> Iterator[Copy]:
+        """The files of the commit, in a temporary folder."""
+        with tempfile.TemporaryDirectory(prefix="quorate-since-") as name:
+            scratch = Path(name).resolve()
+            copy = Copy(self.root, scratch / ("quorate" if self.root == SUITE else "tree"))
+            index = {"GIT_INDEX_FILE": str(scratch / "index")}
+            _git(self.root, ["read-tree", "--no-sparse-checkout", self.commit], **index)
+            _git(self.root, ["checkout-index", "--all", f"--prefix={copy.root}/"], **index)
+            if self.root == SUITE:  # Today's engines judge the models of that day.
+                shutil.copy2(SUITE / "moved.py", copy.root)
+                for folder in _TOOL:
+                    shutil.rmtree(copy.root / folder, ignore_errors=True)
+                    shutil.copytree(SUITE / folder, copy.root / folder)
+            yield copy
+
+
+@dataclass(frozen=True)
+class Copy:
+    """An earlier state, at `root`, of the repository at `original`."""
+
+    original: Path
+    root: Path
+
+    def of(self, path: Path) -> Path:
+        """The place of a file in the copy; files outside the repository are shared."""
+        full = path.resolve()
+        inside = full.is_relative_to(self.original) and "site-packages" not in full.parts
+        return self.root / full.relative_to(self.original) if inside else full
+
+    def search_path(self, entries: Sequence[str]) -> str:
+        """A PYTHONPATH on which the copy hides the project, even if that is installed."""
+        if self.original == SUITE:
+            return str(self.root.parent)
+        own = [self.of(Path(one)) for one in (*entries, ".", "src") if one]
+        own += [self.root, self.root / "src"]
+        return os.pathsep.join(str(one) for one in own if one.is_relative_to(self.root))
+
+
+def _git(folder: Path, words: list[str], problem: str = "", **environment: str) -> str:
+    try:
+        ran = subprocess.run(
+            ["git", *words],
+            cwd=folder,
+            env=os.environ | environment,
+            capture_output=True,
+            encoding="utf-8",
+            errors="replace",
+            check=False,
+        )
+    except (OSError, ValueError) as error:
+        raise UsageError(f"--since needs git: {error}") from None
+    if ran.returncode:
+        raise UsageError(f"--since: {problem or ran.stderr.strip().removeprefix('fatal: ')}")
+    return ran.stdout.strip()

@@ -1,0 +1,74 @@
+"""Compares two reports: the claims, verdicts, counts and counterexamples that came or went."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from .contents import Change, Protocol, states
+from .counterexample import Counterexample
+
+TOPICS = ("Model", "Verdict", "Counterexample", "Code", "Claim", "Assumption", "States")
+"""The kinds of fact, in the order in which a reviewer needs them."""
+
+
+class Fact(NamedTuple):
+    """A statement of a report, and its address on the page."""
+
+    text: str
+    link: str
+
+
+Facts = Mapping[tuple[str, str, str], Fact]
+"""Facts by model, topic and subject."""
+
+
+def facts_of(protocols: tuple[Protocol, ...]) -> Facts:
+    """Everything that two reports are compared by. Times and places are not among it."""
+    return {
+        (protocol.name, topic, subject): Fact(text, "/".join(filter(None, (protocol.name, link))))
+        for protocol in protocols
+        for topic, subject, text, link in _facts(protocol)
+    }
+
+
+def _facts(protocol: Protocol) -> Iterator[tuple[str, str, str, str]]:
+    yield "Model", protocol.name, protocol.title or protocol.name, ""
+    for answer in protocol.claims:
+        name = answer.claim.name
+        yield "Claim", name, protocol.definitions.get(name) or answer.claim.text, "claims"
+        yield "Verdict", name, answer.verdict, "claims"
+    for case in protocol.cases:
+        judged, name = case.judged, case.judged.instance
+        if not case.is_proof:
+            yield "Verdict", f"instance {name}", judged.document.get("verdict", "error"), name
+        if count := states(case):
+            yield "States", name, f"{count:,}", name
+        if case.shown:
+            yield "Counterexample", name, _run(case.shown), name
+        for claim, texts in judged.document.get("assumed", {}).items():
+            yield "Assumption", f"of {claim} in {name}", "\n".join(texts), "assumptions"
+    for text in protocol.assumptions:
+        yield "Assumption", text, "a condition on the parameters", "assumptions"
+    for code in protocol.code:
+        yield "Code", code.name, code.word, "code"
+    for one in protocol.conformed:
+        if one.shown:
+            link = f"code/{one.implementation}"
+            yield "Counterexample", f"code {one.implementation}", _run(one.shown), link
+
+
+def _run(shown: Counterexample) -> str:
+    steps = (f"{one.number}. {one.text}" for one in shown.steps[1:])
+    return "\n".join([shown.claim or "the code differs in the last step", *steps])
+
+
+def changes(before: Facts, now: Facts) -> tuple[Change, ...]:
+    """The facts that differ. A model that came or went is one change."""
+    both = {key[0] for key in before} & {key[0] for key in now}
+    found = []
+    for key in {**now, **before}:
+        old, new = (facts[key].text if key in facts else None for facts in (before, now))
+        if old != new and (key[0] in both or key[1] == "Model"):
+            found.append(Change(*key, old, new, now[key].link if key in now else ""))
+    return tuple(sorted(found, key=lambda one: (one.model, TOPICS.index(one.topic))))

@@ -1,0 +1,170 @@
+"""The sentences that a report opens with: what is wrong, for a reader who has not seen Quorate."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from ..language.base.plurals import counted
+from ..traces.judgement import Mark
+from .contents import Case, Protocol
+from .counterexample import Counterexample
+from .judged import Judged, SourceLine, Standing
+
+WRONG, OPEN, KNOWN = "wrong", "open", "known"
+"""A problem is new, or it is not decided if there is one, or the manifest lists it."""
+
+
+@dataclass(frozen=True)
+class Problem:
+    """A sentence, with the address of its evidence on the page and the line that it is about."""
+
+    weight: str
+    text: str
+    link: str
+    place: SourceLine | None = None
+    has_run: bool = False
+
+
+def problems(protocols: Sequence[Protocol]) -> list[Problem]:
+    """The problems of all protocols, the gravest first."""
+    found = [
+        one for protocol in protocols for one in (*_of_design(protocol), *_of_code(protocol))
+    ]
+    once = {(one.text, one.link.partition("/")[0]): one for one in reversed(found)}
+    return sorted(reversed(once.values()), key=lambda one: (WRONG, OPEN, KNOWN).index(one.weight))
+
+
+def assurance(protocols: Sequence[Protocol]) -> str:
+    """The sentence for a report in which nothing is wrong."""
+    claims = [one for protocol in protocols for one in protocol.claims if not one.is_witness]
+    kept = sum(one.verdict == "holds" for one in claims)
+    if not kept:
+        return "No promise of the design was found to hold."
+    held = sum(case.holds and not case.flaws for one in protocols for case in one.clean)
+    design = "The design keeps" if len(protocols) == 1 else "The designs keep"
+    told = f"{design} {counted(kept, 'promise')} in {counted(held, 'small configuration')}"
+    if unchecked := sum(one.verdict == "not checked" for one in claims):
+        told += f"; {counted(unchecked, 'more was', 'more were')} not checked"
+    driven = [one for protocol in protocols for one in protocol.conformed]
+    if not driven:
+        return f"{told}. No code was compared with it."
+    agrees = all(one.answer == "conforms" for one in driven)
+    return f"{told}." + " The code does what the design says in every step that was tried." * agrees
+
+
+def promise(protocol: Protocol, name: str) -> str:
+    """A property in its author's words, and by name."""
+    text = protocol.sentences.get(name, "").removesuffix(".")
+    return f"“{text}” ({name})" if text else name
+
+
+def _of_design(protocol: Protocol) -> Iterator[Problem]:
+    for case in protocol.cases:
+        judged = case.judged
+        link = f"{protocol.name}/{judged.instance}"
+        if judged.standing is Standing.FAILED:
+            told = f"The design could not be checked: {judged.problem}"
+            yield Problem(WRONG, told, link, judged.place)
+        elif judged.standing is Standing.INCONCLUSIVE:
+            told = f"The check of {judged.instance} has no answer: {judged.document['reason']}."
+            yield Problem(OPEN, told, link)
+        elif judged.standing is Standing.SURPRISING:
+            yield from _surprises(protocol, case, link)
+        elif not case.flaws:
+            for one in judged.document.get("violations", ()):
+                yield _violation(protocol, case, one, KNOWN, link)
+
+
+def _surprises(protocol: Protocol, case: Case, link: str) -> Iterator[Problem]:
+    judged = case.judged
+    violations = judged.document["violations"]
+    new = [one for one in violations if one["property"] != judged.violates]
+    for one in new:
+        yield _violation(protocol, case, one, WRONG, link)
+    if new:
+        return
+    if judged.violates and not violations:
+        subject = _mistake(case) if case.flaws else f"The configuration {judged.instance}"
+        told = f"{subject} should break {promise(protocol, judged.violates)}, but it does not."
+    else:
+        told = f"The design behaves differently than was recorded for {judged.instance}: "
+        told += f"{'; '.join(judged.surprises)}."
+    yield Problem(WRONG, told, link, judged.described)
+
+
+def _violation(
+    protocol: Protocol, case: Case, violation: dict[str, Any], weight: str, link: str
+) -> Problem:
+    name, kind, length = violation["property"], violation["kind"], violation["length"]
+    said = promise(protocol, name)
+    steps = "at the very start" if length == 1 else f"after {counted((length or 1) - 1, 'step')}"
+    if kind.startswith("sometimes"):
+        told = f"can never do what it should be able to: {said}"
+    elif kind == "deadlock":
+        told = f"can get stuck: nothing more can happen {steps}"
+    elif kind in ("bounds", "assertion"):
+        told = f"fails {steps}: {violation['message']}"
+    elif violation["loop"] is not None:
+        told = f"breaks its promise {said} in a run that never ends"
+    else:
+        told = f"breaks its promise {said}" + f" {steps}" * bool(length)
+    flawed = f", with t{_mistake(case)[1:]}," if case.flaws else ""
+    claim = next((one for one in case.judged.claims if one.name == name and one.file), None)
+    place = claim and SourceLine(claim.file, claim.line)
+    has_run = case.shown is not None and case.shown.property == name
+    text = f"The design{flawed} {told} (in the configuration {case.judged.instance})."
+    return Problem(weight, text, link, place, has_run)
+
+
+def _mistake(case: Case) -> str:
+    return f"The known mistake “{'; '.join(one.text for one in case.flaws)}”"
+
+
+def _of_code(protocol: Protocol) -> Iterator[Problem]:
+    for code in protocol.code:
+        for judged in code.judged:
+            link, subject = f"{protocol.name}/code", f"The code ({code.name})"
+            if judged.standing is Standing.FAILED:
+                told = f"{subject} could not be compared with the design: {judged.problem}"
+                yield Problem(WRONG, told, link, judged.place)
+            elif judged.standing is Standing.INCONCLUSIVE:
+                told = f"{subject} was compared only in part: {judged.document['reason']}."
+                yield Problem(OPEN, told, link)
+            elif judged.surprises or judged.expected == "wrong":
+                yield _wrong_code(protocol, judged, subject)
+
+
+def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
+    weight = WRONG if judged.surprises else KNOWN
+    driven = (one.shown for one in protocol.conformed if one.implementation == judged.implementation)
+    if not judged.readings and (shown := next(driven, None)):
+        told = f"{subject} does not do what the design says{_parting(shown)}."
+        link = f"{protocol.name}/code/{judged.implementation}"
+        return Problem(weight, told, link, judged.place, has_run=True)
+    case = next((one for one in protocol.cases if one.judged.instance == judged.instance), None)
+    link = f"{protocol.name}/{judged.instance}"
+    mistaken = judged.document["verdict"] == "mistaken" and judged.readings[0].mark is Mark.BAD
+    if mistaken and case and judged.document["without_flaws"]["outcome"] == "reproduced":
+        told = f"{subject} breaks the promise {promise(protocol, case.judged.violates or '')}"
+        told += "".join(f": {one.text}" for one in case.flaws)
+        return Problem(weight, f"{told}.", link, judged.place, has_run=case.shown is not None)
+    why = judged.surprises or [one.text for one in judged.readings] or ["it differs"]
+    told = f"{subject} does not behave as expected in {judged.instance}: {why[0]}."
+    return Problem(weight, told, link, judged.place, has_run=bool(case and case.shown))
+
+
+def _parting(shown: Counterexample) -> str:
+    """The step at which the code leaves a run, and the first values that differ there."""
+    lane = next((one for one in shown.lanes if one.parts is not None), None)
+    if lane is None or lane.parts is None:
+        return ""
+    step = shown.steps[min(lane.parts, len(shown.steps) - 1)]
+    where = f"in step {lane.parts}, {step.text}" if lane.parts else "at the very start"
+    values = [
+        f"{one.field} is {one.right[0]} where it should be {one.left[0]}"
+        for one in lane.differences
+        if one.left and one.right and not one.elements
+    ]
+    return f": {where}, {' and '.join(values[:2]) or lane.reason.removesuffix('.')}"

@@ -1,0 +1,145 @@
+"""A spec in its author's words: the docstrings of steps, the comments on variables, and roles."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import io
+import re
+import sys
+import textwrap
+import tokenize
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ...language.base.kinds import Kind
+from ...language.declare.declarations import is_spec_itself, mark_of
+from ...language.declare.parts import Part
+from ...language.values.core import Node
+
+ANY_STEP = ""
+"""The key of the role that takes all steps which have no role of their own."""
+
+RECEIVERS = ("target", "receiver", "destination", "recipient", "dest", "dst", "to")
+"""The names of a message's field that holds its receiver."""
+
+_SUBJECT = re.compile(r"The ((?:[\w-]+ )??[\w-]+)(?:'s\b|,| (?:\w+s|may|can|must)\b)")
+"""The subject of a sentence: one or two words between "The" and the verb."""
+_LIBRARIES = ("quorate.language", "collections", "typing", "builtins")
+_OF_THE_NETWORK = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
+
+
+def _actions(spec: type) -> dict[str, list[Any]]:
+    """The definitions of each action, the most basic first."""
+    found: dict[str, list[Any]] = {}
+    for owner in reversed(spec.__mro__):
+        for name, function in vars(owner).items():
+            if name in found or getattr(mark_of(function), "role", "") == "action":
+                found.setdefault(name, []).append(function)
+    return found
+
+
+def step_meanings(spec: type) -> dict[str, str]:
+    """The first paragraph of each action's docstring. An override without one inherits it."""
+    found = {}
+    for name, functions in _actions(spec).items():
+        text = next((one.__doc__ for one in reversed(functions) if one.__doc__), "")
+        found[name] = _summary(text)
+    return found
+
+
+def roles_of(spec: type) -> dict[str, str]:
+    """The role that takes a step, by action and for `ANY_STEP`: a participant that is no node.
+
+    A role is the subject of a docstring, as in "The coordinator decides", of an action that names
+    no node. It takes all steps whose docstrings have this subject.
+    """
+    subjects, roles = {}, set()
+    for name, functions in _actions(spec).items():
+        kind = getattr(mark_of(functions[0]), "kind", None)
+        found = (_SUBJECT.match(_summary(one.__doc__ or "")) for one in functions)
+        if kind not in _OF_THE_NETWORK and (subject := next(filter(None, found), None)):
+            subjects[name] = subject[1]
+            if not _names_nodes(inspect.unwrap(functions[0])):
+                roles.add(subject[1])
+    own = {name: role for name, role in subjects.items() if role in roles}
+    return own | {ANY_STEP: role for role, _ in Counter(own.values()).most_common(1)}
+
+
+def _names_nodes(function: Any) -> bool:
+    """True if a parameter may be a node, or a message that names its receiver."""
+    for one in list(inspect.signature(function).parameters.values())[1:]:
+        hint = one.annotation
+        hint = function.__globals__.get(hint, hint) if isinstance(hint, str) else hint
+        if not isinstance(hint, type) or issubclass(hint, Node):
+            return True
+        if inspect.get_annotations(hint).keys() & set(RECEIVERS):
+            return True
+    return False
+
+
+def attribute_meanings(spec: type) -> dict[str, str]:
+    """The meaning of each variable and parameter that has one.
+
+    It is the comment on its line or the string below it, else the comment above its group of
+    lines, else the docstring of its enumeration or record.
+    """
+    found: dict[str, str] = {}
+    for owner in reversed(spec.__mro__):
+        if not is_spec_itself(owner):
+            found |= _meanings(owner)
+        for one in vars(owner).values():
+            if isinstance(one, Part):
+                found |= {one.prefix + name: text for name, text in _meanings(one.mixin)}
+    return found
+
+
+def _meanings(owner: type) -> Iterator[tuple[str, str]]:
+    try:
+        source = textwrap.dedent(inspect.getsource(owner))
+        body = next(n for n in ast.walk(ast.parse(source)) if isinstance(n, ast.ClassDef)).body
+    except (OSError, TypeError, SyntaxError, StopIteration):  # a class without source
+        return
+    lines = source.split("\n")
+    tokens = tokenize.generate_tokens(io.StringIO(source).readline)
+    comments = {one.start[0]: _remark(one.string) for one in tokens if one.type == tokenize.COMMENT}
+    made = (n.body for n in body if isinstance(n, ast.FunctionDef) and n.name == "__init__")
+    statements = [*body, *next(made, ())]
+    names = vars(sys.modules[owner.__module__])
+    group, end = "", 0
+    for node, below in zip(statements, [*statements[1:], None], strict=True):
+        if not isinstance(node, ast.AnnAssign | ast.Assign):
+            continue
+        first = node.lineno
+        while lines[first - 2].lstrip().startswith("#"):
+            first -= 1
+        if node.lineno != end + 1:
+            group = " ".join(comments.get(at, "") for at in range(first, node.lineno)).strip()
+        end = node.end_lineno or node.lineno
+        own = " ".join(comments.get(at, "") for at in range(node.lineno, end + 1)).strip()
+        if isinstance(below, ast.Expr) and isinstance(below.value, ast.Constant):
+            own = _summary(str(below.value.value))
+        target = node.target if isinstance(node, ast.AnnAssign) else node.targets[0]
+        if text := own or group or _of_type(node, names):
+            yield ast.unparse(target).removeprefix("self."), text
+
+
+def _remark(comment: str) -> str:
+    """A comment without its sign, and without the parts that are meant for tools."""
+    return re.split(r"#\s*(?:noqa|type:|pragma|fmt:)", comment)[0].lstrip("#:").strip()
+
+
+def _of_type(node: ast.stmt, names: Mapping[str, Any]) -> str:
+    annotation = getattr(node, "annotation", None)
+    for name in reversed(re.findall(r"\w+", ast.unparse(annotation)) if annotation else ()):
+        kind = names.get(name)
+        ours = getattr(kind, "__module__", "").startswith(_LIBRARIES)
+        text = vars(kind).get("__doc__") if isinstance(kind, type) and not ours else None
+        if text and not text.startswith((f"{name}(", "An enumeration")):  # those are generated
+            return _summary(text)
+    return ""
+
+
+def _summary(docstring: str) -> str:
+    return " ".join(inspect.cleandoc(docstring).split("\n\n")[0].split())
