@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-
 from functools import cached_property
 
 from .counterexample import Counterexample
@@ -13,6 +12,7 @@ from .judged import Claim, Judged, Standing
 from .listing import Listing
 
 GOOD = ("holds", "reached")
+_VERDICTS = ("violated", "unreached", "inconclusive", "limited", *GOOD, "not checked")
 _SAID_OF_ALL = ("other parameters than ", "the flaws: ")
 """Prefixes of notes that apply to a single search, but not to the report as a whole."""
 
@@ -109,11 +109,10 @@ class Premise:
 
 @dataclass(frozen=True)
 class Glossary:
-    """The author's words on the actions, variables and parameters of a spec; some have none."""
+    """The author's words on the actions and variables of a spec; some have none."""
 
     steps: Mapping[str, str] = field(default_factory=dict)
     variables: Mapping[str, str] = field(default_factory=dict)
-    parameters: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -173,10 +172,11 @@ class Protocol:
 
     @cached_property
     def claims(self) -> tuple[Answer, ...]:
-        """The properties with their results."""
+        """The properties with their results: the worst first, and the unchecked last."""
         checked = (claim for one in self.cases for claim in one.judged.claims)
         named = {claim.name: claim for claim in (*self.declared, *checked)}
-        return tuple(Answer(claim, *self._answers(name)) for name, claim in named.items())
+        found = [Answer(claim, *self._answers(name)) for name, claim in named.items()]
+        return tuple(sorted(found, key=lambda one: _VERDICTS.index(one.verdict)))
 
     @property
     def sentences(self) -> dict[str, str]:

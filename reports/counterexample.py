@@ -113,7 +113,9 @@ def counterexample(
         flaws=trace.meta.flaws,
         command=trace.meta.command,
         processes=tuple(lanes(found)) or (SYSTEM,),
-        nodes=tuple(dict.fromkeys(one for at in range(len(trace)) for one in _nodes(trace.named(at)))),
+        nodes=tuple(
+            dict.fromkeys(one for at in range(len(trace)) for one in _nodes(trace.named(at)))
+        ),
         properties=properties,
         steps=tuple(_steps(trace, labels, found, sent, properties)),
         lanes=tuple(

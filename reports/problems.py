@@ -29,11 +29,11 @@ class Problem:
 
 def problems(protocols: Sequence[Protocol]) -> list[Problem]:
     """The problems of all protocols, the gravest first."""
-    found = [
-        one for protocol in protocols for one in (*_of_design(protocol), *_of_code(protocol))
-    ]
-    once = {(one.text, one.link.partition("/")[0]): one for one in reversed(found)}
-    return sorted(reversed(once.values()), key=lambda one: (WRONG, OPEN, KNOWN).index(one.weight))
+    once: dict[tuple[str, str], Problem] = {}
+    for protocol in protocols:
+        for one in (*_of_design(protocol), *_of_code(protocol)):
+            once.setdefault((protocol.name, one.text), one)
+    return sorted(once.values(), key=lambda one: (WRONG, OPEN, KNOWN).index(one.weight))
 
 
 def assurance(protocols: Sequence[Protocol]) -> str:
@@ -138,7 +138,9 @@ def _of_code(protocol: Protocol) -> Iterator[Problem]:
 
 def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
     weight = WRONG if judged.surprises else KNOWN
-    driven = (one.shown for one in protocol.conformed if one.implementation == judged.implementation)
+    driven = (
+        one.shown for one in protocol.conformed if one.implementation == judged.implementation
+    )
     if not judged.readings and (shown := next(driven, None)):
         told = f"{subject} does not do what the design says{_parting(shown)}."
         link = f"{protocol.name}/code/{judged.implementation}"

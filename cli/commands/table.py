@@ -30,6 +30,7 @@ _COMMANDS = {
     "resolve": ("resolve", "Finish the database transactions that a crash left in doubt."),
     "stress": ("stress", "Run a system as real processes under faults."),
     "report": ("report", "Write an HTML report."),
+    "explore": ("explore", "Step through a model or a trace in a browser."),
     "bisect": ("bisect", "Find the package versions that have a bug."),
     "export": ("export", "Export a model to TLA+, or a trace to another format."),
     "import": ("importing", "Import a trace from Apalache, Quint or TLC."),

@@ -41,7 +41,7 @@ def premises(
     limits = dict(_limits(cases, holding))
     found = [
         *limits.values(),
-        *_of_progress(holding, trials),
+        *_of_progress(holding, meanings, trials),
         *_of_settings(holding, {name for names in limits for name in names}, meanings, trials),
     ]
     return tuple(sorted(found, key=lambda one: not one.breaks))
@@ -76,7 +76,9 @@ def _limits(
             yield (*names, case.judged.instance), replace(found, instance=case.judged.instance)
 
 
-def _of_progress(holding: Sequence[Case], trials: _Trials) -> Iterator[Premise]:
+def _of_progress(
+    holding: Sequence[Case], meanings: Mapping[str, str], trials: _Trials
+) -> Iterator[Premise]:
     """Fairness and the like. Each is tried where it is assumed, until a claim breaks."""
     uses: dict[str, list[tuple[Case, str, list[str]]]] = {}
     for case in sorted(holding, key=lambda one: states(one) or 0):
@@ -88,7 +90,8 @@ def _of_progress(holding: Sequence[Case], trials: _Trials) -> Iterator[Premise]:
     for title, used in uses.items():
         text = max((text for _, text, _ in used), key=len)
         claims = list(dict.fromkeys(name for *_, names in used for name in names))
-        found = Premise(title, text.removeprefix(title).strip()[1:-1], tuple(claims))
+        words = meanings.get(title, "").removesuffix("."), text.removeprefix(title).strip()[1:-1]
+        found = Premise(title, "; ".join(filter(None, words)), tuple(claims))
         if is_bound(text):
             yield replace(found, told="Nothing is known beyond this bound.")
             continue

@@ -23,7 +23,7 @@ from ...reports.counterexample import Counterexample, counterexample
 from ...reports.implementations import implementations, instances
 from ...reports.judged import Judged, Standing
 from ...reports.listing import Listing, listing
-from ...traces.display.glossary import attribute_meanings, step_meanings
+from ...traces.display.glossary import attribute_meanings, step_kinds, step_meanings
 from ...traces.itf.document import Document
 from ...traces.judgement import of_correct, reading, same_end
 from ..catalog.flaws import named, source_of
@@ -71,14 +71,13 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
     cases = tuple(
         _case(model, one, flaws, _code_of(model, one.instance, judged)) for one in instances(judged)
     )
-    glossary = glossary_of(model, instance)
     return Protocol(
         name=manifest.name,
         title=manifest.title,
         source=manifest.source,
         about=_about(model.spec),
         cases=cases,
-        faults=tuple(_faults(instance, cases)),
+        faults=tuple(_faults(model, cases)),
         assumptions=tuple(one.text for one in instance.assumptions),
         conformed=tuple(_conformed(one) for one in judged if one.engine == ENGINE),
         code=tuple(implementations(judged)),
@@ -89,8 +88,8 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
         listing=_listing(model, instance, entry, effort),
         declared=claims(model, replace(settings, properties=None, deadlock=False)),
         definitions={name: _source(model.definition(name)) for name in model.properties},
-        premises=premises(model, cases, glossary.parameters, effort.trials),
-        glossary=glossary,
+        premises=premises(model, cases, attribute_meanings(model.spec), effort.trials),
+        glossary=glossary_of(model, instance),
     )
 
 
@@ -100,7 +99,6 @@ def glossary_of(model: Model, instance: Instance) -> Glossary:
     return Glossary(
         steps=step_meanings(model.flawed) | step_meanings(model.spec),
         variables={one.name: meanings.get(one.name, "") for one in instance.ir.variables},
-        parameters={name: meanings.get(name, "") for name in model.parameters},
     )
 
 
@@ -189,7 +187,7 @@ def _shown(trace: Path | Document, implementation: str | None) -> Counterexample
     return replace(shown, implementation=implementation or "")
 
 
-def _faults(instance: Instance, cases: Iterable[Case]) -> Iterator[Fault]:
+def _faults(model: Model, cases: Iterable[Case]) -> Iterator[Fault]:
     """The kinds of environment steps that were taken in instances without flaws."""
     taken = {
         action
@@ -199,7 +197,7 @@ def _faults(instance: Instance, cases: Iterable[Case]) -> Iterator[Fault]:
         if times
     }
     for kind in _FAULTS:
-        actions = [one.name for one in instance.ir.actions if one.kind is kind]
+        actions = [name for name, own in step_kinds(model.spec).items() if own is kind]
         if taken & set(actions):
             yield Fault(kind.value, tuple(name for name in actions if name in taken))
 

@@ -20,11 +20,12 @@ class Connections(Spec, Generic[M, N]):
     `senders_wait` makes it part of the system. `require(self.has_room(...))` does so for one step.
     """
 
-    breaking: bool = parameter(True)
+    breaking: bool = parameter(True)  # a connection may break
     capacity: int = parameter(2, at_least=1)
     senders_wait: bool = parameter(False)
 
     peers: Map[N, Set[N]] = each(empty())  # the other ends of a node's open connections
+    # the messages in flight from each node to each other
     channels: Map[N, Map[N, Annotated[Seq[M], at_most("capacity")]]] = each(each(empty()))
 
     def open(self, node: N, peer: N) -> None:

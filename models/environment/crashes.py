@@ -25,11 +25,11 @@ class CrashRestart(Spec, Generic[N]):
     resets the node's volatile variables; a restart calls `recover`.
     """
 
-    max_crashes: int = parameter(1, at_least=0)
-    crash_stop: bool = parameter(False)
+    max_crashes: int = parameter(1, at_least=0)  # crashes in a run
+    crash_stop: bool = parameter(False)  # a node that has crashed never restarts
 
-    up: Map[N, bool] = each(True)
-    crashes: Annotated[int, between(0, "max_crashes")] = 0
+    up: Map[N, bool] = each(True)  # the node is running
+    crashes: Annotated[int, between(0, "max_crashes")] = 0  # crashes so far
 
     def recover(self, node: N) -> None:
         """Rebuild a node's volatile state after a restart. Does nothing by default."""

@@ -36,7 +36,7 @@ class FailureDetector(Spec, Generic[N]):
     max_mistakes: int = parameter(0, at_least=0)
 
     suspected: Map[N, Set[N]] = volatile(each(empty()))  # by observer
-    mistakes: Annotated[int, between(0, "max_mistakes")] = 0
+    mistakes: Annotated[int, between(0, "max_mistakes")] = 0  # wrong suspicions so far
 
     def alive(self, node: N) -> bool:
         """True if the node is running; by default, always."""

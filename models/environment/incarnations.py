@@ -20,6 +20,7 @@ class Incarnations(Spec, Generic[N]):
     max_incarnation: int = parameter(1, at_least=0)
 
     # Written out, since `part` does not rename the parameter inside an alias.
+    # restarts of each node
     incarnation: Map[N, Annotated[int, between(0, "max_incarnation")]] = durable(each(0))
 
     def reincarnate(self, node: N) -> None:

@@ -34,10 +34,10 @@ class UnorderedNetwork(Spec, Generic[M]):
     step waits for an empty network, use `BoundedNetwork`, in which duplicates can disappear.
     """
 
-    lossy: bool = parameter(False)
-    duplicating: bool = parameter(False)
+    lossy: bool = parameter(False)  # a message may vanish
+    duplicating: bool = parameter(False)  # a message may arrive again
 
-    network: Set[M] = empty()
+    network: Set[M] = empty()  # the messages in flight
 
     def send(self, message: M) -> None:
         """Put a message into the network."""
@@ -73,12 +73,12 @@ class BoundedNetwork(Spec, Generic[M]):
     stays; that gives far fewer states, and is enough if there is room for all messages.
     """
 
-    lossy: bool = parameter(False)
-    duplicating: bool = parameter(False)
+    lossy: bool = parameter(False)  # a message may vanish
+    duplicating: bool = parameter(False)  # a message may arrive again
     max_messages: int = parameter(4, at_least=1)
     keeps_copies: bool = parameter(False)
 
-    network: Annotated[Set[M], at_most("max_messages")] = empty()
+    network: Annotated[Set[M], at_most("max_messages")] = empty()  # the messages in flight
 
     def send(self, message: M) -> None:
         """Put a message into the network; not possible without room."""
@@ -113,11 +113,11 @@ class CountingNetwork(Spec, Generic[M]):
     that retransmits without limit.
     """
 
-    lossy: bool = parameter(False)
-    duplicating: bool = parameter(False)
+    lossy: bool = parameter(False)  # a message may vanish
+    duplicating: bool = parameter(False)  # a message may arrive again
     copies: int = parameter(1, at_least=1, at_most=16)
 
-    network: Annotated[Bag[M], at_most(copies="copies")] = empty()
+    network: Annotated[Bag[M], at_most(copies="copies")] = empty()  # the messages in flight
 
     def send(self, message: M) -> None:
         """Put a copy of a message into the network."""
@@ -151,9 +151,10 @@ class FifoNetwork(Spec, Generic[M, N]):
     are out of bounds, with their own verdict.
     """
 
-    lossy: bool = parameter(False)
+    lossy: bool = parameter(False)  # a message may vanish
     capacity: int = parameter(2, at_least=1, at_most=16)
 
+    # the messages in flight from each node to each other
     channels: Map[N, Map[N, Annotated[Seq[M], at_most("capacity")]]] = each(each(empty()))
 
     def send(self, sender: N, to: N, message: M) -> None:

@@ -15,9 +15,9 @@ class Partitions(Spec, Generic[N]):
     cannot talk to each other either; to model two working sides, store the side of each node.
     """
 
-    partitions: bool = parameter(False)
+    partitions: bool = parameter(False)  # a node may be cut off
 
-    isolated: Set[N] = empty()
+    isolated: Set[N] = empty()  # the nodes that are cut off
 
     def connected(self, node: N) -> bool:
         """Messages can reach the node."""

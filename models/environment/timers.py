@@ -11,7 +11,7 @@ from .nodes import N
 class Timers(Spec, Generic[N]):
     """One timer per node. Not needed if the state alone enables a spec's time-outs."""
 
-    timers: Set[N] = empty()
+    timers: Set[N] = empty()  # the nodes whose timer is set
 
     def set_timer(self, node: N) -> None:
         """Start the node's timer, or start it again."""

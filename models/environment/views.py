@@ -34,9 +34,9 @@ class Views(Spec, Generic[V, N]):
 
     max_version: int = parameter(1, at_least=0)
 
-    views: Annotated[Seq[V], at_most("max_version + 1")] = empty()
+    views: Annotated[Seq[V], at_most("max_version + 1")] = empty()  # all views so far, oldest first
     # Written out, since `part` does not rename the parameter inside an alias.
-    known: Map[N, Annotated[int, between(0, "max_version")]] = durable(each(0))
+    known: Map[N, Annotated[int, between(0, "max_version")]] = durable(each(0))  # its latest view
 
     def can_learn(self, node: N) -> bool:
         """Hook: False while a node is down or cut off from the authority."""

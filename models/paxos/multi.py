@@ -109,7 +109,7 @@ class MultiPaxos(Spec):
 
     @action
     def phase_1a(self, ballot: Ballot) -> None:
-        """A new leader sends prepare requests, once for all slots."""
+        """The leader of a new ballot sends prepare requests, once for all slots."""
         require(Prepare(ballot) not in self.prepares)
         self.prepares.add(Prepare(ballot))
 

@@ -25,7 +25,7 @@ function drawState(trace, number, article) {
 
 /** Text that may break after brackets and inside names: those of actions and messages are long. */
 function breakable(text) {
-  return text.split(/(?<=[(_=])/).flatMap((part) => [part, make("wbr")]);
+  return text.split(/(?<=[(_=])|(?=\[)/).flatMap((part) => [part, make("wbr")]);
 }
 
 const MOST_COLUMNS = 4;
@@ -40,7 +40,7 @@ function stateTable(trace, state) {
     const cells = state.get(name);
     const keys = [...cells.keys()].sort(naturally);
     const short = [...cells.values()].every((cell) => [...cell.values, ...cell.removed].every((text) => text.length <= (NARROW_CELL * 3) / keys.length));
-    const columns = keys.length > 1 && keys.length <= MOST_COLUMNS && short && keys.every((key) => trace.nodes.includes(key));
+    const columns = keys.length > 0 && keys.length <= MOST_COLUMNS && short && keys.every((key) => trace.nodes.includes(key));
     const row = (title, values) => make("tr", {}, make("th", { scope: "row" }, ...breakable(title)), ...values.map(drawCell));
     const wanted = columns ? keys.join(" ") : "";
     if (wanted !== heading || !table.lastChild) {

@@ -1,9 +1,11 @@
 // The stepper: the diagram and the list of steps, and what the state is after the chosen one.
 
+const NARROW = matchMedia("screen and (max-width: 62rem)"); // the state is below its step, not beside it
+
 class Stepper {
-  /** `link` gives the address of a step, and `onShow` is told of each step that is shown. */
-  constructor(article, { link = (number) => `#${article.id}/step-${number}`, onShow = () => {} } = {}) {
-    Object.assign(this, { article, link, onShow, trace: readTrace(article), number: -1 });
+  /** `link` gives the address of a step, and `onStep` is told when a button or key leads to another. */
+  constructor(article, { link = (number) => `#${article.id}/step-${number}`, onStep = () => {} } = {}) {
+    Object.assign(this, { article, link, onStep, trace: readTrace(article), number: -1 });
     const strips = drawLanes(this.trace);
     this.panel = make("div", { class: "state", "aria-live": "polite" });
     this.list = make("ol", { class: "rows", "aria-label": "Steps" }, ...this.trace.steps.map((step) => this.row(step, strips[step.number])));
@@ -16,6 +18,7 @@ class Stepper {
     );
     article.querySelector("table.steps").before(this.element);
     article.classList.add("stepping");
+    NARROW.addEventListener("change", () => this.number < 0 || this.show(this.number));
   }
 
   get last() {
@@ -100,10 +103,11 @@ class Stepper {
   go(number) {
     const around = this.circles && number === this.last + 1;
     const wanted = around ? firstRepeated(this.trace) : Math.min(Math.max(number, 0), this.last);
-    if (wanted !== this.number) history.replaceState(null, "", this.link(wanted));
+    if (wanted === this.number) return;
+    history.replaceState(null, "", this.link(wanted));
     this.show(wanted);
-    // On a narrow screen the state is above the list, and stays in view.
-    if (getComputedStyle(this.panel).position === "sticky") this.list.children[wanted].scrollIntoView({ block: "nearest" });
+    this.onStep();
+    this.list.children[wanted].scrollIntoView({ block: NARROW.matches ? "start" : "nearest" });
   }
 
   show(number) {
@@ -118,7 +122,7 @@ class Stepper {
       else item.firstChild.removeAttribute("aria-current");
     }
     this.panel.replaceChildren(...drawState(this.trace, this.number, this.article));
-    this.onShow(this.number);
+    (NARROW.matches ? this.list.children[this.number] : this.element).append(this.panel);
   }
 
   /** Follow a key that steps. */

@@ -45,7 +45,7 @@ def test_a_command_names_what_is_there(command: str) -> None:
     if given.get("engine"):
         assert given["engine"] in ENGINES
     model = None
-    for trace in given.get("traces") or [given[key] for key in ("trace",) if key in given]:
+    for trace in given.get("traces") or [given[key] for key in ("trace",) if given.get(key)]:
         model = _of_traces(trace)
     if given.get("model") and not (name == "histories" and given["model"] in MODELS):
         model = registry.find(given["model"])

@@ -8,7 +8,7 @@ from pathlib import Path
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.catalog.manifest import load
 from quorate.cli.judging.implementations import code_cases, judge_code
-from quorate.cli.judging.report_data import CORRECT, FLAWED, Effort, protocol_of
+from quorate.cli.judging.report_data import CORRECT, FLAWED, Effort, glossary_of, protocol_of
 from quorate.cli.judging.specs import cases_of, judge
 from quorate.cli.running import replay
 from quorate.cli.running.engines import Limits
@@ -38,7 +38,7 @@ def lock(folder: Path, spec: str = LOCK, manifest: str = MANIFEST, code: str = A
     judged += [
         judge_code(one, Limits(), folder / "traces") for one in code_cases([described], judged)
     ]
-    return protocol_of(described, judged, Effort())
+    return protocol_of(described, judged, Effort(trials=0))
 
 
 def commit() -> Protocol:
@@ -62,7 +62,8 @@ def commit() -> Protocol:
         "commit", "Commit", "", "C07", "explore", "violated", "AC1", (), document=document
     )
     flaw = Flaw("C07", "yes_not_forced", "YES is sent too early", "")
-    return Protocol("commit", "Commit", "", (), (Case(judged, (flaw,), shown=shown),))
+    case, glossary = Case(judged, (flaw,), shown=shown), glossary_of(loaded.model, instance)
+    return Protocol("commit", "Commit", "", (), (case,), glossary=glossary)
 
 
 def contents(*protocols: Protocol) -> Contents:

@@ -1,30 +1,31 @@
-"""The page in a headless browser: the stepper steps, links work, nothing is complained about.
+"""The pages in a headless browser: the stepper steps, links work, nothing is complained about.
 
-`make browser-test` installs what this needs and runs it; without Chromium it is skipped.
+`make browser` installs Chromium; without it these tests are skipped.
 """
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Iterator
 from random import Random
 from typing import Any
 
 import pytest
+from playwright.sync_api import expect
 
 from quorate.checkers.histories import check_history
 from quorate.reports import histories
 from quorate.reports.html import render
 from quorate.tests.checkers.histories.generated import history
+from quorate.tests.cli.exploring.serving import served
+from quorate.tests.cli.specs import LOCK, edited, write
 from quorate.tests.depth import by_depth
+from quorate.tests.reports.chromium import CHROMIUM, launched
 from quorate.tests.reports.pages import commit, contents, lock
 
-browsers = pytest.importorskip(
-    "playwright.sync_api", reason="no playwright: `make browser-test` installs it"
-)
-CHROMIUM = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "chrome"))), None)
-pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium: apt-get install chromium")
+pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium: `make browser` installs it")
 
+PATIENCE = 60_000  # milliseconds
+STATE = ".state h5:visible"
 STEP = "#commit/C07/step-"
 
 
@@ -40,34 +41,54 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> str:
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Any]:
     """A browser without a window."""
-    with browsers.sync_playwright() as driver:
-        # The sandbox wants a user that is not root, which CI often is; the page is our own.
-        launched = driver.chromium.launch(executable_path=CHROMIUM, args=["--no-sandbox"])
-        yield launched
-        launched.close()
+    with launched() as one:
+        yield one
+
+
+@pytest.fixture(scope="module")
+def tab(browser: Any) -> tuple[Any, list[str]]:
+    """One tab for all tests, and its complaints. It may ask for nothing but its page."""
+    one, complaints = browser.new_page(), []
+    one.set_default_timeout(PATIENCE)
+    expect.set_options(timeout=PATIENCE)
+    one.on("console", lambda message: complaints.append(message.text))
+    one.on("pageerror", lambda error: complaints.append(str(error)))
+    own = ("file:", "http://127.0.0.1:")
+    one.on("request", lambda asked: asked.url.startswith(own) or complaints.append(asked.url))
+    return one, complaints
 
 
 @pytest.fixture
-def page(browser: Any) -> Iterator[Any]:
-    """A tab that may not complain, nor ask for anything but the page."""
-    tab = browser.new_page()
-    complaints: list[str] = []
-    tab.on("console", lambda message: complaints.append(message.text))
-    tab.on("pageerror", lambda error: complaints.append(str(error)))
-    tab.route(lambda url: not url.startswith("file:"), lambda route: complaints.append(str(route)))
-    yield tab
-    tab.close()
+def page(tab: tuple[Any, list[str]]) -> Iterator[Any]:
+    """The tab, empty and 1,280 pixels wide."""
+    one, complaints = tab
+    complaints.clear()
+    one.set_viewport_size({"width": 1280, "height": 720})
+    one.emulate_media(media="null", color_scheme="light")
+    yield one
+    one.goto("about:blank")
     assert complaints == []
+
+
+CUT_OFF = """() => [...document.querySelectorAll("body *")].filter((one) => {
+  const seen = one.checkVisibility() && one.clientWidth > 0 && !one.closest("svg, select");
+  const text = [...one.childNodes].some((node) => node.nodeType === 3 && node.data.trim());
+  const spills = text && one.scrollWidth > one.clientWidth + 1;
+  return seen && (spills || one.getBoundingClientRect().right > innerWidth + 1);
+}).map((one) => one.outerHTML.slice(0, 100))"""
+"""The elements that reach beyond the window, or whose text is wider than they are."""
 
 
 def shown(page: Any) -> str:
     """The heading of the state that is shown."""
-    return str(page.locator(".state h5:visible").inner_text())
+    return str(page.locator(STATE).inner_text())
 
 
 def test_the_stepper_steps(page: Any, address: str) -> None:
     page.goto(f"{address}#commit/C07")
-    assert shown(page) == "6 restart_node(participant1)"  # the end, where it goes wrong
+    assert shown(page) == "0 Initial state"
+    page.keyboard.press("End")
+    assert shown(page) == "6 restart_node(participant1)"
     assert "violated now" in page.locator(".truths .broken").inner_text()
     page.keyboard.press("Home")
     assert shown(page) == "0 Initial state"
@@ -78,6 +99,8 @@ def test_the_stepper_steps(page: Any, address: str) -> None:
     row = page.locator(".state tr", has=page.get_by_role("rowheader", name="state", exact=True))
     assert row.locator("del").inner_text() == "WORKING"
     assert row.locator("ins").inner_text() == "UNCERTAIN"
+    assert "forces a yes record" in page.locator(".state p.meaning").inner_text()
+    assert "the messages in flight" in page.locator(".variables").inner_text()
     page.keyboard.press("End")
     page.keyboard.press("ArrowRight")  # there is no further one
     assert shown(page).startswith("6 ")
@@ -96,46 +119,99 @@ def test_the_code_stands_beside_the_spec(page: Any, address: str) -> None:
 
 def test_a_diagram_shows_messages_and_crashes(page: Any, address: str) -> None:
     page.goto(f"{address}{STEP}5")
-    lanes = page.locator("svg.lanes:visible")
-    assert lanes.locator(".event.deliver .message").count() == 2
-    assert lanes.locator(".event.crash.here").count() == 1
-    assert lanes.locator(".life.down").count() == 1
+    run = page.locator(".run:visible")
+    assert run.locator(".process").all_inner_texts()[:2] == ["coordinator", "participant1"]
+    assert run.locator(".deliver .message").count() == 2
+    assert run.locator(".label").all_inner_texts() == ["VoteRequest", "VoteReply(vote=YES)"]
+    assert run.locator(".here .crash").count() == 1
+    assert run.locator(".life.down").count() == 2
+
+
+@pytest.mark.parametrize("width", [1280, 390])
+def test_nothing_is_cut_off(page: Any, address: str, width: int) -> None:
+    page.set_viewport_size({"width": width, "height": 800})
+    page.goto(address)
+    page.evaluate("document.querySelectorAll('details').forEach((one) => (one.open = true))")
+    for place in ("#overview", "#lock/stolen", f"{STEP}2"):
+        page.evaluate("(place) => { location.hash = place; follow(); }", place)
+        assert page.evaluate(CUT_OFF) == []
+    page.evaluate("document.querySelector('.label').style.cssText = 'white-space:pre;width:2em'")
+    assert len(page.evaluate(CUT_OFF)) == 1
 
 
 def test_links_lead_to_what_they_name(page: Any, address: str) -> None:
     page.goto(address)
     headings = page.locator("h2:visible")
-    assert headings.all_inner_texts() == ["Overview"]
+    assert headings.all_inner_texts() == ["Nothing wrong was found"]
     page.get_by_role("navigation").get_by_role("link", name="lock").click()
-    assert headings.all_inner_texts() == ["A lock"]
+    expect(headings).to_have_text(["A lock"])
     page.get_by_role("link", name="step 2").first.click()
-    assert shown(page) == "2 take(client1)"
+    expect(page.locator(STATE)).to_have_text("2 take(client1)")
     page.locator(".rows li:visible a").nth(1).click()
-    assert shown(page) == "1 take(client2)"
+    expect(page.locator(STATE)).to_have_text("1 take(client2)")
     page.go_back()
-    assert shown(page) == "2 take(client1)"
+    expect(page.locator(STATE)).to_have_text("2 take(client1)")
 
 
 def test_keys_are_explained_and_colours_can_be_chosen(page: Any, address: str) -> None:
-    page.emulate_media(color_scheme="light")
     page.goto(address)
     paper = "getComputedStyle(document.body).backgroundColor"
     light = page.evaluate(paper)
     page.get_by_label("Colours").select_option("dark")
     assert page.evaluate(paper) != light
-    page.get_by_role("heading", name="Overview").click()
+    page.get_by_role("heading", name="Nothing wrong").click()
     page.keyboard.press("?")
     assert page.get_by_role("dialog").is_visible()
     page.keyboard.press("Escape")
     assert page.get_by_role("dialog").count() == 0
 
 
-def test_paper_has_every_counterexample_as_a_table(page: Any, address: str) -> None:
+def test_paper_has_every_counterexample_with_its_changes(page: Any, address: str) -> None:
     page.goto(f"{address}#lock")
+    assert page.pdf().startswith(b"%PDF")
     page.emulate_media(media="print")
-    assert page.locator("table.steps:visible").count() == 2
-    assert page.locator(".stepper:visible").count() == 0
+    assert page.locator(".run:visible").count() == 2
+    assert page.locator(".toolbar:visible, .state:visible").count() == 0
+    assert page.locator(".written ins:visible", has_text="UNCERTAIN").count() == 1
     assert page.locator("h2:visible").count() == 3
+    page.set_viewport_size({"width": 688, "height": 800})  # of A4, within the margins
+    assert page.evaluate(CUT_OFF) == []
+
+
+def test_a_spec_is_explored_by_keyboard_and_reloads(page: Any, tmp_path: Any) -> None:
+    file = write(tmp_path, "lock.py", edited(LOCK, ("gives the lock back", "<img src=x> leaves")))
+    state, ready = page.locator(STATE), page.locator(".moves:not([aria-busy])")
+    with served(f"{file}:Lock", tmp_path / "traces") as server:
+        page.goto(server.url)
+        expect(ready).to_contain_text("All 3 states")
+        page.keyboard.press("2")
+        expect(state).to_have_text("1 take(client2)")
+        expect(ready.locator(".choices")).to_contain_text("<img src=x> leaves")
+        expect(ready.locator(".forbidden").first).to_contain_text("not any(self.holds[c]")
+        page.keyboard.press("ArrowLeft")
+        expect(ready.locator(".choices a")).to_have_count(2)
+        for key in ("n", "ArrowDown", "ArrowUp", "Enter"):
+            page.keyboard.press(key)
+        expect(state).to_have_text("1 take(client1)")
+        page.reload()
+        expect(state).to_have_text("1 take(client1)")
+
+        write(tmp_path, "lock.py", edited(LOCK, ("def take", "def take(")))
+        expect(page.get_by_role("alert")).to_contain_text("lock.py")
+        write(tmp_path, "lock.py", edited(LOCK, ("self.steal or", "self.limit > 0 or")))
+        expect(ready.locator(".choices")).to_contain_text("violates exclusive")
+
+        page.keyboard.press("/")
+        page.keyboard.type("holds[client1] and holds[client2]\n")
+        expect(page.locator("#told")).to_have_text("The shortest way there takes 1 step.")
+        expect(state).to_have_text("2 take(client2)")
+        page.keyboard.press("s")
+        page.keyboard.type("both\n")
+        expect(page.locator("#told")).to_contain_text("Saved as")
+        assert [one.name for one in (tmp_path / "traces").iterdir()] == ["both.itf.json"]
+        page.set_viewport_size({"width": 390, "height": 800})
+        assert page.evaluate(CUT_OFF) == []
+        page.goto("about:blank")
 
 
 def test_the_page_works_without_scripts(browser: Any, address: str) -> None:

@@ -10,7 +10,7 @@ import pytest
 
 from quorate.reports.contents import Protocol
 from quorate.reports.html import PACKAGE, render
-from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST
+from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, edited
 from quorate.tests.reports.pages import Page, commit, contents, lock
 
 
@@ -80,22 +80,55 @@ def text_of(page: str) -> str:
     return re.sub(r"\s+", " ", re.sub(r"<[^>]+>", " ", page[page.index("<body") :]))
 
 
+def opening(page: str) -> str:
+    """The text from the first heading on."""
+    return text_of("<body>" + page[page.index("<h2") :]).strip()
+
+
+def test_a_broken_promise_comes_first_and_every_claim_has_a_verdict(tmp_path: Path) -> None:
+    spec = edited(LOCK, ("self.steal or not any", "self.limit > 0 or not any"))
+    manifest = edited(MANIFEST, ("distinct = 4", 'properties = ["exclusive"]\ndistinct = 4'))
+    protocol = lock(tmp_path, spec, manifest)
+    assert {one.claim.name: one.verdict for one in protocol.claims} == {
+        "exclusive": "violated",
+        "held": "not checked",
+    }
+    page = render(contents(protocol))
+    said = "wrong The design breaks its promise “Never two holders” (exclusive) after 2 steps"
+    assert said in opening(page)[:150]
+    assert "✗ violated in three" in text_of(page)
+
+
+def test_no_share_is_of_no_lines(protocols: tuple[Protocol, Protocol]) -> None:
+    empty = dataclasses.replace(protocols[0].listing, lines=())
+    text = text_of(render(contents(dataclasses.replace(protocols[0], listing=empty), protocols[1])))
+    assert not re.search(r"\d ?%|0 of 0", text[: text.index("use strict")])
+
+
 def test_what_is_wrong_with_code_is_red_and_what_is_not_is_green(tmp_path: Path) -> None:
     """A flaw that is reproduced may be either, and so may code that parts from a design."""
     right = render(contents(lock(tmp_path / "right")))
     good = '<b class="good">✓</b>'
     assert f"{good} reproduced, as it should be: the code has the flaw switched on" in right
     assert f"{good} the code does not have this mistake: it diverges from the flawed" in right
-    assert "✓ real conforms" in text_of(right)
+    assert opening(right).startswith(
+        "Nothing wrong was found The design keeps 1 promise in 1 small"
+    )
 
     steals = ADAPTER.replace('"steal" in flaws', "True")
     has_it = render(contents(lock(tmp_path / "steals", code=steals)))
     assert '<b class="bad">✗</b> the code has this mistake: it follows the flawed' in has_it
-    assert "✗ real has a mistake" in text_of(has_it)
+    assert (
+        "wrong The code (real) breaks the promise “Never two holders” (exclusive): a client takes "
+        "the lock while another holds it. See it step by step"
+    ) in opening(has_it)
 
     keeps = ADAPTER.replace("self.lock.holders.remove(client)", "None")
     differs = render(contents(lock(tmp_path / "keeps", code=keeps)))
-    assert "✗ real differs from the spec" in text_of(differs)
+    assert opening(differs).startswith(
+        "✗ One thing is wrong The code (real) does not do what the design says: in step 2, "
+        "release(client1), holds[client1] is True where it should be False."
+    )
     assert '<a href="#lock/code/real">' in differs
     run = differs[differs.index('id="lock/code/real"') :]
     run = run[: run.index("</article>")]
@@ -136,4 +169,5 @@ def test_no_page_names_the_folders_of_the_machine_for_what_comes_with_quorate(
     judged = dataclasses.replace(first.cases[0].judged, claims=(claim,))
     case = dataclasses.replace(first.cases[0], judged=judged)
     page = render(contents(dataclasses.replace(first, cases=(case,))))
-    assert f"<small>quorate/models/x.py:{claim.line}<" in page
+    assert f"<small>x.py:{claim.line}<" in page
+    assert str(PACKAGE) not in page

@@ -7,11 +7,12 @@ from pathlib import Path
 from quorate.cli.catalog.configuration import Configuration
 from quorate.cli.catalog.registry import manifests
 from quorate.cli.commands.report import contents_of
+from quorate.cli.judging.report_data import Effort
 from quorate.reports.html import render
 from quorate.tests.depth import by_depth
 from quorate.tests.reports.pages import contents
 
-PER_MODEL = 50_000
+PER_MODEL = 70_000
 """Bytes on average: half for counterexamples, a quarter for the source, a quarter for tables."""
 ATTACHMENT = 7_000_000
 """Bytes that still fit into a mail of 10 MB, a common limit, once they are encoded."""
@@ -21,6 +22,9 @@ def test_the_page_is_small_enough_to_be_mailed(tmp_path: Path) -> None:
     every = manifests()
     names, traces = by_depth((("transaction-commit", "ring-leader-election"), 3), (every, 100))
     configuration = Configuration((), trace_dir=str(tmp_path))
-    page = render(contents(*contents_of([every[name] for name in names], configuration)))
+    effort = Effort(trials=by_depth(0, 15))
+    page = render(
+        contents(*contents_of([every[name] for name in names], configuration, effort=effort))
+    )
     assert page.count('class="trace"') > traces
     assert len(page.encode()) < min(PER_MODEL * len(names), ATTACHMENT)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from itertools import islice
 
 from ...language.base.files import from_here, lines_of, read_python
 from ...language.evaluation.evaluator import Evaluator, _Branch
@@ -25,6 +26,7 @@ from ...language.ir.nodes import (
     Stmt,
     Var,
 )
+from ...language.ir.walk import find
 from ...language.outline import Outline
 from ...language.semantics import Semantics
 from ...language.values.core import State, Value
@@ -39,13 +41,14 @@ class FalseGuard:
     """A conjunct of a `require` that is false.
 
     `values` are the parts of the state and the locals that it reads, each with its value;
-    `choices` those made before it.
+    `choices` those made before it. Of a `within`, `beyond` says what it leaves out.
     """
 
     text: str
     span: Span | None
     values: tuple[tuple[str, str], ...]
     choices: tuple[Value, ...] = ()
+    beyond: str = ""
 
     @property
     def place(self) -> str:
@@ -130,6 +133,21 @@ def false_guards(
     )
 
 
+def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[FalseGuard, ...]:
+    """The guards that give an action's parameters their values, as `message in network` does."""
+    evaluator, found = Evaluator(ir, universe), []
+    for depth, parameter in enumerate(action.parameters):
+        naming = (
+            FalseGuard(_text(one.span or guard.span, one), one.span or guard.span, ())
+            for guard in find(action, Require)
+            for one in _conjuncts(guard.condition)
+            if any(local.name == parameter.name for local in find(one, Local))
+        )
+        if evaluator.source(action, depth) is not None:
+            found += islice(naming, 1)
+    return tuple(dict.fromkeys(found))
+
+
 class _Observer(Evaluator):
     """An evaluator that records every false guard."""
 
@@ -157,7 +175,7 @@ class _Observer(Evaluator):
                 return
             span = conjunct.span or require.span
             values = tuple(self._values(conjunct, branch.frame))
-            guard = FalseGuard(_text(span, conjunct), span, values, branch.choices)
+            guard = FalseGuard(_text(span, conjunct), span, values, branch.choices, require.beyond)
             if guard not in self.found:
                 self.found.append(guard)
 

@@ -11,7 +11,7 @@ import textwrap
 import tokenize
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import Annotated, Any, get_args, get_origin
 
 from ...language.base.kinds import Kind
 from ...language.declare.declarations import is_spec_itself, mark_of
@@ -24,8 +24,8 @@ ANY_STEP = ""
 RECEIVERS = ("target", "receiver", "destination", "recipient", "dest", "dst", "to")
 """The names of a message's field that holds its receiver."""
 
-_SUBJECT = re.compile(r"The ((?:[\w-]+ )??[\w-]+)(?:'s\b|,| (?:\w+s|may|can|must)\b)")
-"""The subject of a sentence: one or two words between "The" and the verb."""
+_SUBJECT = re.compile(r"The ((?:[\w-]+ )??[\w-]+)(?:'s\b|,| (?:\w+s|of|may|can|must)\b)")
+"""The subject of a sentence: one or two words between "The" and the verb, or "of"."""
 _LIBRARIES = ("quorate.language", "collections", "typing", "builtins")
 _OF_THE_NETWORK = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
 
@@ -38,6 +38,11 @@ def _actions(spec: type) -> dict[str, list[Any]]:
             if name in found or getattr(mark_of(function), "role", "") == "action":
                 found.setdefault(name, []).append(function)
     return found
+
+
+def step_kinds(spec: type) -> dict[str, Kind | None]:
+    """The kind of each action, also of those that some parameters switch off."""
+    return {name: getattr(mark_of(one[0]), "kind", None) for name, one in _actions(spec).items()}
 
 
 def step_meanings(spec: type) -> dict[str, str]:
@@ -55,16 +60,16 @@ def roles_of(spec: type) -> dict[str, str]:
     A role is the subject of a docstring, as in "The coordinator decides", of an action that names
     no node. It takes all steps whose docstrings have this subject.
     """
-    subjects, roles = {}, set()
+    subjects, roles, kinds = {}, set(), step_kinds(spec)
     for name, functions in _actions(spec).items():
-        kind = getattr(mark_of(functions[0]), "kind", None)
+        kind = kinds[name]
         found = (_SUBJECT.match(_summary(one.__doc__ or "")) for one in functions)
         if kind not in _OF_THE_NETWORK and (subject := next(filter(None, found), None)):
             subjects[name] = subject[1]
             if not _names_nodes(inspect.unwrap(functions[0])):
                 roles.add(subject[1])
     own = {name: role for name, role in subjects.items() if role in roles}
-    return own | {ANY_STEP: role for role, _ in Counter(own.values()).most_common(1)}
+    return own | {ANY_STEP: Counter(own.values()).most_common(1)[0][0]} if own else {}
 
 
 def _names_nodes(function: Any) -> bool:
@@ -72,6 +77,7 @@ def _names_nodes(function: Any) -> bool:
     for one in list(inspect.signature(function).parameters.values())[1:]:
         hint = one.annotation
         hint = function.__globals__.get(hint, hint) if isinstance(hint, str) else hint
+        hint = get_args(hint)[0] if get_origin(hint) is Annotated else hint
         if not isinstance(hint, type) or issubclass(hint, Node):
             return True
         if inspect.get_annotations(hint).keys() & set(RECEIVERS):

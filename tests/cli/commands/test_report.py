@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+import html
+import re
+import subprocess
 from pathlib import Path
 
 import pytest
 
 from quorate.tests.cli.conftest import Quorate
-from quorate.tests.cli.specs import LOCK, MANIFEST, write
+from quorate.tests.cli.specs import LOCK, MANIFEST, edited, write
+
+QUICK = ("--workers", "1", "--trials", "0")
 
 
 def test_a_report_tells_what_is_not_as_expected(quorate: Quorate, lock: str) -> None:
     folder = Path(lock.partition(":")[0]).parent
     write(folder, "manifest.toml", MANIFEST.replace("length = 3", "length = 4"))
-    ran = quorate("report", lock, "--out", "page.html", "--no-cache", "--workers", "1")
+    ran = quorate("report", lock, "--out", "page.html", "--no-cache", *QUICK)
     assert ran.status == 1
     surprise = "surprising: lock/stolen: exclusive: expected 4 states, got 3"
     assert ran.out.splitlines() == [surprise, "page.html"]
@@ -28,7 +33,7 @@ def test_what_cannot_be_loaded_is_on_the_page_too(
     write(tmp_path, "lock.py", LOCK.replace("sum(1 for", "hash(1 for"))
     write(tmp_path, "manifest.toml", MANIFEST)
     config = write(tmp_path, "ci.toml", 'manifests = ["manifest.toml"]')
-    ran = quorate("report", "--config", str(config), "--out", "page.html", "--workers", "1")
+    ran = quorate("report", "--config", str(config), "--out", "page.html", *QUICK)
     assert ran.status == 2
     assert "Only verdicts are available" in Path("page.html").read_text()
 
@@ -36,7 +41,7 @@ def test_what_cannot_be_loaded_is_on_the_page_too(
 def test_on_stdout_there_is_the_page_and_nothing_else(quorate: Quorate, lock: str) -> None:
     folder = Path(lock.partition(":")[0]).parent
     write(folder, "manifest.toml", MANIFEST.replace("length = 3", "length = 4"))
-    ran = quorate("report", lock, "--out", "-", "--workers", "1")
+    ran = quorate("report", lock, "--out", "-", *QUICK)
     assert ran.out.startswith("<!doctype html>")
     assert ran.out.rstrip().endswith("</html>")
     assert ran.err.startswith("surprising: lock/stolen")
@@ -48,6 +53,7 @@ def test_on_stdout_there_is_the_page_and_nothing_else(quorate: Quorate, lock: st
         (["two-phase"], "unknown model 'two-phase'"),
         (["two-phase-commit", "--out", "."], "--out .: is a folder"),
         (["two-phase-commit", "--out", "not/there.html"], "does not exist"),
+        (["two-phase-commit", "--since", "HEAD"], "--since: not a git repository"),
         (["quorate.tests.cli.specs:Lock"], "Lock"),
     ],
 )
@@ -57,3 +63,90 @@ def test_what_is_wrong_is_said_before_anything_is_judged(
     ran = quorate("report", *words)
     assert ran.status == 2
     assert problem in ran.err
+
+
+def rows(page: str, table: str) -> list[str]:
+    """The text of each row of a table."""
+    body = page[page.index(f'class="data {table}"') :].partition("</table>")[0]
+    texts = (re.sub(r"<[^>]*>", " ", "<" + row) for row in body.split("<tr")[2:])
+    return [" ".join(html.unescape(text).split()) for text in texts]
+
+
+def git(*words: str) -> str:
+    command = ["git", "-c", "user.name=test", "-c", "user.email=test@example.org", *words]
+    return subprocess.run(command, check=True, capture_output=True, text=True).stdout
+
+
+def test_since_shows_what_a_change_did_and_leaves_the_tree_alone(quorate: Quorate) -> None:
+    here, manifest = Path(), MANIFEST.partition('[[instances]]\nname = "stolen"')[0]
+    write(here, "pyproject.toml", '[tool.quorate]\nmanifests = ["specs"]')
+    write(here, "specs/lock.py", LOCK)
+    write(here, "specs/manifest.toml", manifest)
+    git("init", "-q")
+    git("add", ".")
+    git("commit", "-qm", "A <lock>")
+    broken = edited(LOCK, ("self.steal or", "self.limit > 0 or"), ("def held", "def taken"))
+    write(here, "specs/lock.py", broken)
+    git("add", "specs/lock.py")
+    index = Path(".git/index").read_bytes()
+    assert "no revision '--all'" in quorate("report", "--since=--all").err
+    ran = quorate("report", "--since", "HEAD", "--out", "-", *QUICK)
+    assert ran.status == 1
+    assert "A &lt;lock&gt;</h3>" in ran.out
+    found = rows(ran.out, "changes")
+    assert "Verdict: exclusive changed holds violated" in found
+    for start in (
+        "Counterexample: three new",
+        "Claim: held gone",
+        "Claim: taken new",
+        "States: three changed 4",
+    ):
+        assert any(row.startswith(start) for row in found), start
+    assert not any(row.startswith("Claim: exclusive") for row in found)
+    assert (Path("specs/lock.py").read_text(), Path(".git/index").read_bytes()) == (broken, index)
+
+
+MAIL = """
+from quorate.language import *
+
+class Mail(Spec):
+    twice: bool = parameter(False)  # a letter may come again
+    got: int = 0
+    waves: bool = False
+
+    arrives = weak_fairness("arrive")
+    greets = weak_fairness("wave")
+
+    @action
+    def arrive(self) -> None:
+        require(self.got < (2 if self.twice else 1))
+        self.got += 1
+
+    @action
+    def wave(self) -> None:
+        self.waves = True
+
+    @invariant
+    def once(self) -> bool:
+        return self.got <= 1
+
+    @eventually
+    def delivered(self) -> bool:
+        return self.got > 0
+"""
+
+
+def test_each_assumption_stands_once_with_what_breaks_without_it(quorate: Quorate) -> None:
+    write(Path(), "mail.py", MAIL)
+    instances = '[[instances]]\nname = "a"\nparameters = {}\n'
+    model = '[model]\nname = "mail"\ntitle = "Mail"\nspec = "mail:Mail"\n'
+    write(Path(), "manifest.toml", model + instances + instances.replace('"a"', '"b"'))
+    ran = quorate("report", "mail.py", "--out", "-", "--workers", "1", "--trials", "600")
+    assert ran.status == 0
+    assert [one.removesuffix(". See how") for one in rows(ran.out, "assumptions")[:3]] == [
+        "arrives weak fairness of arrive delivered ✗ In a, the design breaks delivered",
+        "twice=false a letter may come again once ✗ In a with twice=true, the design breaks once",
+        "greets weak fairness of wave delivered In a, nothing breaks without it.",
+    ]
+    assert ran.out.count("weak fairness of wave") == 1
+    assert 'id="mail/without/2"' in ran.out

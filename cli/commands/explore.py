@@ -1,0 +1,77 @@
+"""`quorate explore`: step through a spec, or a trace of it, in a browser."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from ...language.base.failures import UsageError
+from ..exploring.questions import Options, Question
+from ..terminal.options import (
+    MODEL_HELP,
+    FlawOption,
+    InstanceOption,
+    SetOption,
+    int_option,
+    path_option,
+    seconds_option,
+)
+from ..terminal.outputs import DEFAULT_TRACE_DIR
+from ..terminal.status import Status, guarded, say, tell
+
+SECONDS = 20.0
+
+
+@guarded()
+def command(
+    model: Annotated[
+        str, typer.Argument(metavar="MODEL|TRACE", help=f"{MODEL_HELP} Or a trace, *.json.")
+    ],
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    trace: Annotated[Path | None, path_option("FILE", "Open this trace of the model.")] = None,
+    step: Annotated[int, int_option("Open the trace at this step.", 0)] = 0,
+    trace_dir: Annotated[
+        Path | None, path_option("DIR", f"Folder of saved paths. Default: {DEFAULT_TRACE_DIR}.")
+    ] = None,
+    time_limit: Annotated[
+        float | None, seconds_option(f"Time for each search. Default: {SECONDS:g}.")
+    ] = None,
+    port: Annotated[int, int_option("Port on 127.0.0.1; 0 takes a free one.", 0, 65535)] = 0,
+    browser: Annotated[bool, typer.Option("--open", help="Open the page in a browser.")] = False,
+) -> Status:
+    """Step through a model or a trace in a browser, until Ctrl-C."""
+    from ..exploring.server import Server
+    from ..exploring.worker import Worker
+
+    named: str | None = model
+    if trace is None and model.endswith(".json"):
+        named, trace = None, Path(model)
+    if trace is not None and (instance or set_ or flaw):
+        raise UsageError("a trace has its own settings: leave out --instance, --set and --flaw")
+    if step and trace is None:
+        raise UsageError("--step needs a trace")
+    given = instance, tuple(set_ or ()), tuple(flaw or ())
+    options = Options(named, *given, trace, trace_dir or DEFAULT_TRACE_DIR, time_limit or SECONDS)
+    with contextlib.closing(Worker(options)) as worker, Server(worker, port) as server:
+        first = worker.ask(Question("view", at=step))
+        if "error" in first:
+            raise UsageError(first["error"])
+        if first["at"] != step:
+            raise UsageError(f"--step {step}: the trace ends at step {first['at']}")
+        url = server.url + (f"#at={step}" if step else "")
+        with contextlib.suppress(KeyboardInterrupt):
+            tell(url)
+            sys.stdout.flush()
+            say("Open this address in a browser. Ctrl-C stops the server.")
+            if browser:
+                import webbrowser
+
+                webbrowser.open(url)
+            server.serve_forever()
+    return Status.HOLDS

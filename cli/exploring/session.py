@@ -1,0 +1,230 @@
+"""Answers the questions of the page about one version of a spec."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+from ...checkers.result import Verdict
+from ...checkers.walking import conditions
+from ...checkers.walking.walker import DEADLOCK, SOUGHT, Walker, Way
+from ...language.base.failures import UsageError
+from ...language.base.plurals import counted
+from ...language.instance import Instance
+from ...language.retries import with_room
+from ...reports.contents import Glossary
+from ...reports.exploring import address, next_part, run_part
+from ...traces import itf
+from ...traces.display.glossary import roles_of
+from ...traces.itf.document import document_of, read_document
+from ...traces.trace import Trace, TraceError, TraceMeta, stored
+from ..catalog.layers import select
+from ..catalog.registry import Model, find
+from ..catalog.settings import assignments
+from ..judging.report_data import glossary_of
+from ..running import replay
+from ..running.instances import runnable, under_python
+from ..running.opinions import trusted
+from ..running.saving import SUFFIX
+from .questions import Options, Question
+
+_QUICK = 1.0
+"""Seconds of a search in Python, after which it is worth compiling the spec."""
+
+
+class Session:
+    """The model of the command line, and the saved traces of it that the page has opened."""
+
+    def __init__(self, options: Options) -> None:
+        self._options = options
+        if options.trace is not None:
+            first = _Opened.of(replay.load(options.trace, options.model))
+        else:
+            given = options.instance, options.set_, options.flaws
+            model, settings = select(find(options.model or ""), *given, shown=True)
+            first = _Opened(model, trusted(model, settings)[0])
+        self.model, self._opened = first.model, {"": first}
+        self._models: dict[Path, str] = {}
+
+    def answer(self, question: Question) -> dict[str, Any]:
+        """The answer, as JSON data. Raises UsageError, SpecErrors."""
+        if question.trace not in self._opened:
+            if question.trace not in self._traces():
+                raise UsageError(f"{self._options.trace_dir} has no such trace of this model")
+            path = self._options.trace_dir / question.trace
+            self._opened[question.trace] = _Opened.of(replay.load(path, self.model.name))
+        opened = self._opened[question.trace]
+        work: Callable[[_Opened, Question], dict[str, Any]]
+        work = {"view": self._view, "search": self._search, "save": self._save}[question.kind]
+        return with_room(opened.instance, lambda: work(opened, question))
+
+    def _traces(self) -> Iterator[str]:
+        """Yield the names of the model's traces in the folder."""
+        for path in sorted(self._options.trace_dir.glob(f"*{SUFFIX}")):
+            if path not in self._models:
+                self._models[path] = ""
+                with contextlib.suppress(TraceError):
+                    self._models[path] = read_document(path).required_header().model
+            if self._models[path] in (self.model.name, self._opened[""].written_as):
+                yield path.name
+
+    def _view(self, opened: _Opened, question: Question) -> dict[str, Any]:
+        way, trace, note = opened.walked(question)
+        at = min(question.at, len(trace.labels) + (trace.meta.trap is not None))
+        walker, glossary = opened.walker, opened.glossary
+        found = {"next": next_part(walker, trace, way, at, glossary, question.trace), "at": at}
+        if not question.whole:
+            return found
+        flaws = [f"with the flaw {name}" for name in opened.instance.flaws]
+        goals = {
+            one.name: f"{one.name} is {'true' if SOUGHT[one.kind] else 'violated'}"
+            for one in walker.ir.properties
+            if one.kind in SOUGHT
+        }
+        return found | {
+            "run": run_part(walker, trace, glossary),
+            "title": opened.model.name,
+            "settings": " ".join([*assignments(opened.meta.parameters), *flaws]),
+            "note": note,
+            "goals": list((goals | {DEADLOCK: "no step is possible"}).items()),
+            "traces": [(name, address(name, None, 0)) for name in self._traces()],
+        }
+
+    def _search(self, opened: _Opened, question: Question) -> dict[str, Any]:
+        way, trace, _ = opened.walked(question)
+        here = way.first(min(question.at, len(trace.labels)))
+        goal, seconds = question.text.strip(), self._options.seconds
+        if goal != DEADLOCK and not any(
+            one.name == goal and one.kind in SOUGHT for one in opened.instance.ir.properties
+        ):
+            opened, goal = opened.with_condition(goal), conditions.NAME
+        # Compiled code can begin only at the initial states.
+        anew = question.anew or not (here.steps or opened.walker.starts[1:])
+        try:
+            found = with_room(
+                opened.instance, lambda: opened.shortest(None if anew else here, goal, seconds)
+            )
+        except TimeoutError as limit:
+            advice = "`--time-limit` gives more time" if anew else "it is faster from the start"
+            seen = counted(limit.args[0], "state")
+            return {"told": f"Not decided: it is in none of the nearest {seen}; {advice}."}
+        if found is None:
+            return {"told": f"No run leads there{'' if anew else ' from this state'}."}
+        steps = counted(len(found.steps) - (0 if anew else len(here.steps)), "step")
+        link = address(question.trace, found, len(found.steps))
+        return {"told": f"The shortest way there takes {steps}.", "link": link}
+
+    def _save(self, opened: _Opened, question: Question) -> dict[str, Any]:
+        name = question.text.strip().removesuffix(SUFFIX)
+        if not re.fullmatch(r"\w[\w.=-]{0,99}", name, re.ASCII):
+            raise UsageError("a trace's name has up to 100 letters, digits, dots and hyphens")
+        path = self._options.trace_dir / f"{name}{SUFFIX}"
+        if path.exists() or path.is_symlink():
+            raise UsageError(f"{path} exists already: choose another name")
+        itf.write(opened.walked(question)[1], path, opened.instance.ir, opened.instance.universe)
+        return {"told": f"Saved as {path}."}
+
+
+@dataclass
+class _Opened:
+    """An instance, and the trace that it was built for, if any."""
+
+    model: Model
+    instance: Instance
+    recorded: Trace | None = None
+    _walker: Walker | None = None
+
+    @classmethod
+    def of(cls, loaded: replay.Loaded) -> _Opened:
+        return cls(loaded.model, loaded.instance, loaded.trace)
+
+    @property
+    def written_as(self) -> str:
+        return self.recorded.meta.model if self.recorded else self.model.name
+
+    @property
+    def walker(self) -> Walker:
+        if self._walker is None or self._walker.ir is not self.instance.ir:  # It has grown.
+            self._walker = Walker(self.instance, self.recorded.states[0] if self.recorded else None)
+        return self._walker
+
+    @cached_property
+    def glossary(self) -> Glossary:
+        return glossary_of(self.model, self.instance)
+
+    @cached_property
+    def meta(self) -> TraceMeta:
+        return TraceMeta(
+            self.model.name,
+            parameters=stored(self.instance.parameters),
+            flaws=self.instance.flaws,
+            processes=self.instance.processes,
+            roles=roles_of(self.model.spec),
+        )
+
+    def walked(self, question: Question) -> tuple[Way, Trace, str]:
+        """The path of a question, its run, and a note if the spec does not take all its steps."""
+        way = Way(question.start or 0, question.steps)
+        if self.recorded is not None:
+            own, lost = self.walker.way_of(self.recorded)
+            if question.start is None or way == own:
+                note = f"The spec no longer takes step {lost} as this trace has recorded it."
+                return own, self.recorded, note if lost else ""
+        trace = self.walker.follow(way, self.meta)
+        taken = len(trace.labels) + (trace.meta.trap is not None)
+        if taken == len(way.steps):
+            return way, trace, ""
+        return way, trace, f"Step {taken + 1} of this path is not possible: {way.steps[taken]}."
+
+    def with_condition(self, text: str) -> _Opened:
+        """The same, with a typed condition among the properties."""
+        function = conditions.condition(text, self.instance, self.model.spec)
+        model = replace(self.model, outside={**self.model.outside, conditions.NAME: function})
+        make = runnable if self.instance.compiled else under_python
+        instance = make(model, self.meta.parameters, self.instance.flaws)
+        if self.recorded is None:
+            return _Opened(model, instance)
+        document = itf.encode(self.recorded, self.instance.ir, self.instance.universe)
+        return _Opened(model, instance, _decoded(document, instance))
+
+    def shortest(self, here: Way | None, goal: str, seconds: float) -> Way | None:
+        """A shortest path on from `here`, or from any first state. See `Walker.shortest`."""
+        walker = self.walker
+        if here is not None:
+            state = walker.follow(here, self.meta).states[-1]
+            return walker.shortest({state: here}, goal, seconds)
+        if not self.instance.compiled:
+            return walker.shortest(walker.roots, goal, seconds)
+        with contextlib.suppress(TimeoutError):
+            return walker.shortest(walker.roots, goal, _QUICK)
+        return self._compiled(goal, seconds)
+
+    def _compiled(self, goal: str, seconds: float) -> Way | None:
+        from ...checkers.explorer import explore
+
+        result = explore(
+            self.instance,
+            properties=[] if goal == DEADLOCK else [goal],
+            deadlock=goal == DEADLOCK,
+            witness_traces=True,
+            time_limit=seconds,
+            once=True,
+        )
+        traces = {one.property: one.trace for one in result.violations} | {**result.witness_traces}
+        if trace := traces.get(goal):
+            return self.walker.way_of(trace)[0]
+        if result.verdict is Verdict.INCONCLUSIVE:
+            raise TimeoutError(result.distinct_states)
+        if any(traces.values()):  # A failing step has ended the search, which Python goes past.
+            return self.walker.shortest(self.walker.roots, goal, seconds)
+        return None
+
+
+def _decoded(document: dict[str, Any], instance: Instance) -> Trace:
+    read = document_of(document, "the trace")
+    return with_room(instance, lambda: itf.decode(read, instance.ir, instance.universe))

@@ -1,0 +1,118 @@
+"""The page of `quorate explore`: its frame, and the parts that change with the path."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+from collections.abc import Callable
+from typing import NamedTuple
+from urllib.parse import urlencode
+
+from ..checkers.walking.guards import forbidden
+from ..checkers.walking.walker import Walker, Way
+from ..language.base.files import from_here
+from ..language.values.labels import Trap
+from ..traces.formatting import show_briefly
+from ..traces.replaying.compare import Difference
+from ..traces.trace import Trace
+from .contents import Glossary
+from .counterexample import changes_of, counterexample
+from .graph import picture
+from .html import STEPPER, inlined, template
+
+MOST_MOVES = 300
+"""Next steps, or first states, that are listed."""
+_KEYS = (
+    ("1 … 9", "take one of the next steps"),
+    ("n", "go to the list of next steps; ↑ and ↓ move in it, Enter takes one"),
+    ("/", "search for a state"),
+    ("s", "save the path as a trace"),
+)
+
+
+class Move(NamedTuple):
+    """A step that may happen next. `failure` says why it has no next state."""
+
+    name: str
+    link: str
+    meaning: str
+    changes: tuple[Difference, ...] = ()
+    violated: tuple[str, ...] = ()
+    failure: str = ""
+
+
+def address(trace: str, way: Way | None, at: int) -> str:
+    """The address of a step of a path; without a path, of the recorded `trace`."""
+    pairs: list[tuple[str, object]] = [("trace", trace)] if trace else []
+    if way is not None:
+        pairs += [("start", way.start), *(("step", name) for name in way.steps)]
+    return "#" + urlencode([*pairs, ("at", at)], safe="(),=")
+
+
+def frame() -> tuple[str, str]:
+    """The page without a spec, and the policy that lets it run its script and load nothing."""
+    script = inlined((*STEPPER, "explore.js"))
+    digest = base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()
+    policy = (
+        f"default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-{digest}'; "
+        "img-src data:; connect-src 'self'; form-action 'none'; frame-ancestors 'none'"
+    )
+    style = inlined(("page.css", "stepper.css", "explore.css"))
+    return template("explore.html").render(style=style, script=script, more_keys=_KEYS), policy
+
+
+def run_part(walker: Walker, trace: Trace, glossary: Glossary) -> str:
+    """The steps of a path, as the stepper reads them."""
+    shown = counterexample(trace, walker.semantics, walker.ir, walker.instance.universe, {})
+    return template("walk.html").render(shown=shown, usual="", glossary=glossary)
+
+
+def next_part(
+    walker: Walker, trace: Trace, way: Way, at: int, glossary: Glossary, opened: str
+) -> str:
+    """The steps that may and may not follow a state of a path, and the graph around it."""
+    if at >= len(trace):  # The step has no next state.
+        return ""
+
+    def link(to: Way) -> str:
+        ahead = to == way.first(len(to.steps))  # The rest of the path is kept until it branches.
+        return address(opened, way if ahead else to, len(to.steps))
+
+    state = trace.states[at]
+    goes_on = walker.goes_on(state)
+    return template("next.html").render(
+        moves=_moves(walker, trace, way.first(at), glossary, link),
+        total=len(walker.moves(state)),
+        starts=_starts(walker, trace, link) if at == 0 else (),
+        goes_on=goes_on,
+        forbidden=list(forbidden(walker, state)) if goes_on else (),
+        graph=picture(walker, way.first(at), trace.states[: at + 1]),
+        link=link,
+        from_here=from_here,
+    )
+
+
+def _moves(
+    walker: Walker, trace: Trace, way: Way, glossary: Glossary, link: Callable[[Way], str]
+) -> list[Move]:
+    at, found = len(way.steps), []
+    for name, step in list(walker.moves(trace.states[at]).items())[:MOST_MOVES]:
+        move = Move(name, link(way.then(name)), glossary.steps.get(step.label.action, ""))
+        if isinstance(step.target, Trap):
+            found.append(move._replace(failure=step.target.message))
+            continue
+        after = dict(zip(trace.variables, step.target, strict=True))
+        changes = tuple(changes_of(trace.named(at), after))
+        violated = tuple(walker.violated([trace.states[at], step.target]))
+        found.append(move._replace(changes=changes, violated=violated))
+    return found
+
+
+def _starts(walker: Walker, trace: Trace, link: Callable[[Way], str]) -> list[tuple[str, str]]:
+    """The other first states, each by the variables in which it differs."""
+    found = []
+    for state, way in list(walker.roots.items())[:MOST_MOVES]:
+        values = zip(trace.variables, trace.states[0], state, strict=True)
+        if other := [f"{name} = {show_briefly(new)}" for name, old, new in values if old != new]:
+            found.append((", ".join(other), link(way)))
+    return found

@@ -1,0 +1,106 @@
+"""Lays out a picture of some states and the steps between them: a column for each distance."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from itertools import groupby, islice, pairwise, takewhile
+
+from ..checkers.walking.walker import Walker, Way
+from ..language.values.core import State
+
+WIDTH = 720
+NEAR = 36
+"""States after the current one, at most, in the picture of a graph that is not drawn whole."""
+_RADIUS, _ROW, _MARGIN = 7, 24, 16
+_LETTER = 6.7  # pixels of a label
+_BEFORE = 2  # steps of the path
+
+
+@dataclass(frozen=True)
+class Dot:
+    """A state. `label` is the step that leads there, if it has room."""
+
+    x: int
+    y: int
+    way: Way
+    label: str
+    marks: str
+    violated: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class Picture:
+    """States, and steps as their outline in SVG, their name, and their marks."""
+
+    dots: tuple[Dot, ...]
+    lines: tuple[tuple[str, str, str], ...]
+    height: int
+    is_whole: bool
+    width: int = WIDTH
+
+
+def picture(walker: Walker, way: Way, states: Sequence[State]) -> Picture:
+    """The whole graph if it is small, else that around the last of `states`, which `way` visits."""
+    ways = walker.whole
+    if ways is None or states[-1] not in ways:
+        ways = _around(walker, way, states)
+    ordered = sorted(ways, key=lambda state: len(ways[state].steps))
+    columns = [list(one) for _, one in groupby(ordered, key=lambda state: len(ways[state].steps))]
+    height = _ROW * max(3, *map(len, columns)) + _MARGIN
+    gap = (WIDTH - 2 * _MARGIN) / len(columns)
+    places = {
+        state: (round(_MARGIN + gap * x), round(height * (y + 0.5) / len(column)))
+        for x, column in enumerate(columns)
+        for y, state in enumerate(column)
+    }
+    letters = int((gap - 3 * _RADIUS) / _LETTER)
+    dots = []
+    for state, own in ways.items():
+        label = own.steps[-1] if own.steps else "start"
+        label = (
+            label if len(label) <= letters else label[: letters - 1] + "…" if letters > 9 else ""
+        )
+        marks = "here" if state == states[-1] else "walked" * (state in states)
+        dots.append(Dot(*places[state], own, label, marks, tuple(walker.violated([state]))))
+    lines = _lines(walker, places, states)
+    return Picture(tuple(dots), lines, height, ways is walker.whole)
+
+
+def _around(walker: Walker, way: Way, states: Sequence[State]) -> dict[State, Way]:
+    """The last states of a path, the other steps from the one before, and what lies ahead."""
+    last = len(states) - 1
+    ways = {states[at]: way.first(at) for at in range(max(0, last - _BEFORE), last + 1)}
+    for at, depth, most in ((last, 2, NEAR), (last - 1, 1, NEAR // 3)):
+        if at >= 0:
+            reached = islice(walker.reached({states[at]: way.first(at)}), most + 1)
+            ways = dict(takewhile(lambda one: len(one[1].steps) <= at + depth, reached)) | ways  # noqa: B023
+    return ways
+
+
+def _lines(
+    walker: Walker, places: Mapping[State, tuple[int, int]], states: Sequence[State]
+) -> tuple[tuple[str, str, str], ...]:
+    walked, names = set(pairwise(states)), dict[tuple[State, State], list[str]]()
+    for state in places:
+        for name, step in walker.moves(state).items():
+            if isinstance(step.target, tuple) and step.target in places and step.target != state:
+                names.setdefault((state, step.target), []).append(name)
+    return tuple(
+        (
+            _outline(*places[source], *places[target]),
+            ", ".join(each),
+            "walked" if (source, target) in walked else "next" * (source == states[-1]),
+        )
+        for (source, target), each in names.items()
+    )
+
+
+def _outline(x1: int, y1: int, x2: int, y2: int) -> str:
+    """A line that ends at the rim of a state. One that does not lead to the right is bent."""
+    length, bend = math.hypot(x2 - x1, y2 - y1), 0 if x2 > x1 else 28
+    x = (x1 + x2) / 2 + bend * (y2 - y1) / length
+    y = (y1 + y2) / 2 - bend * (x2 - x1) / length
+    short = (_RADIUS + 1) / math.hypot(x2 - x, y2 - y)
+    return f"M{x1} {y1}Q{x:.0f} {y:.0f} {x2 - (x2 - x) * short:.0f} {y2 - (y2 - y) * short:.0f}"

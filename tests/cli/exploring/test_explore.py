@@ -1,0 +1,159 @@
+"""`quorate explore` without a browser: its answers, and whom it gives them to."""
+
+from __future__ import annotations
+
+import html
+import http.client
+import re
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.walking import walker
+from quorate.cli.catalog.built_in import CORPUS
+from quorate.cli.exploring import session as sessions
+from quorate.cli.exploring.questions import Options, Question
+from quorate.language.base.failures import UsageError
+from quorate.tests.cli.exploring.serving import served
+from quorate.tests.cli.specs import LOCK, edited, write
+
+UNCOMPILED = edited(LOCK, ("self.holds[client] = True", "self.holds[client] = bool(vars())"))
+BOTH = pytest.mark.parametrize("spec", [LOCK, UNCOMPILED], ids=["compiled", "cpython"])
+
+
+@pytest.fixture
+def explore(quorate):
+    """Opens a spec's text, or a trace, and gives a function that asks about it."""
+
+    def opened(spec=LOCK, flaws=(), trace=None):
+        model = None if trace else f"{write(Path(), 'lock.py', spec)}:Lock"
+        session = sessions.Session(Options(model, None, (), flaws, trace, Path("traces"), 120))
+        assert session._opened[""].instance.compiled is (spec != UNCOMPILED)
+        return lambda kind, query="": session.answer(Question.of(kind, query.removeprefix("#")))
+
+    return opened
+
+
+def text(markup):
+    return " ".join(html.unescape(re.sub(r"<[^>]+>", " ", markup)).split())
+
+
+@BOTH
+def test_a_state_has_its_steps_their_changes_and_the_guards_of_the_others(explore, spec):
+    told = text(explore(spec)("view", "step=take(client1)&at=1")["next"])
+    may, _, may_not = told.partition("What may not happen")
+    assert may.strip() == (
+        "What may happen next 1 release(client1) The holder gives the lock back. "
+        "holds[client1] True False"
+    )
+    assert re.search(r"take\(client1\) needs (require\()?not self.holds\[client\]", may_not)
+    assert re.search(r"take\(client2\) needs [^;]*not any\(self.holds\[c\].* lock.py:31", may_not)
+    assert "All 3 states" in may_not
+
+
+@BOTH
+def test_the_shortest_way_is_found_or_known_not_to_exist(explore, spec):
+    ask = explore(spec, ("steal",))
+    assert ask("search", "text=exclusive")["link"].count("step=") == 2
+    here = "step=take(client2)&at=1&text="
+    found = ask("search", here + "holds[client1] and not self.holds[client2]")
+    assert (
+        found["link"] == "#start=0&step=take(client2)&step=take(client1)&step=release(client2)&at=3"
+    )
+    anew = ask("search", here + "holds[client1] and not holds[client2]&anew=1")
+    assert anew["link"] == "#start=0&step=take(client1)&at=1"
+    for goal in ("deadlock", "sum(holds[c] for c in clients) > limit"):
+        assert ask("search", here + goal) == {"told": "No run leads there from this state."}
+
+
+def test_compiled_code_finds_as_short_a_way(explore, monkeypatch):
+    monkeypatch.setattr(sessions, "_QUICK", -1)
+    ask = explore(flaws=("steal",))
+    found = ask("search", "text=all(holds[c] for c in clients) and mode is FAIR")
+    assert "exclusive violated" in text(ask("view", found["link"] + "&whole=1")["run"])
+    assert found["link"].count("step=") == 2
+    assert ask("search", "text=deadlock") == {"told": "No run leads there."}
+
+
+def test_a_condition_names_only_what_the_spec_has(explore):
+    ask = explore()
+    for wrong in ("hold", "open('x')", "self.__class__", "(c for c in clients).gi_frame", "1 +"):
+        with pytest.raises(UsageError, match=r"has nothing called|no expression"):
+            ask("search", f"text={wrong.replace('+', '%2B')}")
+    unbound = ask("search", "text=open('x', 'w') and all(1 for open in clients)")
+    assert "link" not in unbound
+    assert not Path("x").exists()
+
+
+def test_a_saved_path_replays_and_opens_again(explore, quorate):
+    ask = explore(flaws=("steal",))
+    path = "step=take(client1)&step=take(client2)&text="
+    for name in ("../out", "a/b", ".hidden", ""):
+        with pytest.raises(UsageError, match="name"):
+            ask("save", path + name)
+    assert ask("save", path + "two") == {"told": "Saved as traces/two.itf.json."}
+    with pytest.raises(UsageError, match="exists already"):
+        ask("save", path + "two")
+    ran = quorate("replay", "traces/two.itf.json", "--json", "-")
+    assert (ran.status, '"exclusive"' in ran.out) == (0, True)
+    again = explore()
+    ((_, link),) = again("view", "whole=1")["traces"]
+    assert "with the flaw steal" in again("view", f"{link}&whole=1")["settings"]
+    with pytest.raises(UsageError, match="no such trace"):
+        again("view", "trace=../traces/two.itf.json")
+
+
+def test_a_path_ends_where_the_spec_does_not_take_it(explore):
+    answer = explore()("view", "step=take(client1)&step=take(client2)&at=2&whole=1")
+    assert (answer["at"], answer["note"]) == (
+        1,
+        "Step 2 of this path is not possible: take(client2).",
+    )
+
+
+def test_a_trace_opens_at_any_step_and_can_be_left(explore, monkeypatch):
+    monkeypatch.setattr(walker, "SMALL", 10)
+    ask = explore(trace=CORPUS / "two-phase-commit-system" / "C07-yes-not-forced.itf.json")
+    answer = ask("view", "at=1&whole=1")
+    assert (answer["note"], answer["run"].count("<tr")) == ("", 8)
+    assert "The states around this one" in answer["next"]
+    assert "receive_vote(…) needs message in self.network" in text(answer["next"])
+    links = re.findall(r'<li><a href="([^"]+)"><kbd>', answer["next"])
+    assert sorted(one.count("step=") for one in links)[-2:] == [2, 6]  # one keeps the trace's rest
+
+
+def test_only_its_own_page_is_answered(tmp_path):
+    with served("transaction-commit", tmp_path) as server:
+        host, port = server.server_address
+        own = f"{host}:{port}"
+
+        def status(method, path, **headers):
+            with closing(http.client.HTTPConnection(host, port)) as connection:
+                connection.request(method, path, headers=headers)
+                return connection.getresponse().status
+
+        assert host == "127.0.0.1"
+        assert status("GET", "/") == status("GET", "/", Host=f"localhost:{port}") == 200
+        assert status("POST", "/version", Origin=f"http://{own}") == 200
+        assert status("GET", "/../pyproject.toml") == 404
+        other = f"example.org:{port}"
+        assert status("GET", "/", Host=other) == 403
+        assert status("POST", "/version", Host=other, Origin=f"http://{other}") == 403
+        assert status("POST", "/save") == 403
+        for origin in ("null", f"http://{other}", f"http://{host}:{port + 1}"):
+            assert status("POST", "/save", Origin=origin) == 403
+
+
+@pytest.mark.parametrize(
+    ("words", "problem"),
+    [
+        (["nothing"], "unknown model 'nothing'"),
+        (["raft", "--step", "1"], "--step needs a trace"),
+        (["a.itf.json", "--flaw", "x"], "a trace has its own settings"),
+    ],
+)
+def test_a_wrong_command_serves_nothing(quorate, words, problem):
+    ran = quorate("explore", *words)
+    assert (ran.status, ran.out) == (2, "")
+    assert problem in ran.err

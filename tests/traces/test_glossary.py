@@ -1,0 +1,70 @@
+"""Roles and meanings come from a spec's docstrings and comments."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from enum import Enum
+
+from quorate.language import Node, Nodes, Spec, action, drop
+from quorate.language.ir.nodes import Kind
+from quorate.language.ir.types import Sort
+from quorate.language.values.labels import Label
+from quorate.traces.display.events import events_of
+from quorate.traces.display.glossary import attribute_meanings, roles_of
+from quorate.traces.trace import Trace, TraceMeta
+
+
+class Phase(Enum):
+    """The progress of the sale."""
+
+    OPEN = 1
+
+
+class Shop(Spec):
+    buyers: Nodes
+
+    phase: Phase = Phase.OPEN
+    sold: int = 0  # items so far  # pragma: no cover
+
+    # The books.
+    paid: int = 0
+    owed: int = 0
+    sign: str = "# no comment"
+    """The text at the door."""
+
+    @action
+    def close(self) -> None:
+        """The shop keeper's day ends."""
+
+    @action
+    def serve(self, buyer: Node) -> None:
+        """The shop keeper serves a buyer."""
+
+    @action
+    def leave(self, buyer: Node) -> None:
+        """The buyer leaves."""
+
+    @drop
+    def lose(self) -> None:
+        """The network loses a bill."""
+
+
+def test_a_role_takes_the_steps_of_its_subject_and_those_of_nobody() -> None:
+    buyer = (("buyer", Node(Sort("buyer", 1), 0)),)
+    steps = [("close", ()), ("serve", buyer), ("leave", buyer), ("lose", ())]
+    labels = tuple(Label(name, Kind.INTERNAL, given) for name, given in steps)
+    trace = Trace((), ((),) * 5, labels, TraceMeta("shop"))
+    assert [one.target for one in events_of(trace)] == ["system", "buyer1", "buyer1", "system"]
+    named = replace(trace, meta=replace(trace.meta, roles=roles_of(Shop)))
+    keeper = "shop keeper"
+    assert [one.target for one in events_of(named)] == [keeper, keeper, "buyer1", keeper]
+
+
+def test_a_variable_means_its_comment_its_group_or_its_type() -> None:
+    assert attribute_meanings(Shop) == {
+        "phase": "The progress of the sale.",
+        "sold": "items so far",
+        "paid": "The books.",
+        "owed": "The books.",
+        "sign": "The text at the door.",
+    }
