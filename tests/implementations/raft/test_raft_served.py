@@ -3,6 +3,8 @@
 import json
 import re
 import shutil
+import signal
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from random import Random
 
@@ -97,3 +99,24 @@ def test_a_folder_of_version_1_is_served_unless_it_is_damaged(tmp_path, damaged)
         else:
             values = [answer(node, "GET", f"/kv/{key}")[1]["value"] for key in range(7)]
             assert values == list(range(7))
+
+
+def test_a_leader_that_stops_answers_its_open_requests_and_hands_over(tmp_path):
+    options = ["--timeout=10", f"--set=request_seconds={PATIENCE}"]
+    with LocalCluster("raft", dict.fromkeys(["n1", "n2"]), tmp_path, options) as cluster:
+        leader = leader_of(cluster.nodes)
+        (other,) = (one for one in cluster.nodes if one is not leader)
+        fill(leader, "a")
+        other.process.send_signal(signal.SIGSTOP)
+        with ThreadPoolExecutor() as pool:
+            try:
+                write = pool.submit(leader.request, "PUT", "/kv/b", {"value": 1}, PATIENCE)
+                eventually(lambda: health(leader).get("open_requests"))
+                leader.process.terminate()
+                eventually(lambda: not health(leader))
+            finally:
+                other.process.send_signal(signal.SIGCONT)
+            assert write.result() == OK
+        assert leader.process.wait(PATIENCE) == 0
+        # Alone it could not have won a pre-vote, and so not have begun a term.
+        assert eventually(lambda: health(other))["term"] > 1
