@@ -157,7 +157,7 @@ class _Run:
                 events.collect(self._cluster, target.events, found.folder / "events.ndjson")
         self._judge(min(setup.deadline, time.monotonic() + 5 if found.interrupted else math.inf))
         self._sum_up()
-        if target.events and not (found.interrupted or found.is_wrong or found.nothing):
+        if target.events and self._nemesis.usage and not (found.interrupted or found.is_wrong):
             found.validated = self._validate(target.events.validate)
         return found
 
@@ -165,7 +165,7 @@ class _Run:
         """Leave time at the end: for the nodes to recover, for the judge and for the event logs."""
         found, nemesis, target = self._found, self._nemesis, self._target
         whole, patience = self._setup.deadline - time.monotonic(), target.patience
-        after = 0.2 + (min(0.25 * whole, 60) if target.events and seconds == math.inf else 0)
+        after = 0.2 + min(whole / (4 if target.events and seconds == math.inf else 50), 60)
         calm = min(
             patience + 2 * target.timeout + 1, 0.6 * whole if self._eventual else 1 + whole / 10
         )
@@ -202,7 +202,7 @@ class _Run:
             self._found.nothing = f"{late.place.name} did not {how} in time{late.last_words()}"
             return False
         errand = self._clients.insist(self._cluster.served, self._workload.first(), until)
-        self._nemesis.wait(lambda: errand.complete is not None, until, starting=True)
+        self._nemesis.wait(lambda: errand.complete is not None, until)
         if not errand.complete:
             self._found.nothing = "the first operations did not succeed in time"
         return bool(errand.complete)
@@ -254,7 +254,7 @@ class _Run:
         self._judged, history = self._journal.lines, History(str(found.history))
         if not found.is_wrong:
             found.judgement = None  # for its memory
-        seconds = round(max(until - time.monotonic(), 0.1), 1)
+        seconds = round(max(until - time.monotonic(), 1), 1)
         budget = Budget(seconds, self._setup.max_memory, in_all=True)
         try:
             read_history(found.history, history, budget, order="lines", drop_cut_line=True)

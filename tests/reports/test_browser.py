@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from random import Random
 from typing import Any
@@ -13,7 +14,7 @@ import pytest
 from playwright.sync_api import expect
 
 from quorate.checkers.histories import check_history
-from quorate.reports import histories
+from quorate.reports import histories, timeline
 from quorate.reports.html import render
 from quorate.tests.checkers.histories.generated import history
 from quorate.tests.cli.exploring.serving import served
@@ -256,3 +257,23 @@ def test_a_crowded_history_opens_with_its_conflict_in_view(page: Any, tmp_path: 
     page.locator("#find").press("Enter")
     assert "lines 605-606, process 29" in page.locator("#detail").inner_text()
     assert not page.locator("#only").is_checked()
+
+
+def test_a_fault_run_is_drawn_by_time(page: Any, tmp_path: Any) -> None:
+    lines = [
+        {"process": 0, "type": kind, "f": "write", "value": 1, "time": time}
+        for kind, time in (("invoke", 1.0), ("ok", 3.0))
+    ]
+    (file := tmp_path / "history.jsonl").write_text("".join(f"{json.dumps(x)}\n" for x in lines))
+    fault = {"number": 1, "kind": "crash", "text": "<img src=x>", "nodes": ["n1"]}
+    run = {"history": file, "verdict": "no violation found", "complaints": []}
+    run |= {"faults": [fault | {"start": 1, "end": 2}], "usage": {"n1": [[1, 9, 0], [2, None, 1]]}}
+    drawn = timeline.timeline("a run", run, [], check_history(file, "register"))
+    (tmp_path / "run.html").write_text(timeline.page([drawn]))
+    page.goto((tmp_path / "run.html").as_uri())
+    assert page.evaluate("whole.operations[0].slice(0, 2)") == [1000, 3000]
+    page.locator("#chart").hover(position={"x": page.evaluate("chart.clientWidth / 2"), "y": 8})
+    assert page.locator("#detail").inner_text() == "fault 1: <img src=x>, 1.00 to 2.00 s"
+    picture = page.evaluate("chart.toDataURL()")
+    page.locator("#closer").click()
+    assert page.evaluate("chart.toDataURL()") != picture

@@ -8,9 +8,11 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.catalog.targets import built_in_targets, find_target
+from quorate.implementations.raft.options import Flaw
 from quorate.implementations.stress import Place
 from quorate.implementations.stress.loopback import NotLoopback, confined, require_text
 from quorate.implementations.stress.places import Listing
+from quorate.tests.docs.test_pages import DOCS
 
 # The command opens no socket, so nothing would be sent even if a guard failed.
 TARGET = """
@@ -116,3 +118,8 @@ def test_a_node_reaches_the_others_through_proxies():
     assert places[1].arguments(words) == [
         *("2", "-pn1=n2>n1", "-pn3=n2>n3", "1,2,3", "n2>db2 n2>n1 None>n2", '${x} {"a"}')
     ]
+
+
+def test_the_guide_says_what_became_of_each_flaw_of_raft():
+    tables = (DOCS / "stress.md").read_text().partition("## Known flaws")[2]
+    assert [one.value for one in Flaw if tables.count(f"`{one.value}`") != 1] == []
