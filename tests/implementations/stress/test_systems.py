@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.implementations.stress.schedule import Fault, draw, only
+from quorate.implementations.stress.schedule import draw, only
 from quorate.implementations.zookeeper.ensemble import missing
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.stress.runs import (
@@ -154,8 +154,11 @@ def test_a_cluster_survives_a_kill_and_a_partition(name):
     ]
 
 
-def test_a_flaw_of_raft_is_found():
-    outage = Fault(1, "outage", 1.5, 0.1, NODES)
-    assert strike(
-        "raft", [outage], 1.6, "rate=60", "patience=120", flaws=["ack_before_fsync"]
-    ).violated
+def test_the_event_logs_show_a_flaw_of_raft(quorate):
+    words = "--flaw=vote_not_recorded", "--only=none", "--set=rate=10", "--time-limit=600"
+    ran = quorate("stress", "raft", *words)
+    assert (ran.status, ran.out.splitlines()[1]) == (
+        1,
+        "violated: the event logs do not fit the spec",
+    )
+    assert "None in the log" in ran.out
