@@ -110,6 +110,13 @@ class Awaits:
     def _value(self, node: ast.expr, out: list[ast.stmt]) -> ast.expr:
         if not waits(node):
             return node
+        if not isinstance(node, ast.Await | ast.BoolOp | ast.IfExp):
+            late = node.comparators[1:] if isinstance(node, ast.Compare) else ()
+            if isinstance(node, (*COMPREHENSIONS, ast.JoinedStr)) or waits(*late):
+                advice = "write a `for` loop" if isinstance(node, COMPREHENSIONS) else _APART
+                raise RefusedError(node, "`await` cannot stand in this expression", advice)
+            self._operands(node, out)
+            return node
         name = self._temporary(node, "value")
         match node:
             case ast.Await(call):
@@ -124,13 +131,6 @@ class Awaits:
                 out.append(ast.If(test, [assignment(name, later)], []))
             case ast.IfExp(test, then, orelse):
                 out.append(ast.If(test, [assignment(name, then)], [assignment(name, orelse)]))
-            case _:
-                late = node.comparators[1:] if isinstance(node, ast.Compare) else ()
-                if isinstance(node, (*COMPREHENSIONS, ast.JoinedStr)) or waits(*late):
-                    advice = "write a `for` loop" if isinstance(node, COMPREHENSIONS) else _APART
-                    raise RefusedError(node, "`await` cannot stand in this expression", advice)
-                self._operands(node, out)
-                return node
         return standing_for(expression(name), node)
 
     def _operands(self, node: ast.expr, out: list[ast.stmt]) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import builtins
 import inspect
+import itertools
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar
@@ -179,9 +180,9 @@ class Names:
             self._given[main.python, name] = self.local(name, name) if name in MEMBERS else name
         self.locals |= set(self._given.values())
 
-    def _fresh(self, name: str) -> str:
-        while name in self._taken:
-            name += "_"
+    def _fresh(self, wanted: str) -> str:
+        numbered = (f"{wanted}_{number}" for number in itertools.count(2))
+        name = next(one for one in itertools.chain([wanted], numbered) if one not in self._taken)
         self._taken.add(name)
         return name
 
@@ -198,7 +199,7 @@ class Names:
         if home is value and name not in self.locals and name not in self.enclosed:
             self._taken.add(name)
             return name
-        known = (n for n, one in self.enclosed.items() if one is value and n.rstrip("_") == name)
+        known = (n for n, one in self.enclosed.items() if one is value and n.startswith(name))
         name = next(known, "") or self._fresh(name)
         self.enclosed[name] = value
         return name

@@ -69,7 +69,7 @@ class Loops(Spec):
 
 
 class Expressions(Spec):
-    """What stands left of an `await` is read before it."""
+    """An operand left of an `await` is read before it."""
 
     x: int = 0
     seen: list[int] = []

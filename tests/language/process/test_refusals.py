@@ -1,4 +1,4 @@
-"""What a process cannot keep or do is refused at the author's line, with what to write instead."""
+"""Code that has no translation is refused at the author's line, with what to write instead."""
 
 import re
 from textwrap import dedent, indent
@@ -108,6 +108,12 @@ def test_a_process_is_refused(body, tmp_path):
 )
 def test_a_class_is_refused(more, tmp_path):
     require_refusal(*example("await point('read')\nawait self.read()", tmp_path, more))
+
+
+def test_a_process_in_a_plain_mixin_is_refused(tmp_path):
+    mixin = "class Mixin:\n    @process\n    async def run(self):  # ignored\n        pass\n"
+    source = f"from quorate.language import *\n{mixin}class Example(Mixin, Spec): ...\n"
+    require_refusal(loaded(source, tmp_path).Example, source.splitlines())
 
 
 @pytest.mark.parametrize("body", ACCEPTED)
