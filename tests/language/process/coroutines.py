@@ -1,12 +1,14 @@
 """The twin of the pass: CPython steps the real coroutines, from the start for every state.
 
-A graph is a set of steps `(before, who, after)`. A state in it has the spec's own variables and
-the line at which each instance waits: 0 before its first statement, and -1 after its last.
+A graph has the steps `(who, seen, next state)` out of each state, and its first state first. `seen`
+has the spec's own variables after the step, and the line at which each instance then waits: 0
+before its first statement, and -1 after its last.
 """
 
 import contextlib
 import gc
 import inspect
+from collections import defaultdict
 from collections.abc import Mapping
 from itertools import product
 
@@ -122,18 +124,18 @@ def real_graph(make, instances, primed, variables):
         finally:
             world.dispose()
 
-    first, whole, _ = replay([])
-    seen, todo, steps = {whole}, [(first, [])], set()
+    _, first, _ = replay([])
+    todo, steps = [(first, [])], {first: set()}
     for before, history in todo:
         moves = [(who, ()) for who in instances]
         for who, picks in moves:
             after, whole, options = replay([*history, (who, picks)])
             moves += [(who, (*picks, one)) for one in options]
             if after is not None:
-                steps.add((before, who, after))
-            if whole is not None and whole not in seen:
-                seen.add(whole)
-                todo.append((after, [*history, (who, picks)]))
+                steps[before].add((who, after, whole))
+            if whole is not None and whole not in steps:
+                steps[whole] = set()
+                todo.append((whole, [*history, (who, picks)]))
     return steps
 
 
@@ -149,21 +151,41 @@ def translated_graph(instance, semantics, instances, variables):
         lines = tuple({"start": 0, "ended": -1}.get(one.name, one.line) for one in places)
         return tuple(plain(named[name]) for name in variables), lines
 
-    todo, steps = list(semantics.initial_states()), set()
-    seen = set(todo)
+    todo = list(semantics.initial_states())
+    steps = {one: set() for one in todo}
     for state in todo:
         for one in (one for one in semantics.successors(state) if one.label.action in owners):
             who = owners[one.label.action], tuple(value for _, value in one.label.parameters)
             fails = isinstance(one.target, Trap)
-            steps.add((visible(state), who, FAILS if fails else visible(one.target)))
-            if not fails and one.target not in seen:
-                seen.add(one.target)
+            steps[state].add((who, FAILS if fails else visible(one.target), one.target))
+            if not fails and one.target not in steps:
+                steps[one.target] = set()
                 todo.append(one.target)
     return steps
 
 
+def in_lockstep(*graphs):
+    """The steps `(place, who, seen)` of each graph. They are equal if the graphs have equal runs.
+
+    A place stands for the states that one history leads to in each, so wrong locals cannot hide.
+    """
+    places = [tuple(frozenset([next(iter(one))]) for one in graphs)]
+    known, found = set(places), [set() for _ in graphs]
+    for number, place in enumerate(places):
+        targets = defaultdict(lambda: [set() for _ in graphs])
+        for side, (graph, states) in enumerate(zip(graphs, place, strict=True)):
+            for who, seen, after in (step for one in states for step in graph.get(one, ())):
+                found[side].add((number, who, seen))
+                targets[who, seen][side].add(after)
+        for sides in (tuple(map(frozenset, one)) for one in targets.values()):
+            if all(sides) and sides not in known:
+                known.add(sides)
+                places.append(sides)
+    return found
+
+
 def both_graphs(instance, semantics=None):
-    """The real graph of an instance whose only steps are processes, and the translated one."""
+    """The real and the translated steps of an instance whose only steps are processes."""
     semantics = semantics or instance.evaluator()
     names = [one.name for one in instance.ir.variables]
     first = dict(zip(names, semantics.initial_states()[0], strict=True))
@@ -176,7 +198,7 @@ def both_graphs(instance, semantics=None):
     primed = {one.name for one in instance.processes if one.places[one.initial].name != "start"}
     variables = [name for name in names if name not in instance.process_variables]
     given = {**instance.parameters, **dict.fromkeys(instance.flaws, True)}
-    return (
+    return in_lockstep(
         real_graph(lambda: instance.spec(**given), instances, primed, variables),
         translated_graph(instance, semantics, instances, variables),
     )
