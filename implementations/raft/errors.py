@@ -1,5 +1,4 @@
 """Raft's error for a request that needs the leader."""
 
-from ..contract import NotLeaderError
-
-__all__ = ["NotLeaderError"]
+from ..contract import LocalError as LocalError
+from ..contract import NotLeaderError as NotLeaderError
