@@ -87,10 +87,10 @@ class _Class:
     def install(self) -> None:
         """Add all members."""
         for owner in (one for one in self.spec.__mro__ if one not in self.classes):
-            for one in (one for one in vars(owner).values() if isinstance(one, Process)):
-                message = f"{one.__name__} would be ignored: {owner.__name__} is not a Spec"
-                place = Function.read(one.function, owner).node
-                raise RefusedError(place, message, f"write {owner.__name__}(Spec)")
+            for lost in (one for one in vars(owner).values() if isinstance(one, Process)):
+                message = f"{lost.__name__} would be ignored: {owner.__name__} is not a Spec"
+                node = Function.read(lost.function, owner).node
+                raise RefusedError(node, message, f"write {owner.__name__}(Spec)")
         made: list[Translation] = []
         for name, owner in self.processes.items():
             declared = vars(owner)[name]
