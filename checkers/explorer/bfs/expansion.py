@@ -38,11 +38,13 @@ class Expansion:
     """Takes all steps of compiled code out of states. `trapped`: one of them had no next state.
 
     `left_out` counts the steps that each bound of the model has left out so far.
+    `cuts` has the same for each state of the last call.
     """
 
     def __init__(self, native: NativeSpec) -> None:
         self.trapped = False
         self.left_out: Counter[str] = Counter()
+        self.cuts: Numbers = np.zeros((0, 0), np.int64)
         self._native = native
         self._call = EXPAND(native.addresses["expand"])
         self._room = RAW_LIMIT
@@ -83,6 +85,7 @@ class Expansion:
         behind = counts[:, len(self._native.spec.actions) :].sum(axis=0).tolist()
         self.left_out.update(dict(zip(self._native.bounds, behind, strict=False)))
         actions = max(len(self._native.spec.actions), 1)
+        self.cuts = counts[:, actions:]
         return np.concatenate([*parts, out[:filled]]), counts[:, :actions]
 
     def _buffer(self) -> Rows:

@@ -7,7 +7,7 @@ successor here begins with the successor that the spec itself has.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from dataclasses import dataclass, field, replace
 
 from ....language.instance import Instance
@@ -105,12 +105,18 @@ class Labelled:
     _notes: tuple[_Notes, ...]
 
     @classmethod
-    def of(cls, instance: Instance) -> Labelled | None:
-        """Returns None if an action chooses in a loop, which only the evaluator can label."""
+    def of(cls, instance: Instance, only: Container[str] | None = None) -> Labelled | None:
+        """Returns None if an action chooses in a loop, which only the evaluator can label.
+
+        With `only`, the steps of other actions have no labels.
+        """
         ir = instance.ir
         notes = tuple(_Notes(action) for action in ir.actions)
         try:
-            actions = tuple(one.noted() for one in notes)
+            actions = tuple(
+                one.noted() if only is None or one.action.name in only else one.action
+                for one in notes
+            )
         except _LoopChoice:
             return None
         more = [

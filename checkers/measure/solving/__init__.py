@@ -1,0 +1,1 @@
+"""Numerical methods for sparse Markov chains. They know nothing of specs."""

@@ -1,0 +1,222 @@
+"""Long-run ratios of rewards in a chain, and their range over the schedules of its open choices."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from functools import cached_property
+from typing import NamedTuple
+
+import numpy as np
+from scipy.sparse import csgraph
+
+from . import clock
+from .elimination import Flags, Floats, Ints, Matrix, Unsolved, matrix, sums
+from .stationary import NEGLIGIBLE, Bias, Stationary, stationary
+
+_POLICIES = 200
+
+
+class Undecided(Exception):
+    """A ratio without a value: some schedule stops its denominator, or confines a run for good."""
+
+
+class Reward(NamedTuple):
+    """A reward for each unit of time in a node, and one for taking an edge."""
+
+    nodes: Floats | Flags | float = 0.0
+    edges: Floats | Flags | float = 0.0
+
+
+class Interval(NamedTuple):
+    """Bounds on a value."""
+
+    low: float
+    high: float
+
+
+@dataclass(frozen=True)
+class Process:
+    """Edges with rates. A node that `decides` has just one of its edges, as a scheduler likes.
+
+    A node in which no time passes is one like any other whose time earns no reward.
+    """
+
+    source: Ints
+    target: Ints
+    rate: Floats
+    decides: Flags
+    start: int
+
+    @property
+    def size(self) -> int:
+        """The number of nodes."""
+        return len(self.decides)
+
+    @cached_property
+    def rates(self) -> Matrix:
+        """All edges as a matrix."""
+        return matrix(self.size, self.source, self.target, self.rate)
+
+    def only(self, edges: Flags) -> Process:
+        """The process with some of its edges."""
+        kept = self.source[edges], self.target[edges], self.rate[edges]
+        return Process(*kept, self.decides, self.start)
+
+    def distances(self, nodes: Flags, *, back: bool = False) -> Floats:
+        """The number of edges from some nodes to each node or, going `back`, from each to them."""
+        graph, ends = self.rates.T if back else self.rates, np.flatnonzero(nodes)
+        if not len(ends):
+            return np.full(self.size, np.inf)
+        found: Floats = csgraph.dijkstra(graph, indices=ends, unweighted=True, min_only=True)
+        return found
+
+    @cached_property
+    def reachable(self) -> Flags:
+        """The nodes that some run from the start reaches."""
+        found = np.zeros(self.size, bool)
+        found[csgraph.breadth_first_order(self.rates, self.start, return_predecessors=False)] = True
+        return found
+
+    @cached_property
+    def part(self) -> Ints:
+        """For each node, the number of its strongly connected part if that is never left, or -1."""
+        count, part = csgraph.connected_components(self.rates, connection="strong")
+        left = np.zeros(count, bool)
+        left[part[self.source[part[self.source] != part[self.target]]]] = True
+        return np.where(left[part], -1, part)
+
+    def closed(self, among: Flags) -> Ints:
+        """The numbers of the parts that are never left, among some nodes."""
+        return np.unique(self.part[among & (self.part >= 0)])
+
+    @cached_property
+    def lasting(self) -> Flags:
+        """The nodes of the parts that are reached and never left."""
+        return self.reachable & (self.part >= 0)
+
+    @cached_property
+    def is_open(self) -> bool:
+        """True if a schedule may matter in the long run."""
+        chosen = self.decides & self.reachable
+        chosen[self.start] &= self.lasting[self.start]
+        return bool(chosen.any())
+
+    @cached_property
+    def steady(self) -> Stationary:
+        """The long run of the one lasting part, without open choices. Raises Unsolved."""
+        return self._steady(self.lasting)
+
+    def _steady(self, nodes: Flags) -> Stationary:
+        at = np.flatnonzero(nodes)
+        found = stationary(self.rates[at][:, at])
+        times, errors = np.zeros(self.size), np.zeros(self.size)
+        times[at], errors[at] = found.times, found.errors
+        return Stationary(times, errors, int(at[found.reference]))
+
+    def earned(self, reward: Reward) -> Floats:
+        """The reward of each node for a unit of time, with that of its edges."""
+        earned: Floats = sums(self.source, self.rate * reward.edges, self.size)
+        return earned + reward.nodes
+
+    def ratio(self, gain: Reward, per: Reward) -> Interval:
+        """One reward for each unit of another in the long run. Raises Undecided, Unsolved.
+
+        The process must have one lasting part.
+        """
+        if not self.is_open:
+            return _ratio(self.steady, self.earned(gain), self.earned(per))
+        return Interval(
+            _Search(self, gain, per, -1).best().low, _Search(self, gain, per, 1).best().high
+        )
+
+
+def _ratio(steady: Stationary, gain: Floats, per: Floats) -> Interval:
+    def bounds(reward: Floats) -> Interval:
+        if not reward[steady.times > 0].any():
+            return Interval(0.0, 0.0)
+        total, error = float(steady.times @ reward), float(steady.errors @ reward) + NEGLIGIBLE
+        return Interval(max(total - error, 0.0), total + error)
+
+    above, below = bounds(gain), bounds(per)
+    if not below.high:
+        raise Undecided
+    if not below.low:
+        raise Unsolved("an event is too rare for floating-point numbers")
+    return Interval(above.low / below.high, above.high / below.low)
+
+
+class _Search:
+    """Policy iteration for the highest ratio or, with a `sign` of -1, the lowest."""
+
+    def __init__(self, process: Process, gain: Reward, per: Reward, sign: int) -> None:
+        self.process, self.sign = process, sign
+        self.nodes = [one.nodes for one in (gain, per)]
+        self.edges = [np.broadcast_to(one.edges, process.rate.shape) for one in (gain, per)]
+        self.options = np.flatnonzero((process.decides & process.reachable)[process.source])
+        self.owner, self.target = process.source[self.options], process.target[self.options]
+
+    def _picked(self, worth: Floats) -> Ints:
+        """The position of the option of the highest worth, for each node that decides."""
+        order = np.lexsort((-worth, self.owner))
+        return order[np.unique(self.owner[order], return_index=True)[1]]
+
+    def _under(self, policy: Ints) -> tuple[Process, list[Floats]]:
+        process = self.process
+        edges = (process.reachable & ~process.decides)[process.source]
+        edges[self.options[policy]] = True
+        chain = process.only(edges)
+        both = zip(self.nodes, self.edges, strict=True)
+        return chain, [chain.earned(Reward(nodes, along[edges])) for nodes, along in both]
+
+    def _judged(self, policy: Ints) -> tuple[Ints, Interval, Floats, Floats]:
+        """Lead all runs to the policy's best part. Return that policy, its ratio, and for each
+        option its advantage and the rounding error of that.
+        """
+        clock.look()
+        process = self.process
+        chain, (gain, per) = self._under(policy)
+        parts = [chain._steady(chain.part == one) for one in chain.closed(process.reachable)]
+        steady = max(parts, key=lambda one: self.sign * _ratio(one, gain, per).low)
+        ratio = _ratio(steady, gain, per)
+        if len(parts) > 1:
+            distance = process.distances(steady.times > 0, back=True)
+            if not np.isfinite(distance[process.reachable]).all():
+                raise Undecided
+            astray = np.isfinite(chain.distances((chain.part >= 0) & (distance > 0), back=True))
+            policy = np.where(
+                astray[self.owner[policy]], self._picked(-distance[self.target]), policy
+            )
+            chain, (gain, per) = self._under(policy)
+        value = float(steady.times @ gain) / float(steady.times @ per)
+        live = process.reachable
+        bias = Bias(chain.rates, steady.reference, live, gain - value * per, gain + value * per)
+        gained, spent = (one[self.options] for one in self.edges)
+        worth = self.sign * (gained - value * spent + bias.gain(self.owner, self.target))
+        noise = 1e-13 * (bias.size[self.owner] + bias.size[self.target] + gained + value * spent)
+        return policy, ratio, worth, noise
+
+    def best(self) -> Interval:
+        """The ratio of the best schedule."""
+        policy, ratio, worth, noise = self._judged(self._picked(np.zeros(len(self.options))))
+        for _ in range(_POLICIES):
+            better = self._picked(worth)
+            advantage = worth[better] - worth[policy]
+            sure = advantage > noise[better] + noise[policy]
+            # An advantage within the rounding errors counts if it changes the ratio.
+            changed = sure if sure.any() else advantage > 0
+            if not changed.any():
+                return ratio
+            before = ratio
+            policy, ratio, worth, noise = self._judged(np.where(changed, better, policy))
+            if not sure.any() and not self._beats(ratio, before):
+                return Interval(min(ratio.low, before.low), max(ratio.high, before.high))
+        raise Unsolved("the search for the best schedule does not end")
+
+    def _beats(self, one: Interval, other: Interval) -> bool:
+        return one.low > other.high if self.sign > 0 else one.high < other.low
+
+
+def is_point(interval: Interval) -> bool:
+    """True if an interval is no wider than rounding makes it."""
+    return math.isclose(*interval, rel_tol=1e-7)
