@@ -1,4 +1,4 @@
-"""State-space charts as static SVG, which needs no script and can be printed."""
+"""Charts as static SVG, which needs no script and can be printed."""
 
 from __future__ import annotations
 
@@ -69,6 +69,24 @@ def by_size(sizes: Sequence[tuple[str, int]]) -> Chart:
         f"({first[0]}) to {last[1]:,} ({last[0]}); the scale is logarithmic."
     )
     return _chart([_bars(bars), *drawn], _ROW * len(ordered), text)
+
+
+def curve(title: str, points: Sequence[tuple[str, str, float, float]]) -> Chart:
+    """A line through points: each has a name, a text, and the two ends of its height, 0 to 1."""
+    step, drawn, line = WIDTH / len(points), [], []
+    every = math.ceil(len(points) / 7)  # labels that fit
+    for number, (name, text, low, high) in enumerate(points):
+        x, (below, above) = (number + 0.5) * step, (_BASE - (_BASE - _TOP) * y for y in (low, high))
+        line.append(f"{x:.1f},{(below + above) / 2:.1f}")
+        drawn.append(_bars([f"M{x - 2.5:.1f} {above - 2.5:.1f}h5v{below - above + 5:.1f}h-5z"]))
+        if number % every == 0:
+            drawn.append(_text(x, _HEIGHT - 4, name, "middle"))
+        if number in (0, len(points) - 1):
+            edge = (WIDTH, "end") if number else (0, "start")
+            drawn.append(_text(edge[0], above - 6, text, edge[1]))
+    axis = f'<line class="axis" x1="0" x2="{WIDTH}" y1="{_BASE}" y2="{_BASE}"/>'
+    through = f'<polyline class="axis" fill="none" points="{" ".join(line)}"/>'
+    return _chart([axis, through, *drawn], _HEIGHT, f"The {title}.")
 
 
 def _chart(parts: Sequence[str], height: int, text: str) -> Chart:

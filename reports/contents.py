@@ -10,6 +10,7 @@ from .counterexample import Counterexample
 from .implementations import Implementation
 from .judged import Claim, Judged, Standing
 from .listing import Listing
+from .measures import Measurement
 
 GOOD = ("holds", "reached")
 _VERDICTS = ("violated", "unreached", "inconclusive", "limited", *GOOD, "not checked")
@@ -137,6 +138,7 @@ class Protocol:
     definitions: Mapping[str, str] = field(default_factory=dict)
     premises: tuple[Premise, ...] = ()
     glossary: Glossary = Glossary()
+    measurements: tuple[Measurement, ...] = ()
 
     @property
     def found(self) -> tuple[Case, ...]:

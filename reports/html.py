@@ -18,6 +18,7 @@ from .charts import Chart, by_depth, by_size
 from .contents import Case, Contents, Protocol, states
 from .counterexample import FALSE, Counterexample, Step
 from .judged import Standing
+from .measures import dependency_rows, method_text
 from .problems import assurance, problems, promise
 
 PAGE = Path(__file__).parent / "page"
@@ -90,6 +91,8 @@ def _environment() -> Environment:
         count=counted,
         counted=lambda protocol, word: protocol.count(Standing(word)),
         charts=_charts,
+        dependency_rows=dependency_rows,
+        method_text=method_text,
         fallen=_fallen,
         sort=_sort,
         truth=_truth,

@@ -29,6 +29,8 @@ _ADAPTER = "adapter:adapter"
 SURVIVORS = "survivors.toml"
 EXPECTED = ("holds", "violated", "error")
 CODE_EXPECTED = ("conforms", "diverges")
+RATE_TABLES = ("rates", "choices", "counters", "dependencies", "bounds")
+"""The tables of a file of rates, which may also stand in a manifest."""
 DEADLOCK = "deadlock"
 """The name under which the absence of deadlocks is asked for among the properties."""
 
@@ -281,6 +283,36 @@ class DefectEntry:
 
 
 @dataclass(frozen=True)
+class MeasureEntry:
+    """A question for `quorate measure` and the report. The keys are that command's options."""
+
+    name: str
+    """The name in the report."""
+    rates: str = ""
+    """A file of rates, from the manifest's folder; by default the manifest itself."""
+    instance: str = ""
+    """The instance; by default the first."""
+    parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """Overrides of that instance's parameters."""
+    share: str = ""
+    """A method whose long-run share of time is wanted."""
+    recovery: str = ""
+    """A method for which the time until it is true again is wanted."""
+    reach: str = ""
+    """A method for which the time until it is first true is wanted."""
+    by: str = ""
+    """A duration: the probability of `reach` by then is wanted."""
+    per: str = ""
+    """The counter, action, method or duration for each of which the counters are wanted."""
+    sensitivity: bool = False
+    """If true, the rates are ranked by their effect."""
+    sweep: str = ""
+    """`NAME=A,B,C` or `NAME=A..B`: a parameter or rate, and its values."""
+    fast: bool = True
+    """If false, the report has it only with `--slow`."""
+
+
+@dataclass(frozen=True)
 class Manifest:
     """A validated manifest. The code it names has not been imported.
 
@@ -313,6 +345,7 @@ class Manifest:
     own_bounds: bool = False
     lifts: tuple[LiftEntry, ...] = ()
     no_code: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    measures: tuple[MeasureEntry, ...] = ()
 
     def lift(self, name: str | None) -> LiftEntry | None:
         """The lift of that name, if there is one."""
@@ -402,8 +435,9 @@ def _manifest(path: Path, text: str) -> Manifest:
         "defects",
         "survivors",
         "lifts",
+        "measures",
     )
-    _known(table, ("model", "flaws", "no_code", *families), f"{path}")
+    _known(table, ("model", "flaws", "no_code", *families, *RATE_TABLES), f"{path}")
     model = table.get("model")
     if not isinstance(model, dict):
         raise ManifestError(f"{path}: no [model] table")
@@ -417,6 +451,7 @@ def _manifest(path: Path, text: str) -> Manifest:
         flaws=_by_flaw(table, "flaws", "source", path),
         no_code=_by_flaw(table, "no_code", "reason", path),
         lifts=_entries(table, "lifts", LiftEntry, path),
+        measures=_entries(table, "measures", MeasureEntry, path),
         out_of_reach=_entries(table, "out_of_reach", OutOfReachEntry, path),
         logs=_entries(table, "logs", LogEntry, path),
         runs=_entries(table, "runs", RunEntry, path),

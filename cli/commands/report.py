@@ -75,7 +75,7 @@ def command(
     else:
         configuration, folder = read_configuration(config)
     configuration = changed(configuration, slow=slow, workers=workers)
-    out, effort = out or DEFAULT_OUT, Effort(trials=trials)
+    out, effort = out or DEFAULT_OUT, Effort(trials=trials, slow=configuration.slow)
     return report(models or (), configuration, folder, out, cache=cache, since=since, effort=effort)
 
 

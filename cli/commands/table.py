@@ -29,6 +29,7 @@ _COMMANDS = {
     "cluster": ("cluster", "Run a cluster of nodes on this machine."),
     "resolve": ("resolve", "Finish the database transactions that a crash left in doubt."),
     "stress": ("stress", "Run a system as real processes under faults."),
+    "measure": ("measure", "Compute availability, times and costs from rates."),
     "report": ("report", "Write an HTML report."),
     "explore": ("explore", "Step through a model or a trace in a browser."),
     "bisect": ("bisect", "Find the package versions that have a bug."),

@@ -34,6 +34,7 @@ from ..running import replay
 from ..running.conform import ENGINE
 from ..running.instances import CORRECT as WITHOUT_FLAWS
 from ..running.instances import runnable
+from ..running.measure import for_report
 from .implementations import REPLAY
 from .locations import relative
 from .premises import premises
@@ -59,6 +60,8 @@ class Effort:
     max_states: int = 100_000
     seconds: float = 10.0
     trials: float = 15.0
+    slow: bool = False
+    """True if the slow ones of a manifest's measures are taken too."""
 
 
 def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) -> Protocol:
@@ -90,6 +93,11 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
         definitions={name: _source(model.definition(name)) for name in model.properties},
         premises=premises(model, cases, attribute_meanings(model.spec), effort.trials),
         glossary=glossary_of(model, instance),
+        measurements=tuple(
+            for_report(model, one)
+            for one in manifest.measures
+            if effort.seconds and (one.fast or effort.slow)
+        ),
     )
 
 

@@ -92,6 +92,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
         ("progress.md", None),
         ("implementations.md", None),
         ("histories.md", None),
+        ("measure.md", None),
     ],
 )
 def test_a_page_is_true(page: str, before: str | None, quorate: Quorate, monkeypatch) -> None:

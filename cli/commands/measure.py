@@ -1,0 +1,146 @@
+"""`quorate measure`: availability, times and costs of a model, from rates beside it."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from ...language.base.failures import UsageError
+from ...reports.measures import Measurement
+from ..catalog.layers import select
+from ..catalog.manifest import MeasureEntry
+from ..catalog.registry import find
+from ..catalog.settings import assignments, settle
+from ..running.measure import Limits, document, of_dependencies, rates_of, read_rates, run
+from ..terminal.options import (
+    MODEL_HELP,
+    FlawOption,
+    InstanceOption,
+    JsonOption,
+    SetOption,
+    TimeLimitOption,
+    int_option,
+    path_option,
+    text_option,
+)
+from ..terminal.outputs import JsonOutput, Output
+from ..terminal.status import Status, guarded, tell, unread
+
+if TYPE_CHECKING:  # it needs SciPy
+    from ...checkers.measure.chain import Chain
+
+EPILOG = (
+    "METHOD is a method of the spec that returns a bool, or 'not METHOD'. Without a question, "
+    "those under [[measures]] in the manifest are answered."
+)
+_MODEL = f"{MODEL_HELP} Not needed for [dependencies] alone."
+_PER = "Give each counter per NAME: a counter, an action, a METHOD turning true, or a duration."
+_SWEEP = "Draw a curve over a parameter or a rate: servers=3,5,7 or 'restart=1 min..1 h'."
+_SYMMETRY = "Count states up to renaming of nodes, where that is exact."
+
+
+@guarded(doing="measuring")
+def command(
+    model: Annotated[str | None, typer.Argument(metavar="[MODEL]", help=_MODEL)] = None,
+    rates: Annotated[Path | None, path_option("FILE", "Rates. Default: the manifest's.")] = None,
+    share: Annotated[
+        str, text_option("METHOD", "Long-run share of time in which it is true.")
+    ] = "",
+    recovery: Annotated[str, text_option("METHOD", "Time until it is true again.")] = "",
+    reach: Annotated[str, text_option("METHOD", "Time until it is first true.")] = "",
+    by: Annotated[str, text_option("DURATION", "Probability of --reach by this time.")] = "",
+    per: Annotated[str, text_option("NAME", _PER)] = "",
+    sensitivity: Annotated[
+        bool, typer.Option("--sensitivity", help="Rank the rates by their effect.")
+    ] = False,
+    sweep: Annotated[str, text_option("NAME=VALUES", _SWEEP)] = "",
+    export: Annotated[
+        Path | None, path_option("FILE", "Write the chain for PRISM and Storm; as DRN to FILE.drn.")
+    ] = None,
+    instance: InstanceOption = None,
+    set_: SetOption = None,
+    flaw: FlawOption = None,
+    symmetry: Annotated[bool, typer.Option("--symmetry/--no-symmetry", help=_SYMMETRY)] = True,
+    max_states: Annotated[int | None, int_option("Simulate a graph of more than N states.")] = None,
+    time_limit: TimeLimitOption = None,
+    seed: Annotated[int, int_option("Random seed of a simulation.", 0)] = 0,
+    json: JsonOption = None,
+) -> Status:
+    """Compute availability, recovery times and costs of a model, as a Markov chain with rates."""
+    output = JsonOutput(json)
+    asked = MeasureEntry(
+        "", "", instance or "", {}, share, recovery, reach, by, per, sensitivity, sweep
+    )
+    if export and sweep:
+        raise UsageError("--export writes one chain, so it cannot go with --sweep")
+    exporter = _Exporter(export) if export else None
+    limits = Limits(symmetry, max_states, time_limit, seed, exporter)
+    if model is None:
+        found = [_without_model(rates, asked)]
+    else:
+        found = _measurements(model, asked, rates, set_ or [], flaw or [], limits)
+    with unread():
+        for number, one in enumerate([] if output.on_stdout else found):
+            tell("\n" * bool(number) + f"{one.name}\n" * bool(one.name) + "\n".join(one.lines()))
+    every = [document(one) for one in found]
+    output.write({"measures": every} if found[0].name else every[0])
+    if exporter and not exporter.written:
+        raise UsageError(f"--export {export}: no chain was written")
+    refused = any(point.found.refusals for one in found for point in one.points)
+    return Status.INCONCLUSIVE if refused else Status.HOLDS
+
+
+def _is_question(asked: MeasureEntry) -> bool:
+    return bool(asked.share or asked.recovery or asked.reach or asked.by or asked.per)
+
+
+def _without_model(rates: Path | None, asked: MeasureEntry) -> Measurement:
+    needs = read_rates(rates)[1] if rates and not _is_question(asked) else None
+    if needs is None:
+        raise UsageError("give a MODEL, or only --rates FILE with [dependencies]")
+    return of_dependencies(needs, str(rates))
+
+
+def _measurements(
+    name: str,
+    asked: MeasureEntry,
+    rates: Path | None,
+    set_: list[str],
+    flaws: list[str],
+    limits: Limits,
+) -> list[Measurement]:
+    model, settings = select(find(name), asked.instance or None, set_, flaws)
+    listed = model.manifest.measures if model.manifest else ()
+    if _is_question(asked) or limits.export or not listed:
+        return [run(model, settings, asked, rates or rates_of(model, asked), limits)]
+    found = []
+    for entry in listed:
+        given = assignments({**entry.parameters, **settings.given.parameters})
+        own = settle(
+            model, instance=asked.instance or entry.instance or None, set_=given, flaws=flaws
+        )
+        swept = entry.sweep.partition("=")[0].strip()
+        changed = replace(
+            entry,
+            sensitivity=asked.sensitivity or entry.sensitivity,
+            sweep=asked.sweep or ("" if swept in settings.given.parameters else entry.sweep),
+        )
+        one = run(model, own, changed, rates or rates_of(model, entry), limits)
+        found.append(replace(one, name=entry.name))
+    return found
+
+
+class _Exporter:
+    """Writes a chain to the file of `--export`."""
+
+    def __init__(self, path: Path) -> None:
+        self._output, self._drn = Output(str(path), "--export"), path.suffix == ".drn"
+        self.written = False
+
+    def __call__(self, chain: Chain, methods: tuple[str, ...]) -> None:
+        from ...checkers.measure.export import exported
+
+        self.written = self._output.write_text(exported(chain, methods, drn=self._drn))

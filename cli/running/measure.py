@@ -1,0 +1,275 @@
+"""Runs a measurement: reads its rates, builds its instances, and gives its JSON object."""
+
+from __future__ import annotations
+
+import importlib.util
+import inspect
+import math
+import re
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from pathlib import Path
+from types import FunctionType
+from typing import TYPE_CHECKING, Any
+
+from ...checkers.errors import SpecProblem
+from ...checkers.measure import units
+from ...checkers.measure.dependencies import Dependencies
+from ...checkers.measure.figures import Figure, Measured, Question, method_of, property_of
+from ...checkers.measure.rates import Rates, Rule, rate_rule
+from ...checkers.measure.tables import Entry
+from ...language import witness
+from ...language.base.diagnostics import SpecErrors
+from ...language.base.failures import UsageError
+from ...language.base.kinds import Kind
+from ...language.declare.declarations import mark_of
+from ...language.ir.capacity import LimitError
+from ...language.spec import Spec
+from ...reports.measures import Measurement, Point
+from ..catalog.manifest import RATE_TABLES, MeasureEntry
+from ..catalog.registry import Model
+from ..catalog.settings import Settings, assignments, settle
+from ..terminal.outputs import stdout_is_ours
+from ..terminal.stages import doing
+from ..terminal.suggest import brief, unknown
+from .opinions import trusted
+
+if TYPE_CHECKING:  # it needs SciPy
+    from ...checkers.measure.chain import Chain
+
+_MOST_POINTS, _POINTS = 100, 7
+
+
+@dataclass(frozen=True)
+class Limits:
+    """The options of the engine. `export` is given the chain and the names of its methods."""
+
+    symmetry: bool = True
+    max_states: int | None = None
+    time_limit: float | None = None
+    seed: int = 0
+    export: Callable[[Chain, tuple[str, ...]], None] | None = None
+
+
+def read_rates(path: Path) -> tuple[Rates, Dependencies | None]:
+    """The tables of a file of rates, or of a manifest. Raises FileError."""
+    whole = Entry.read(path)
+    tables = whole.table(None if "model" in whole.value else RATE_TABLES)
+    needs = Dependencies(tables["dependencies"]) if "dependencies" in tables else None
+    return Rates.of(whole.file, tables), needs
+
+
+def rates_of(model: Model, entry: MeasureEntry) -> Path:
+    """The file with the rates of a manifest's entry. Raises UsageError."""
+    if model.nearest is None:
+        raise UsageError(f"{model.name} has no manifest with [rates]: give --rates FILE")
+    return model.nearest.path.parent / entry.rates if entry.rates else model.nearest.path
+
+
+def _conditions(model: Model) -> dict[str, Callable[..., Any]]:
+    """The methods and properties that take nothing but the state."""
+    found: dict[str, Any] = dict(model.outside)
+    for name in sorted(set(dir(model.spec)) - set(dir(Spec))):
+        member = inspect.getattr_static(model.spec, name, None)
+        found[name] = member.fget if isinstance(member, property) else member
+
+    def fits(function: object) -> bool:
+        mark = mark_of(function)
+        if not isinstance(function, FunctionType) or function.__code__.co_argcount != 1:
+            return False
+        is_bool = function.__annotations__.get("return", bool) in (bool, "bool")
+        return is_bool and (mark is None or mark.role in ("property", "constraint"))
+
+    return {name: one for name, one in found.items() if fits(one)}
+
+
+def _as_properties(model: Model, question: Question) -> Model:
+    """The model with the measured methods as its only properties from outside."""
+    known, outside = _conditions(model), {}
+    for name in question.methods:
+        if name not in known:
+            hint = "a measured method takes only `self`, and returns a bool"
+            raise unknown(f"method of {model.name}", name, known, hint)
+        one: Any = known[name]
+        copy = FunctionType(one.__code__, one.__globals__, name, one.__defaults__, one.__closure__)
+        copy.__annotations__ = one.__annotations__
+        outside[property_of(name)] = witness(copy)
+    return replace(model, outside=outside)
+
+
+def _question(model: Model, entry: MeasureEntry, rates: Rates) -> tuple[Question, Rates]:
+    """The question, and the rates with a counter for the action of `--per`."""
+    if entry.by and not entry.reach:
+        raise UsageError("--by needs --reach METHOD")
+    with _option("--by").blamed():
+        by = units.duration(entry.by) if entry.by else None
+    question = Question(entry.share, entry.recovery, entry.reach, by, entry.per)
+    question, per = replace(question, sensitivity=entry.sensitivity), entry.per
+    if per and not rates.counters.keys() - {per}:
+        raise UsageError(f"--per needs a counter: in {rates.file}, [counters.messages] deliver = 1")
+    if not per or per in rates.counters:
+        return question, rates
+    if method_of(per) in _conditions(model):
+        return replace(question, per_condition=True), rates
+    subject = per.partition("(")[0]
+    if mark_of(getattr(model.spec, subject, None)) or subject in (one.value for one in Kind):
+        counter = (Rule.of(Entry(1, "--per", (per,), {}), 1.0),)
+        return question, replace(rates, counters={**rates.counters, per: counter})
+    with _option("--per").blamed():
+        advice = f"give a counter ({', '.join(rates.counters)}), an action, a method or a duration"
+        return replace(question, per=units.duration(per, advice)), rates
+
+
+def _option(name: str) -> Entry:
+    return Entry(None, name, (), {})
+
+
+def _sweep(text: str, model: Model) -> tuple[str, list[str], bool]:
+    """The name, the values, and True if it is a parameter."""
+    found = re.fullmatch(r"\s*([\w.]+(?:\(.*\))?)\s*=(.+)", text)
+    if found is None:
+        raise UsageError(f"--sweep {brief(text)}: write NAME=A,B,C or NAME=A..B")
+    name, values = found[1], [one.strip() for one in found[2].split(",")]
+    is_parameter = name in model.parameters or (
+        isinstance(getattr(model.spec, name, None), int) and name not in model.flaws
+    )
+    first, dots, last = (one.strip() for one in found[2].partition(".."))
+    if dots and is_parameter:
+        if not re.fullmatch(r"-?[0-9]{1,9} -?[0-9]{1,9}", f"{first} {last}"):
+            raise UsageError(f"--sweep {brief(text)}: the ends of a parameter's range are ints")
+        values = list(map(str, range(int(first), int(last) + 1)[: _MOST_POINTS + 1]))
+    elif dots:
+        with _option("--sweep").blamed():
+            ends = units.rate(first), units.rate(last)
+        if not all(ends):
+            raise UsageError(f"--sweep {brief(text)}: a range of rates cannot end at 0")
+        steps = ((ends[0] / ends[1]) ** (n / (_POINTS - 1)) for n in range(1, _POINTS - 1))
+        values = [first, *(units.duration_text(one / ends[0]) for one in steps), last]
+    if not 0 < len(values) <= _MOST_POINTS:
+        raise UsageError(f"--sweep {brief(text)}: give from 1 to {_MOST_POINTS} values")
+    return name, values, is_parameter
+
+
+def _cases(
+    sweep: str, model: Model, settings: Settings, rates: Rates
+) -> tuple[str, list[tuple[str, Settings, Rates]]]:
+    """The name of what is swept, and each of its values with the settings and rates for it."""
+    if not sweep:
+        return "", [("", settings, rates)]
+    name, values, is_parameter = _sweep(sweep, model)
+    cases = []
+    for value in values:
+        if is_parameter:
+            given = settle(model, set_=[f"{name}={value}"]).given.parameters
+            cases.append(
+                (value, replace(settings, parameters={**settings.parameters, **given}), rates)
+            )
+        else:
+            rule = rate_rule(Entry(value, "--sweep", (name,), {}))
+            cases.append((value, settings, rates.with_rate(rule)))
+    return name, cases
+
+
+def _measured(
+    model: Model, settings: Settings, rates: Rates, question: Question, limits: Limits
+) -> Measured:
+    if importlib.util.find_spec("scipy") is None:
+        raise UsageError("measuring needs SciPy: pip install 'quorate-protocol-checker[measure]'")
+    from ...checkers.measure.engine import Options, measure
+
+    export = limits.export
+    on_chain = (lambda chain: export(chain, question.methods)) if export else None
+    options = Options(limits.symmetry, limits.max_states, limits.time_limit, limits.seed, on_chain)
+    with stdout_is_ours():
+        instance, remarks = trusted(_as_properties(model, question), settings)
+        with doing("building and solving the chain"):
+            found = measure(instance, rates, question, options)
+    found.notes += remarks
+    return found
+
+
+def run(
+    model: Model, settings: Settings, entry: MeasureEntry, path: Path, limits: Limits
+) -> Measurement:
+    """Answer an entry's questions with the rates of a file. Raises UsageError, SpecErrors."""
+    rates, needs = read_rates(path)
+    question, rates = _question(model, entry, rates)
+    if not (question.is_long_run or question.reach or limits.export):
+        if needs is None:
+            asks = "--share, --recovery or --reach METHOD, or --per NAME"
+            raise UsageError(f"nothing is asked: give {asks}, or list [[measures]] in the manifest")
+        return of_dependencies(needs, rates.file)
+    if not rates.rates:
+        raise UsageError(f"{rates.file} has no [rates]: add some, or give --rates FILE")
+    swept, cases = _cases(entry.sweep, model, settings, rates)
+    points = [Point(at, _measured(model, own, its, question, limits)) for at, own, its in cases]
+    fixed = {name: value for name, value in settings.parameters.items() if name != swept}
+    words = [model.name, *assignments(fixed), *(f"+{one}" for one in settings.flaws)]
+    shown = [(one.entry.key, str(one.entry.value)) for one in rates.rates if one.entry.key != swept]
+    found = Measurement(entry.name, " ".join(words), tuple(points), swept, rates=tuple(shown))
+    if needs is None or swept or points[0].found.refusals:
+        return found
+    judged = of_dependencies(needs, "", points[0].found.figures.get("unavailability"))
+    return replace(found, wholes=judged.wholes, start_order=judged.start_order)
+
+
+def of_dependencies(needs: Dependencies, file: str, measured: Figure | None = None) -> Measurement:
+    """The answers about a graph of dependencies. Raises FileError."""
+    order = tuple(map(tuple, needs.start_order()))
+    return Measurement("", file, wholes=tuple(needs.wholes(measured)), start_order=order)
+
+
+def for_report(model: Model, entry: MeasureEntry) -> Measurement:
+    """The measurement of a manifest's entry, or the reason why there is none."""
+    try:
+        settings = settle(
+            model, instance=entry.instance or None, set_=assignments(entry.parameters)
+        )
+        found = run(model, settings, entry, rates_of(model, entry), Limits())
+    except (UsageError, SpecErrors, SpecProblem, LimitError) as error:
+        return Measurement(entry.name, model.name, problem=str(error))
+    return replace(found, name=entry.name)
+
+
+def _values(figures: Mapping[str, Figure]) -> dict[str, Any]:
+    found: dict[str, Any] = {name: one.value for name, one in figures.items()}
+    if "unavailability" in found:
+        found["nines"] = (
+            abs(math.log10(found["unavailability"])) if found["unavailability"] else None
+        )
+    ends = {n: {"low": f.low, "high": f.high, "cause": f.cause.value} for n, f in figures.items()}
+    return found | {"intervals": ends}
+
+
+def _answers(found: Measured) -> dict[str, Any]:
+    method = "simulated" if found.steps is not None else "computed"
+    about = {"method": method, "states": found.states, "transitions": found.transitions}
+    about |= {"steps": found.steps, "symmetry": found.symmetric, "share": None}
+    about |= _values(found.figures)
+    return about | {
+        "sensitivity": found.sensitivity,
+        "refusals": found.refusals,
+        "notes": found.notes,
+    }
+
+
+def document(found: Measurement) -> dict[str, Any]:
+    """The JSON object of a measurement. Times are in seconds."""
+    about: dict[str, Any] = {"name": found.name, "setting": found.setting}
+    if found.swept:
+        points = [{"value": one.value, **_answers(one.found)} for one in found.points]
+        about["sweep"] = {"name": found.swept, "points": points}
+    elif found.points:
+        about |= _answers(found.points[0].found)
+    if found.wholes:
+        wholes = {}
+        for one in found.wholes:
+            down = one.unavailability
+            figures = {"availability": down.scaled(-1, 1), "unavailability": down}
+            wholes[one.name] = _values(figures | {"downtime_per_year": down.scaled(units.YEAR)}) | {
+                "single_points_of_failure": one.single_points,
+                "minimal_cut_sets": one.cuts,
+                "more_cut_sets": one.more_cuts,
+            }
+        about["dependencies"] = {"wholes": wholes, "start_order": found.start_order}
+    return about

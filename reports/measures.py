@@ -1,0 +1,218 @@
+"""Measured figures as text and curves, for the terminal and the report."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+
+from ..checkers.measure.dependencies import Whole
+from ..checkers.measure.figures import CONFIDENCE, Cause, Figure, Measured
+from ..checkers.measure.units import YEAR, duration_text
+from .charts import Chart, curve
+
+_DIGITS = 7
+_WIDTH = 40
+_CAUSES = {
+    Cause.SCHEDULES: "depending on the schedule",
+    Cause.BOUND: "depending on what lies beyond a bound",
+    Cause.SAMPLING: f"with {CONFIDENCE:.0%} confidence",
+}
+_Format = Callable[[float, int], str]
+
+
+def _number(value: float, digits: int) -> str:
+    return f"{float(f'{value:.{digits}g}'):.{max(digits, 6)}g}"
+
+
+def _percent_up(down: float, digits: int) -> str:
+    """The share that is left, with as many digits as `down` is to have."""
+    if 0 < down < 1e-20:
+        return "almost 100 %"
+    return f"{(100 - 100 * Decimal(f'{down:.{digits}g}')).normalize():f} %"
+
+
+def _nines(down: float, digits: int) -> str:
+    return f"{abs(math.log10(down)):.2f}" if down > 0 else "∞"
+
+
+def text_of(figure: Figure, shown: _Format = _number, *, falling: bool = False) -> str:
+    """A figure with the digits that both its ends agree on, or a range."""
+    if figure.cause is Cause.ROUNDING:
+        for digits in range(_DIGITS, 0, -1):
+            # The ends may straddle a rounding step: half a unit of the last digit is allowed.
+            if figure.high - figure.low <= figure.high * 10.0**-digits / 2:
+                return shown((figure.low + figure.high) / 2, digits)
+    digits = 3 if figure.cause is Cause.SAMPLING else 6
+    ends = [shown(one, digits) for one in (figure.low, figure.high)][:: -1 if falling else 1]
+    span = " to ".join(ends)
+    return span if figure.estimate is None else f"{shown(figure.estimate, digits)} ({span})"
+
+
+def _share_rows(what: str, down: Figure, up: Figure | None = None) -> Iterator[tuple[str, str]]:
+    share = text_of(down, _percent_up, falling=True)
+    if up is not None and up.high < 0.5:
+        share = text_of(up, lambda value, digits: f"{_number(100 * value, digits)} %")
+    yield what, _with_cause(share, down)
+    yield "  nines", text_of(down, _nines, falling=True)
+    yield "  unavailability", text_of(down)
+    yield "  downtime a year", text_of(down.scaled(YEAR), duration_text)
+
+
+def _with_cause(text: str, figure: Figure) -> str:
+    return f"{text}, {_CAUSES[figure.cause]}" if figure.cause in _CAUSES else text
+
+
+def title_of(found: Measured, name: str) -> tuple[str, _Format]:
+    """The words for a figure, and its format."""
+    asked = found.question
+    by = duration_text(asked.by or 0, 6)
+    per = duration_text(asked.per, 6) if isinstance(asked.per, float) else asked.per
+    titles = {
+        "unavailability": f"share of time without {asked.share}".replace("without not", "with"),
+        "recovery_mean": f"mean time until {asked.recovery} again",
+        "failures_per_year": "  times a year",
+        "reach_probability": f"probability of {asked.reach} within {by}",
+        "reach_eventually": f"probability of {asked.reach} at some time",
+        "reach_mean": f"mean time until {asked.reach}",
+        "bound_probability": "probability of reaching a bound",
+        "bound_probability_by": f"probability of a bound within {by}",
+        "bound_mean": "mean time until a bound",
+    }
+    if name.startswith("cost."):
+        return f"{name.removeprefix('cost.')} per {per}", _number
+    if name.startswith("recovery_p"):
+        return f"  {name.removeprefix('recovery_p')}th percentile", duration_text
+    return titles[name], duration_text if name.endswith("_mean") else _number
+
+
+def rows_of(found: Measured) -> list[tuple[str, str]]:
+    """A title and a text for each figure."""
+    figures, rows = dict(found.figures), list[tuple[str, str]]()
+    if "downtime_per_year" in figures:
+        del figures["downtime_per_year"]
+        shares = figures.pop("unavailability"), figures.pop("share")
+        rows += _share_rows(f"share of {found.question.share}", *shares)
+    for name in sorted(figures, key=lambda one: not one.startswith(("recovery", "failures"))):
+        title, shown = title_of(found, name)
+        text = text_of(figures[name], shown)
+        rows.append((title, text if title.startswith(" ") else _with_cause(text, figures[name])))
+    if found.sensitivity and found.headline:
+        rows.append(("a rate 1 % higher changes", f"the {title_of(found, found.headline)[0]} by"))
+        rows += [(f"  {rate}", f"{change:+.2f} %") for rate, change in found.sensitivity.items()]
+    return rows
+
+
+def method_text(found: Measured) -> str:
+    """The way in which figures were found."""
+    if found.steps is not None:
+        return f"simulated for {found.steps:,} steps"
+    if found.states is None:
+        return "not finished"
+    symmetry = " up to symmetry" * found.symmetric
+    return f"computed on {found.states:,} states{symmetry}, {found.transitions:,} transitions"
+
+
+def dependency_rows(
+    wholes: Sequence[Whole], order: Sequence[Sequence[str]]
+) -> list[tuple[str, str]]:
+    """A title and a text for each fact about the dependencies."""
+    rows: list[tuple[str, str]] = []
+    for whole in wholes:
+        rows += _share_rows(f"availability of {whole.name}", whole.unavailability)
+        rows.append(("  single points of failure", ", ".join(whole.single_points) or "none"))
+        cuts = [" + ".join(one) for one in whole.cuts if len(one) > 1]
+        cuts += ["and more"] * whole.more_cuts
+        rows += [("  also stopped by" * (not at), text) for at, text in enumerate(cuts)]
+    return rows + [
+        ("order of starting" * (number == 1), f"{number}. {', '.join(stage)}")
+        for number, stage in enumerate(order, 1)
+    ]
+
+
+def aligned(rows: Sequence[tuple[str, str]]) -> list[str]:
+    """Rows as lines of two columns."""
+    width = max((len(title) for title, _ in rows), default=0)
+    return [f"{title:<{width}}  {text}".rstrip() for title, text in rows]
+
+
+@dataclass(frozen=True)
+class Point:
+    """A measurement, with the value of what is swept; "" without a sweep."""
+
+    value: str
+    found: Measured
+
+
+@dataclass(frozen=True)
+class Measurement:
+    """All that one `quorate measure` has found. `swept` names a parameter or a rate."""
+
+    name: str
+    setting: str
+    points: tuple[Point, ...] = ()
+    swept: str = ""
+    wholes: tuple[Whole, ...] = ()
+    start_order: tuple[tuple[str, ...], ...] = ()
+    rates: tuple[tuple[str, str], ...] = ()
+    problem: str = ""
+
+    def table(self) -> list[tuple[str, list[str]]]:
+        """For each title, its text at each point."""
+        every = [dict(rows_of(one.found)) for one in self.points]
+        titles = dict.fromkeys(title for rows in every for title in rows)
+        return [(title, [rows.get(title, "–") for rows in every]) for title in titles]
+
+    def remarks(self) -> list[str]:
+        """Refusals and notes; with the value of the sweep unless they apply to all."""
+        found: dict[str, list[str]] = {}
+        for point in self.points:
+            lines = [f"inconclusive: {one}" for one in point.found.refusals]
+            for line in lines + [f"note: {one}" for one in point.found.notes]:
+                found.setdefault(line, []).append(point.value)
+        return [
+            line if len(at) == len(self.points) else f"{line} ({self.swept} = {', '.join(at)})"
+            for line, at in found.items()
+        ]
+
+    def _curve(self) -> tuple[str, list[tuple[str, str, float, float]]]:
+        """The title of the headline and, for each point with one, its texts and its two heights."""
+        first = next((one.found for one in self.points if one.found.headline), None)
+        if not self.swept or first is None or (name := first.headline) is None:
+            return "", []
+        title, shown = title_of(first, name)
+        known = [(p.value, p.found.figures[name]) for p in self.points if name in p.found.figures]
+        least, most = min(one.low for _, one in known), max(one.high for _, one in known)
+        logarithmic = least > 0 and most > 30 * least
+
+        def height(value: float) -> float:
+            if logarithmic:
+                return 0.05 + 0.95 * math.log(value / least) / math.log(most / least)
+            return value / most if most else 0.0
+
+        title += f" by {self.swept}" + ", on a logarithmic scale" * logarithmic
+        return title, [(at, text_of(f, shown), height(f.low), height(f.high)) for at, f in known]
+
+    def chart(self) -> Chart | None:
+        """The curve of a sweep."""
+        title, points = self._curve()
+        return curve(title, points) if points else None
+
+    def lines(self) -> Iterator[str]:
+        """The text for a terminal."""
+        yield self.setting
+        for point in self.points:
+            heading = f"{self.swept} = {point.value}: " if self.swept else ""
+            yield from [""] * bool(self.swept) + [heading + method_text(point.found)]
+            yield from [""] * (not self.swept and bool(point.found.figures))
+            yield from aligned(rows_of(point.found))
+        title, points = self._curve()
+        yield from ["", title] if points else ()
+        drawn = []
+        for at, text, low, high in points:
+            bar = ("─" * round(low * _WIDTH) + "●").ljust(round(high * _WIDTH) + 1, "●")
+            drawn.append((f"  {at}", f"{bar:<{_WIDTH + 1}}  {text}"))
+        yield from aligned(drawn)
+        for block in (aligned(dependency_rows(self.wholes, self.start_order)), self.remarks()):
+            yield from ["", *block] if block else ()
