@@ -201,6 +201,7 @@ LARGE = (
     *("pysyncobj", "raft-full", "three-phase-commit-late", "three-phase-commit-quorum"),
     *("paxos-progress", "raft-progress", "three-phase-commit-progress"),
     *("zab", "zab-zookeeper"),
+    *(name for name in manifests() if name.endswith("-forever")),
 )
 """Models whose formulas take long; the parts of their specs stand in others, too."""
 MODELS = by_depth([name for name in manifests() if name not in LARGE][::2], [*manifests()])
