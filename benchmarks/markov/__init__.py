@@ -1,0 +1,1 @@
+"""Evidence for `quorate measure`: published models, large chains, and real processes."""
