@@ -61,7 +61,7 @@ class Effort:
     seconds: float = 10.0
     trials: float = 15.0
     slow: bool = False
-    """True if the slow ones of a manifest's measures are taken too."""
+    """True if a manifest's slow measures are taken too. Without `seconds`, none is."""
 
 
 def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) -> Protocol:
