@@ -96,6 +96,7 @@ def _moves(
     walker: Walker, trace: Trace, way: Way, glossary: Glossary, link: Callable[[Way], str]
 ) -> list[Move]:
     at, found = len(way.steps), []
+    already = walker.violated([trace.states[at]])
     for name, step in list(walker.moves(trace.states[at]).items())[:MOST_MOVES]:
         move = Move(name, link(way.then(name)), glossary.steps.get(step.label.action, ""))
         if isinstance(step.target, Trap):
@@ -103,7 +104,8 @@ def _moves(
             continue
         after = dict(zip(trace.variables, step.target, strict=True))
         changes = tuple(changes_of(trace.named(at), after))
-        violated = tuple(walker.violated([trace.states[at], step.target]))
+        now = walker.violated([trace.states[at], step.target])
+        violated = tuple(name for name in now if name not in already)
         found.append(move._replace(changes=changes, violated=violated))
     return found
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import textwrap
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby, islice, pairwise, takewhile
@@ -13,19 +14,19 @@ from ..language.values.core import State
 WIDTH = 720
 NEAR = 36
 """States after the current one, at most, in the picture of a graph that is not drawn whole."""
-_RADIUS, _ROW, _MARGIN = 7, 24, 16
+_RADIUS, _ROW, _MARGIN = 7, 30, 16
 _LETTER = 6.7  # pixels of a label
 _BEFORE = 2  # steps of the path
 
 
 @dataclass(frozen=True)
 class Dot:
-    """A state. `label` is the step that leads there, if it has room."""
+    """A state. `label` has the lines of the step that leads there, if there is room."""
 
     x: int
     y: int
     way: Way
-    label: str
+    label: list[str]
     marks: str
     violated: tuple[str, ...]
 
@@ -58,10 +59,10 @@ def picture(walker: Walker, way: Way, states: Sequence[State]) -> Picture:
     letters = int((gap - 3 * _RADIUS) / _LETTER)
     dots = []
     for state, own in ways.items():
-        label = own.steps[-1] if own.steps else "start"
-        label = (
-            label if len(label) <= letters else label[: letters - 1] + "…" if letters > 9 else ""
-        )
+        name = own.steps[-1] if own.steps else "start"
+        label = textwrap.wrap(name, letters) if letters > 9 else []
+        if label[2:]:
+            label = [label[0], label[1][: letters - 1] + "…"]
         marks = "here" if state == states[-1] else "walked" * (state in states)
         dots.append(Dot(*places[state], own, label, marks, tuple(walker.violated([state]))))
     lines = _lines(walker, places, states)

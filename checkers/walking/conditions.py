@@ -51,7 +51,7 @@ def condition(text: str, instance: Instance, spec: type) -> Callable[..., Any]:
             # Renamed, or a use outside its comprehension would reach a built-in such as `open`.
             meanings[one.id] = f"each_{one.id}"
     body = ast.unparse(_Resolver(meanings, attributes).visit(tree))
-    return witness(_defined(f"def {NAME}(self):\n    return bool({body})\n", classes))
+    return witness(_defined(f"def {NAME}(self):\n    return {body}\n", classes))
 
 
 def _defined(source: str, classes: dict[str, type]) -> Callable[..., Any]:

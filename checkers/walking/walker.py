@@ -57,6 +57,8 @@ class Walker:
         if not self.starts:
             why = next((f": {one.message}" for one in initial if isinstance(one, Trap)), "")
             raise UsageError(f"{instance.name} has no initial state{why}")
+        self.undefined: dict[str, str] = {}
+        """The properties that had no value in some state of a search, each with a reason."""
         self.moves = lru_cache(maxsize=2048)(self._moves)
 
     def _moves(self, state: State) -> dict[str, Transition]:
@@ -161,8 +163,11 @@ class Walker:
                     return way
             elif kind.of_steps:
                 for name, step in self.moves(state).items():
-                    ends = not isinstance(step.target, Trap)
-                    if ends and self._value(goal, state, step.target) is SOUGHT[kind]:  # type: ignore[arg-type]
+                    after = step.target
+                    if (
+                        not isinstance(after, Trap)
+                        and self._value(goal, state, after) is SOUGHT[kind]
+                    ):
                         return way.then(name)
             elif self._value(goal, state) is SOUGHT[kind]:
                 return way
@@ -170,6 +175,8 @@ class Walker:
 
     def _value(self, name: str, state: State, after: State | None = None) -> bool:
         """The value of a property; False where it has none, as of `held[n]` without that key."""
-        with contextlib.suppress(Trapped):
+        try:
             return self.semantics.holds(name, state, after)
-        return False
+        except Trapped as trapped:
+            self.undefined.setdefault(name, trapped.trap.message)
+            return False

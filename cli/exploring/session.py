@@ -105,6 +105,7 @@ class Session:
             opened, goal = opened.with_condition(goal), conditions.NAME
         # Compiled code can begin only at the initial states.
         anew = question.anew or not (here.steps or opened.walker.starts[1:])
+        told = f"No run leads there{'' if anew else ' from this state'}."
         try:
             found = with_room(
                 opened.instance, lambda: opened.shortest(None if anew else here, goal, seconds)
@@ -112,9 +113,10 @@ class Session:
         except TimeoutError as limit:
             advice = "`--time-limit` gives more time" if anew else "it is faster from the start"
             seen = counted(limit.args[0], "state")
-            return {"told": f"Not decided: it is in none of the nearest {seen}; {advice}."}
+            found, told = None, f"Not decided: it is in none of the nearest {seen}; {advice}."
         if found is None:
-            return {"told": f"No run leads there{'' if anew else ' from this state'}."}
+            why = opened.walker.undefined.get(goal)
+            return {"told": told + (f" In some states it has no value: {why}." if why else "")}
         steps = counted(len(found.steps) - (0 if anew else len(here.steps)), "step")
         link = address(question.trace, found, len(found.steps))
         return {"told": f"The shortest way there takes {steps}.", "link": link}

@@ -47,8 +47,6 @@ function drawMessage(step, from, to, strips, tracks) {
   const middle = (from + to) / 2;
   strips[step.number].append(
     make("i", { class: `message to-${far}`, style: `${near}:calc(${start}% + ${aside}px);${far}:${stop}%` }),
-    make("span", { style: `flex:${middle}` }),
-    make("span", { class: "label" }, step.message),
-    make("span", { style: `flex:${100 - middle}` }),
+    make("span", { class: "label", style: `left:${middle}%;max-width:${2 * Math.min(middle, 100 - middle)}%` }, step.message),
   );
 }

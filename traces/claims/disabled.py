@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import islice
 
+from ...language.base.diagnostics import syntax_tree
 from ...language.base.files import from_here, lines_of, read_python
 from ...language.evaluation.evaluator import Evaluator, _Branch
 from ...language.evaluation.expressions import Frame
@@ -15,6 +16,7 @@ from ...language.ir.nodes import (
     Apply,
     Binder,
     Comprehension,
+    Const,
     Do,
     Expr,
     Fold,
@@ -175,9 +177,21 @@ class _Observer(Evaluator):
                 return
             span = conjunct.span or require.span
             values = tuple(self._values(conjunct, branch.frame))
-            guard = FalseGuard(_text(span, conjunct), span, values, branch.choices, require.beyond)
+            text = self._written(conjunct, span, values)
+            guard = FalseGuard(text, span, values, branch.choices, require.beyond)
             if guard not in self.found:
                 self.found.append(guard)
+
+    def _written(
+        self, conjunct: Expr, span: Span | None, values: tuple[tuple[str, str], ...]
+    ) -> str:
+        """The text of a conjunct. The test of a process's counter has no source."""
+        match conjunct, values:
+            case Apply(_, Op.EQ, (_, Const(_, wanted))), [(name, _)] if not (
+                span and _source(span)
+            ):
+                return f"{name} == {wanted!r}"
+        return _text(span, conjunct)
 
     def _values(self, conjunct: Expr, frame: Frame) -> Iterator[tuple[str, str]]:
         """Yield the values a conjunct reads; for a quantifier, at its first counterexamples."""
@@ -272,12 +286,26 @@ def _is_place(expr: Expr) -> bool:
 def _text(span: Span | None, expr: Expr) -> str:
     """The conjunct as its author wrote it, else the name of its operator."""
     text = "" if span is None else _source(span)
+    if span is not None and text.isidentifier() and isinstance(expr, Apply):
+        text = _comparison_around(span) or text
     if not text:
         return f"the guard `{expr.op.value}`" if isinstance(expr, Apply) else "the guard"
     if isinstance(expr, Comprehension) and text.startswith("("):
         # The position is that of the generator, without the function around it.
         return expr.fold.value + text
     return text
+
+
+def _comparison_around(span: Span) -> str:
+    """The comparison that begins with a name: `key in some_dict` has the position of its key."""
+    tree = syntax_tree(span.file, read_python(span.file))
+    found = [
+        one
+        for one in ast.walk(tree)
+        if isinstance(one, ast.Compare)
+        and (one.lineno, one.col_offset + 1) == (span.line, span.column)
+    ]
+    return ast.unparse(found[-1]) if found else ""
 
 
 def _source(span: Span) -> str:

@@ -86,6 +86,51 @@ def test_a_condition_names_only_what_the_spec_has(explore):
     assert not Path("x").exists()
 
 
+ODD = """
+from typing import Annotated
+from quorate.language import *
+
+class Lock(Spec):
+    clients: Nodes = parameter(1)
+    n: Annotated[int, between(0, 2)] = 0
+    held: dict[Node, int] = {}
+
+    @start
+    def begin(self) -> None:
+        self.n = choose({0, 2})
+
+    @action
+    def count(self, client: Node) -> None:
+        within(client not in self.held, "more counting")
+        self.n += 1
+        self.held[client] = self.n
+
+    @action
+    def drop_it(self, client: Node) -> None:
+        require(client in self.held)
+
+    @process
+    async def work(self) -> None:
+        await point("first")
+        await point("second")
+"""
+
+
+def test_bounds_processes_other_starts_and_failing_steps_are_told(explore, quorate):
+    ask = explore(ODD)
+    first = text(ask("view")["next"])
+    assert "Begin in another state n = 2" in first
+    assert "drop_it(client1) needs client in self.held" in first
+    assert "work_second() needs work_pc == 'second'" in first
+    assert "bound of the model (more counting)" in text(
+        ask("view", "step=count(client1)&at=1")["next"]
+    )
+    assert "fails: a value of n leaves its declared bound" in text(ask("view", "start=1")["next"])
+    assert "has no value" in ask("search", "text=held[client1] == 2")["told"]
+    ask("save", "start=1&step=count(client1)&text=fails")
+    assert quorate("replay", "traces/fails.itf.json").status == 0
+
+
 def test_a_saved_path_replays_and_opens_again(explore, quorate):
     ask = explore(flaws=("steal",))
     path = "step=take(client1)&step=take(client2)&text="
