@@ -18,22 +18,27 @@ WRONG, OPEN, KNOWN = "wrong", "open", "known"
 
 @dataclass(frozen=True)
 class Problem:
-    """A sentence, with the address of its evidence on the page and the line that it is about."""
+    """A sentence, with the address of its evidence on the page and the line that it is about.
+
+    Of several problems with the same `claim`, only the first is told.
+    """
 
     weight: str
     text: str
     link: str
     place: SourceLine | None = None
     has_run: bool = False
+    claim: str = ""
 
 
 def problems(protocols: Sequence[Protocol]) -> list[Problem]:
     """The problems of all protocols, the gravest first."""
-    once: dict[tuple[str, str], Problem] = {}
+    once: dict[tuple[str, ...], Problem] = {}
     for protocol in protocols:
         for one in (*_of_design(protocol), *_of_code(protocol)):
-            once.setdefault((protocol.name, one.text), one)
-    return sorted(once.values(), key=lambda one: (WRONG, OPEN, KNOWN).index(one.weight))
+            once.setdefault((protocol.name, one.weight, one.claim or one.text), one)
+    order = (WRONG, OPEN, KNOWN)
+    return sorted(once.values(), key=lambda one: (order.index(one.weight), not one.has_run))
 
 
 def assurance(protocols: Sequence[Protocol]) -> str:
@@ -112,10 +117,10 @@ def _violation(
         told = f"breaks its promise {said}" + f" {steps}" * bool(length)
     flawed = f", with t{_mistake(case)[1:]}," if case.flaws else ""
     claim = next((one for one in case.judged.claims if one.name == name and one.file), None)
-    place = claim and SourceLine(claim.file, claim.line)
+    place = SourceLine(claim.file, claim.line) if claim else None
     has_run = case.shown is not None and case.shown.property == name
     text = f"The design{flawed} {told} (in the configuration {case.judged.instance})."
-    return Problem(weight, text, link, place, has_run)
+    return Problem(weight, text, link, place, has_run, claim=name if weight == WRONG else "")
 
 
 def _mistake(case: Case) -> str:

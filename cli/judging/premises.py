@@ -95,13 +95,16 @@ def _of_progress(
         if is_bound(text):
             yield replace(found, told="Nothing is known beyond this bound.")
             continue
+        told = []
         for case, own, names in used:
             search = partial(_without, trials.model, case.judged.instance, own, names)
             answer = trials.tried(found, case, search)
-            found = answer if answer.told or not found.told else found
-            if found.breaks:
+            if answer.breaks:
+                yield answer
                 break
-        yield found
+            told.append(answer.told)
+        else:
+            yield replace(found, told=" ".join(filter(None, told)))
 
 
 def _without(
@@ -157,7 +160,7 @@ class _Trials:
         except (UsageError, SpecErrors, SpecProblem, LimitError) as error:
             return replace(premise, told=f"{where}, it cannot be tried: {error}")
         if result.verdict is Verdict.HOLDS:
-            return replace(premise, told=f"{where}, nothing breaks without it.")
+            return replace(premise, told=f"{where}, nothing breaks.")
         violation = next((one for one in result.violations if one.trace), None)
         if violation is None or violation.trace is None:
             why = result.reason or "; ".join(one.message for one in result.violations)

@@ -137,7 +137,7 @@ def false_guards(
 
 def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[FalseGuard, ...]:
     """The guards that give an action's parameters their values, as `message in network` does."""
-    evaluator, found = Evaluator(ir, universe), []
+    evaluator, found = Evaluator(ir, universe), list[FalseGuard]()
     for depth, parameter in enumerate(action.parameters):
         naming = (
             FalseGuard(_text(one.span or guard.span, one), one.span or guard.span, ())

@@ -146,7 +146,7 @@ def test_each_assumption_stands_once_with_what_breaks_without_it(quorate: Quorat
     assert [one.removesuffix(". See how") for one in rows(ran.out, "assumptions")[:3]] == [
         "arrives weak fairness of arrive delivered ✗ In a, the design breaks delivered",
         "twice=false a letter may come again once ✗ In a with twice=true, the design breaks once",
-        "greets weak fairness of wave delivered In a, nothing breaks without it.",
+        "greets weak fairness of wave delivered In a, nothing breaks. In b, nothing breaks.",
     ]
     assert ran.out.count("weak fairness of wave") == 1
     assert 'id="mail/without/2"' in ran.out
