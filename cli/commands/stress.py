@@ -79,7 +79,8 @@ def command(
     """Run a system as real processes under faults, and judge what its clients saw."""
     limit = time_limit or 60.0
     spent = time.perf_counter() - interrupts.began() if interrupts.ours() else 0.0
-    deadline = time.monotonic() - spent + 0.97 * limit - 0.4  # The rest is for the report.
+    rest = 0.03 * limit + min(1, limit / 8)  # for the report, and for Python to start and end
+    deadline = time.monotonic() - spent + limit - rest
     data, report = JsonOutput(json), Output(html, "--html")
     if html is not None and html == json:
         raise UsageError("--html and --json need different targets")
