@@ -14,7 +14,7 @@ from typing import NamedTuple
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
 from ...language.instance import Instance
-from ...language.ir.capacity import LimitError, OutOfRoom
+from ...language.ir.capacity import Key, LimitError, OutOfRoom
 from ...language.ir.nodes import Bind, Const, Do, Expr, Local, Property, Require, Span, SpecIR
 from ...language.ir.walk import find, parts_of, rewritten
 from ...language.retries import with_room
@@ -64,6 +64,7 @@ class Baseline:
     mutants: tuple[Mutant, ...] = ()
     cheap: frozenset[Mutant] = frozenset()
     safety: frozenset[str] = frozenset()
+    rooms: Mapping[Key, int] = field(default_factory=dict)
 
 
 class Bench:
@@ -71,12 +72,15 @@ class Bench:
 
     def __init__(self, subject: Subject, case: Case) -> None:
         self._subject, self._case = subject, case
+        self.rooms: Mapping[Key, int] = {}  # of the baseline, for a process that has not run it
         self._flawed: dict[str, Instance | None] = {}
         self._counts: tuple[object, ...] = ()
 
     @cached_property
     def _instance(self) -> Instance:
-        return self._subject.build(self._case.parameters, self._case.flaws)
+        instance = self._subject.build(self._case.parameters, self._case.flaws)
+        instance.take_rooms({**instance.rooms, **self.rooms})
+        return instance
 
     @cached_property
     def _mistakes(self) -> dict[Mutant, Mistake]:
@@ -120,7 +124,7 @@ class Bench:
         names = [*claims, *(one.name for one in premises.values())]
         result = self._checked(probed, names, effort)
         instance.take_rooms(probed.rooms)
-        holding = [name for name in claims if result.properties[name] is PropertyVerdict.HOLDS]
+        holding = [name for name in claims if result.properties.get(name) is PropertyVerdict.HOLDS]
         idle = {
             name: "its premise is never true"
             for name in holding
@@ -144,6 +148,7 @@ class Bench:
             mutants=tuple(self._mistakes),
             cheap=frozenset(k for k, one in self._mistakes.items() if one in self._schema.numbers),
             safety=frozenset(safety_claims(ir)),
+            rooms=dict(instance.rooms),
         )
 
     def _checked(self, instance: Instance, names: Sequence[str], effort: Effort) -> CheckResult:

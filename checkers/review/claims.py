@@ -46,8 +46,7 @@ class Claims:
         """Check the instance itself, unless that has been tried."""
         if not self._checked:
             self._checked = True
-            found = self.session.ask(Bench.baseline, self.case, self.session.effort())
-            self.base = found or self.base
+            self.base = self.session.baseline(self.case)
             self.empty = {name: (Kind.PREMISE, why) for name, why in self.base.idle.items()}
             yield
 

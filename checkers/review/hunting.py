@@ -196,7 +196,7 @@ def on_graph(instance: Instance, claims: Sequence[str], effort: Effort, *, symme
         if not symmetry:
             raise
         return on_graph(instance, claims, effort, symmetry=False)  # a mistake may break symmetry
-    violated = {name for name in claims if result.properties[name] is PropertyVerdict.VIOLATED}
+    violated = {name for name in claims if result.properties.get(name) is PropertyVerdict.VIOLATED}
     rest = [name for name in claims if name not in violated]
     if DEADLOCK in violated and rest:  # it has stopped the search
         return Catch(frozenset(violated)) | on_graph(instance, rest, effort, symmetry=symmetry)

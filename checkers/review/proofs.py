@@ -1,6 +1,7 @@
 """Two questions for the solver: if a claim follows from the types, and which mutants keep it.
 
-Provisional room is no bound of the spec, so nothing is concluded about variables that have some.
+Provisional room and other limits of compiled code are no bounds of the spec, so nothing is
+concluded where there are some.
 """
 
 from __future__ import annotations
@@ -12,9 +13,9 @@ from typing import cast
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.failures import UsageError
 from ...language.instance import Instance
-from ...language.ir.capacity import OutOfRoom, has_room
-from ...language.ir.nodes import Expr, Property, PropertyKind
-from ...language.ir.walk import types_of
+from ...language.ir.capacity import OutOfRoom, has_built_strings, has_room
+from ...language.ir.nodes import Apply, Expr, Property, PropertyKind, TrapKind
+from ...language.ir.walk import find, types_of
 from ...language.progress import cases
 from ..mutation.schema import SELECTOR
 from ..symbolic import bits, compare
@@ -93,7 +94,8 @@ def _failures(system: System, claim: Property, before: Snapshot) -> Iterator[Bit
 
 
 def _has_room(root: object) -> bool:
-    return any(map(has_room, types_of(root)))
+    limited = any(one.name == TrapKind.LIMIT.value for one in find(root, Apply))
+    return limited or any(has_room(one) or has_built_strings(one) for one in types_of(root))
 
 
 def _fails(system: System, test: Expr, before: Snapshot, after: Snapshot | None) -> Bit:

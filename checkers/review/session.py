@@ -12,7 +12,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 from ...language.ir.capacity import LimitError
 from ..explorer.jit.native import NativeError
 from ..processes import Assistant, Overdue, Pool, ProcessDied
-from .bench import Bench
+from .bench import Baseline, Bench
 from .hunting import Effort
 from .subject import Case, Subject
 
@@ -61,6 +61,12 @@ class Session:
         with suppress(LimitError, NativeError, MemoryError):
             answer = step(self._benches[name], *args, **kwargs)
         return answer, time.process_time() - begun
+
+    def baseline(self, case: Case) -> Baseline:
+        """Check an instance as it is."""
+        found = self.ask(Bench.baseline, case, self.effort())
+        self._benches[case.name].rooms = found.rooms if found else {}
+        return found or Baseline(reason="the check of the instance has reached a limit")
 
     def effort(self, states: int = 1 << 40) -> Effort:
         """The limits of a search that begins now."""

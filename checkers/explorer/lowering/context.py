@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
-from ....language.evaluation.traps import trap_at
-from ....language.ir.capacity import has_room
+from ....language.evaluation.traps import is_limit, trap_at
+from ....language.ir.capacity import has_built_strings, has_room
 from ....language.ir.nodes import (
     Apply,
     Assign,
@@ -85,8 +85,8 @@ class Context:
 
     def refuse(self, kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Refuse:
         """Code that runs into a trap at a node."""
-        declared = not (self.on_no_room and kind is TrapKind.BOUND and _has_room(node))
-        return self.refuse_with(trap_at(kind, node), declared=declared)
+        trap = trap_at(kind, node)
+        return self.refuse_with(trap, declared=not (self.on_no_room and _is_ours(trap, node)))
 
     def refuse_with(self, trap: Trap, *, declared: bool = False) -> Refuse:
         """Code that runs into a given trap; a `declared` one is part of the spec's meaning."""
@@ -103,8 +103,11 @@ class Context:
         return self.refuse_with(Trap(TrapKind.BOUND, subject, NO_ROOM, line))
 
 
-def _has_room(node: Apply | Comprehension | Assign | Mutate) -> bool:
-    return has_room(node.place.type if isinstance(node, Assign | Mutate) else node.type)
+def _is_ours(trap: Trap, node: Apply | Comprehension | Assign | Mutate) -> bool:
+    """True if a trap may come from a limit of compiled code, and not from the spec."""
+    kind = node.place.type if isinstance(node, Assign | Mutate) else node.type
+    may_grow = has_room(kind) or has_built_strings(kind)
+    return is_limit(trap) or (trap.kind is TrapKind.BOUND and may_grow)
 
 
 def state_places(layout: StateLayout, pointer: Pointer, fn: Function) -> dict[str, Location]:
