@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
+from ..checkers.review.result import Review
 from .counterexample import Counterexample
 from .implementations import Implementation
 from .judged import Claim, Judged, Standing
@@ -139,6 +140,7 @@ class Protocol:
     premises: tuple[Premise, ...] = ()
     glossary: Glossary = Glossary()
     measurements: tuple[Measurement, ...] = ()
+    review: Review | None = None
 
     @property
     def found(self) -> tuple[Case, ...]:

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..checkers.review.result import Kind
 from ..language.base.plurals import counted
 from ..traces.judgement import Mark
 from .contents import Case, Protocol
@@ -14,6 +15,12 @@ from .judged import Judged, SourceLine, Standing
 
 WRONG, OPEN, KNOWN = "wrong", "open", "known"
 """A problem is new, or it is not decided if there is one, or the manifest lists it."""
+
+_EMPTY = {
+    Kind.TYPES: "it is true whatever the design does",
+    Kind.PREMISE: "the situation that it is about never arises",
+    Kind.UNTESTED: "none of the mistakes that were put into the design breaks it",
+}
 
 
 @dataclass(frozen=True)
@@ -80,6 +87,12 @@ def _of_design(protocol: Protocol) -> Iterator[Problem]:
         elif not case.flaws:
             for one in judged.document.get("violations", ()):
                 yield _violation(protocol, case, one, KNOWN, link)
+    for finding in protocol.review.findings if protocol.review else ():
+        if finding.kind.is_empty:
+            told = f"The promise {promise(protocol, finding.subject)} says nothing in "
+            told += f"{', '.join(finding.instances)}: {_EMPTY[finding.kind]}."
+            place = SourceLine(finding.file, finding.line) if finding.file else None
+            yield Problem(WRONG, told, f"{protocol.name}/review", place)
 
 
 def _surprises(protocol: Protocol, case: Case, link: str) -> Iterator[Problem]:

@@ -136,6 +136,11 @@ class Review:
         """The claims that have this worth in some instance."""
         return list(dict.fromkeys(one.claim for one in self.ratings if one.worth is worth))
 
+    def empty_in(self, claim: str) -> list[str]:
+        """The instances in which a claim is empty, with a reason or without."""
+        empty = (one for one in self.ratings if one.worth in (Worth.EMPTY, Worth.ACCEPTED))
+        return [one.instance for one in empty if one.claim == claim]
+
     @property
     def unknown(self) -> list[str]:
         """The claims that are undecided in every instance."""

@@ -50,7 +50,7 @@ from ..terminal.status import Status, gravest, guarded, outcome, quit_with, unre
 from .ci import STATUS_OF, judge_cases, judge_implementations
 
 DEFAULT_OUT = Path("quorate-report.html")
-_TRIALS = "Time per model for checks without each of its assumptions."
+_TRIALS = "Time per model for checks without each of its assumptions, and again for its review."
 
 
 @guarded(doing="judging and replaying instances")

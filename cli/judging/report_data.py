@@ -13,6 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from ...checkers.errors import SpecProblem
+from ...checkers.result import PYTHON
+from ...checkers.review.result import Review
 from ...language import Spec
 from ...language.base.failures import UsageError
 from ...language.instance import Instance
@@ -38,6 +40,7 @@ from ..running.measure import for_report
 from .implementations import REPLAY
 from .locations import relative
 from .premises import premises
+from .reviewing import subject_of
 from .specs import claims
 
 FLAWED, CORRECT, CODE = "code with the flaw", "code without the flaw", "code"
@@ -55,7 +58,10 @@ _FAULTS = (
 
 @dataclass(frozen=True)
 class Effort:
-    """Limits for measuring line coverage, and the seconds of `trials` without assumptions."""
+    """Limits for measuring line coverage, and the seconds of `trials` of each kind.
+
+    These are the checks without assumptions, and the review.
+    """
 
     max_states: int = 100_000
     seconds: float = 10.0
@@ -98,7 +104,20 @@ def protocol_of(manifest: Manifest, judged: Sequence[Judged], effort: Effort) ->
             for one in manifest.measures
             if effort.seconds and (one.fast or effort.slow)
         ),
+        review=_review(model, cases, effort.trials),
     )
+
+
+def _review(model: Model, cases: Iterable[Case], seconds: float) -> Review | None:
+    """Review the instances that hold as they should, unless only CPython may run them."""
+    held = (one for one in cases if one.holds and not one.flaws and not one.is_proof)
+    names = [one.judged.instance for one in held if one.judged.document["engine"] != PYTHON]
+    names = [one.name for one in model.instances if one.name in names and not one.violates]
+    if not (names and seconds):
+        return None
+    from ...checkers.review.engine import review
+
+    return review(subject_of(model, instances=names), time_limit=seconds)
 
 
 def glossary_of(model: Model, instance: Instance) -> Glossary:

@@ -144,6 +144,14 @@ def test_the_text_leads_with_the_empty_claims_and_the_manifest_can_accept_them(s
         assert ("is empty: see two" in ran.out) == (status == 0)
 
 
+def test_the_report_opens_with_an_empty_claim_and_lists_all_findings(shop, quorate):
+    Path("manifest.toml").write_text(MANIFEST.rpartition("[[instances]]")[0])
+    page = quorate("report", "shop.py", "--out", "-", "--workers", 1, "--trials", 600).out
+    assert "closed_late says nothing in two: the situation that it is about never arises" in page
+    assert "empty</a> in one" in page
+    assert "`self.signed` is never false<small>shop.py:18" in page
+
+
 def test_a_claim_that_survives_its_known_flaw_is_named(shop):
     Path("shop.py").write_text(SHOP.replace("3 if self.express else 2", "1 if self.express else 2"))
     Path("manifest.toml").write_text(
