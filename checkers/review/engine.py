@@ -40,7 +40,7 @@ def review(
         for rank, one in enumerate(usage.claims)
     ]
     parts += [
-        Part("options", usage.combinations(), weight=2),
+        Part("options", usage.combinations(), delay=2, weight=2),
         Part("guards and branches", usage.coverage(), delay=_LEAD, weight=2),
         Part("parameters", usage.parameters(), delay=_LEAD + 1),
     ]

@@ -333,7 +333,7 @@ def test_code_is_judged_where_no_counterexample_can_be_saved(
 def test_a_report_shows_counterexamples_that_cannot_be_saved(quorate: Quorate) -> None:
     put(STEALS)
     Path("quorate-traces").write_text("no folder")
-    assert quorate("report", "--out", "out.html").status == 1
+    assert quorate("report", "--out", "out.html", "--trials", 0).status == 1
     assert '<article class="trace"' in Path("out.html").read_text()
 
 

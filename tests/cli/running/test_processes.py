@@ -135,7 +135,7 @@ def test_the_report_shows_them_too(quorate):
         "manifest.toml",
         MANIFEST + more + 'properties = ["counted"]\nexpected = "violated"\nviolates = "counted"',
     )
-    ran = quorate("report", FILE, "--out", "report.html")
+    ran = quorate("report", FILE, "--out", "report.html", "--trials", 0)
     assert ran.status == 0, ran
     assert "to write (counter.py:17), with seen=0" in Path("report.html").read_text("utf-8")
 
