@@ -195,14 +195,6 @@ def forget_all(nodes):
     eventually(lambda: all(health(one).get("remembered") == 0 for one in nodes))
 
 
-def test_resolve_finishes_what_the_logs_determine_and_nothing_else(server, quorate, tmp_path):
-    with nodes_of("two-phase-commit", server, tmp_path) as nodes:
-        check_requests(server, nodes)
-        crash(server, nodes, quorate)
-        assert resolve(quorate, server, nodes[2:]) == (0, ["abort"] * 2)
-    assert (server.prepared(), server.having(5)) == ([], [])
-
-
 @pytest.mark.parametrize(
     ("protocol", "setting", "needed"),
     [
@@ -213,10 +205,12 @@ def test_resolve_finishes_what_the_logs_determine_and_nothing_else(server, quora
         ),
     ],
 )
-def test_restarted_nodes_finish_and_forget(server, quorate, tmp_path, protocol, setting, needed):
+def test_resolve_and_restarts_finish_a_crash(server, quorate, tmp_path, protocol, setting, needed):
     with nodes_of(protocol, server, tmp_path, f"--set={setting}") as nodes:
         check_requests(server, nodes)
         crash(server, nodes, quorate)
+        words = "--database", server.address("n1"), "--data", nodes[2].data
+        assert (quorate("resolve", *words).status, server.prepared()) == (0, ["n2"])
         restart(nodes[:needed])
         eventually(lambda: not server.prepared())
         restart(nodes[needed:])
