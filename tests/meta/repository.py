@@ -347,6 +347,7 @@ def dependencies(root: Path) -> list[str]:
         *(extras[name] for name in extras if name != "dev"),
     ]
     declared = {re.split(r"[^\w.-]", entry)[0] for entries in asked for entry in entries}
+    declared.discard(project["project"].get("name"))  # an extra that includes another
     known = {
         "z3": "z3-solver",
         "rpds": "rpds-py",
