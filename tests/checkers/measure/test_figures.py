@@ -1,6 +1,8 @@
 """Figures of whole specs: against closed forms, the twin, published values and Storm."""
 
+import itertools
 import math
+from collections import Counter
 from fractions import Fraction
 from pathlib import Path
 
@@ -128,4 +130,43 @@ def test_storm_agrees_on_an_exported_chain(measure, seed):
     ):
         for formula, name in zip(formulas, ("unavailability", "cost.steps"), strict=True):
             value = stormpy.model_checking(chain, formula)[chain.initial_states[0]]
-            assert found[name] == close(Fraction(str(value)))
+            assert found[name] == close(Fraction(str(value).split()[0]))
+
+
+GOSSIP = """
+from quorate.language import *
+
+class Gossip(Spec):
+    nodes: Nodes = parameter(3)
+    told: set[Node] = set()
+    log: list[int] = []
+
+    @action
+    def tell(self, sender: Node) -> None:
+        for _ in range({rounds}):
+            self.told.add(choose(self.nodes - {{sender}}))
+        if len(self.log) < 5:
+            self.log.append(0)
+
+    @crash
+    def forget(self, node: Node) -> None:
+        require(node in self.told)
+        self.told.remove(node)
+        self.log.clear()
+
+    def all_told(self) -> bool:
+        return len(self.told) == 3
+"""
+
+
+@pytest.mark.parametrize("rounds", [1, 2])
+def test_choices_keep_their_weight_under_symmetry_in_loops_and_as_a_list_grows(measure, rounds):
+    rates = '[rates]\ntell = "1 s"\nforget = "4 s"\n[choices]\ntell = "uniform"'
+    found = measure(GOSSIP.format(rounds=rounds), rates, "--share=all_told").json
+    sets, chain = [frozenset(n for n in range(3) if bits >> n & 1) for bits in range(8)], Counter()
+    for told, node in itertools.product(sets, range(3)):
+        chain[told, told - {node}] += Fraction(1, 4)
+        for chosen in itertools.product({0, 1, 2} - {node}, repeat=rounds):
+            chain[told, told.union(chosen)] += Fraction(1, 2**rounds)
+    assert found["share"] == close(twin.steady(chain, sets)[sets[-1]])
+    assert found["symmetry"] or rounds > 1
