@@ -174,6 +174,18 @@ class Protocol:
         whole = len(self.clean)
         return {note: () if len(of) == whole else tuple(of) for note, of in notes.items()}
 
+    @property
+    def remarks(self) -> tuple[str, ...]:
+        """Findings on the assumptions of claims of progress, such as that a run satisfies them."""
+        found = (
+            f"{name}: {line}"
+            for case in self.cases
+            if not case.flaws
+            for name, lines in case.judged.premises.items()
+            for line in lines[len(case.judged.document["assumed"][name]) :]
+        )
+        return tuple(dict.fromkeys(found))
+
     @cached_property
     def claims(self) -> tuple[Answer, ...]:
         """The properties with their results: the worst first, and the unchecked last."""

@@ -41,7 +41,7 @@ def premises(
     limits = dict(_limits(cases, holding))
     found = [
         *limits.values(),
-        *_of_progress(holding, meanings, trials),
+        *_of_progress([one for one in cases if not one.flaws], meanings, trials),
         *_of_settings(holding, {name for names in limits for name in names}, meanings, trials),
     ]
     return tuple(sorted(found, key=lambda one: not one.breaks))
@@ -77,11 +77,11 @@ def _limits(
 
 
 def _of_progress(
-    holding: Sequence[Case], meanings: Mapping[str, str], trials: _Trials
+    cases: Sequence[Case], meanings: Mapping[str, str], trials: _Trials
 ) -> Iterator[Premise]:
-    """Fairness and the like. Each is tried where it is assumed, until a claim breaks."""
+    """Fairness and the like. Each is tried where its claims hold, until one breaks."""
     uses: dict[str, list[tuple[Case, str, list[str]]]] = {}
-    for case in sorted(holding, key=lambda one: states(one) or 0):
+    for case in sorted(cases, key=lambda one: states(one) or 0):
         assumed = case.judged.document.get("assumed", {})
         for text in dict.fromkeys(text for texts in assumed.values() for text in texts):
             if not text.startswith("no fairness"):
@@ -97,6 +97,10 @@ def _of_progress(
             continue
         told = []
         for case, own, names in used:
+            verdicts = case.judged.document["properties"]
+            if not (names := [name for name in names if verdicts.get(name) == "holds"]):
+                told.append(f"In {case.judged.instance}, nothing holds even with it.")
+                continue
             search = partial(_without, trials.model, case.judged.instance, own, names)
             answer = trials.tried(found, case, search)
             if answer.breaks:

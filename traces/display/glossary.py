@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import builtins
 import inspect
 import io
 import re
@@ -76,7 +77,11 @@ def _names_nodes(function: Any) -> bool:
     """True if a parameter may be a node, or a message that names its receiver."""
     for one in list(inspect.signature(function).parameters.values())[1:]:
         hint = one.annotation
-        hint = function.__globals__.get(hint, hint) if isinstance(hint, str) else hint
+        if isinstance(hint, str):
+            first, *rest = hint.split(".")
+            hint = function.__globals__.get(first, vars(builtins).get(first))
+            for name in rest:
+                hint = getattr(hint, name, None)
         hint = get_args(hint)[0] if get_origin(hint) is Annotated else hint
         if not isinstance(hint, type) or issubclass(hint, Node):
             return True

@@ -111,9 +111,11 @@ def test_reports_show_the_loop(quorate):
     assert "loop for ever" in Path("m.md").read_text()
     assert "assumes: weakly" in Path("m.md").read_text()
     assert "lose() (in the loop" in Path("s.json").read_text()
-    quorate("report", MODEL, "--out", "page.html", "--workers", 1)
+    quorate("report", MODEL, "--out", "page.html", "--workers", 1, "--trials", 0)
     page = Path("page.html").read_text(encoding="utf-8")
-    for text in ("∞ back to state", "∞ nothing more happens", "<li>assumes:", "answered(True)"):
+    for text in ("∞ back to state", "∞ nothing more happens", "answered(True)"):
+        assert text in page
+    for text in ('"row">weakly<small>', "nothing holds even with it", "some run satisfies"):
         assert text in page
     assert "A protocol as state variables" not in page  # the docstring of Spec
 
