@@ -202,7 +202,7 @@ class Transactions(Service):
             name = Name(work, self.identity.log, tuple(one["log"] for one in answers.values()))
             commit = await self._decision(name, tuple(orders))
         finally:
-            ended = self.node.driver.spawn(self._ask_all(asked, f"/peer/work/{work}/end"))
+            ended = self.node.driver.spawn(self._ask_all(asked, f"/peer/jobs/{work}/end"))
         await asyncio.shield(ended)
         if not commit:
             raise HttpError(409, "aborted: a node could not prepare, or did not vote in time")
@@ -213,7 +213,7 @@ class Transactions(Service):
         order = _Order(self.identity.variant, statements)
         try:
             async with asyncio.timeout(self.settings.request_seconds / 2):
-                return await self.node.ask(peer, f"/peer/work/{work}", order)
+                return await self.node.ask(peer, f"/peer/jobs/{work}", order)
         except TimeoutError:
             raise HttpError(503, f"aborted: {peer} did not answer in time") from None
         except HttpError as error:
@@ -242,7 +242,7 @@ class Transactions(Service):
 
     # The participant
 
-    @route("POST", "/peer/work/{}")
+    @route("POST", "/peer/jobs/{}")
     async def work(self, request: Request, work: str) -> object:
         """For nodes only: run statements, and leave their transaction open."""
         order = _from_peer(request).read(_Order)
@@ -264,7 +264,7 @@ class Transactions(Service):
             raise HttpError(409, f"the results exceed {self.settings.max_result_bytes} bytes")
         return {"log": self.identity.log, "results": msgspec.Raw(data)}
 
-    @route("POST", "/peer/work/{}/end")
+    @route("POST", "/peer/jobs/{}/end")
     async def end(self, request: Request, work: str) -> object:
         """For nodes only: roll a transaction back if it is open, and wait until it is finished."""
         _from_peer(request)
