@@ -29,7 +29,7 @@ from ..terminal.outputs import JsonOutput
 from ..terminal.progress import Progress
 from ..terminal.status import Status, guarded, say, unread
 
-SECONDS = 50.0
+SECONDS = 45.0
 """The default time limit. With the start of the program, a review ends within a minute."""
 
 _SHOWN = 8
