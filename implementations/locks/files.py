@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
 from ..contract import (
     BaseCore,
+    Discard,
     Interface,
     JsonCodec,
     LocalError,
@@ -48,7 +50,12 @@ class File:
     write: Write
 
 
-CODEC = JsonCodec({"file": File})
+def _key(file: File) -> str:
+    """Each write has a key, so that it is discarded after its successor is stored."""
+    return json.dumps((file.write.lock, file.write.token, file.write.number))
+
+
+CODEC = JsonCodec({"file": File}, _key)
 
 
 class FileServer(BaseCore[object]):
@@ -83,7 +90,11 @@ class FileServer(BaseCore[object]):
                 if old and self.sequencers and self._is_stale(new, old):
                     return [Send(sender, Written(lock, token, number, accepted=False))]
                 self.files[lock] = new
-                return [Persist(new), Send(sender, Written(lock, token, number, accepted=True))]
+                stored: list[object] = [Persist(new)]
+                # A driver that calls the constructor need not know `Discard`.
+                if old and self._from_setup and _key(old) != _key(new):
+                    stored.append(Discard((_key(old),)))
+                return [*stored, Send(sender, Written(lock, token, number, accepted=True))]
             case Received(sender, message):
                 raise RemoteError(f"{sender} sent {message!r}, which is no write")
         raise LocalError(f"a file server cannot handle {event!r}")

@@ -5,7 +5,15 @@ import pickle
 import pytest
 
 from quorate.implementations import locks, raft
-from quorate.implementations.contract import Clock, ProtocolError, Received, Send, TimedOut
+from quorate.implementations.contract import (
+    Clock,
+    ProtocolError,
+    Received,
+    Send,
+    Setup,
+    Start,
+    TimedOut,
+)
 from quorate.implementations.locks import distributed, files, messages
 from quorate.implementations.locks.client import Timer
 from quorate.implementations.locks.database import Session
@@ -124,6 +132,16 @@ def test_a_restarted_file_server_keeps_writes_in_order(token, number, accepted):
     server = locks.FileServer(files.CODEC.load(log))
     server.handle(Received("a", files.Write("x", token, number, "new")))
     assert server.files["x"].write.data == ("new" if accepted else "old")
+
+
+def test_a_file_servers_log_keeps_only_the_last_write_of_each_file():
+    log, server = MemoryLog(), locks.FileServer.open(Setup("f", ("f",)))
+    server.handle(Start())
+    for lock, number in [("y", 1), *(("x", number) for number in (2, 3, 3, 4))]:
+        write = files.Write(lock, 1, number, "data")
+        files.CODEC.persist(server.handle(Received("a", write)), log)
+        assert locks.FileServer(files.CODEC.load(log)).files == server.files
+    assert len(log.entries()) == 2
 
 
 def test_a_restarted_host_repeats_its_transfer_until_it_is_acknowledged():
