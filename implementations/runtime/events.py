@@ -70,7 +70,7 @@ class Events:
         if not self._lines:
             if writes == self._writes:
                 return
-            self.add({"event": "Write"})  # or a restart would take the write's lines for lost
+            self.add({"event": "LogForced"})  # or a restart would take the write's lines for lost
         self._writes = writes
         for line in self._lines:
             line["write"] = writes
