@@ -48,6 +48,7 @@ class Locks(Service):
         self.require_flaws(*_FLAWS)
         if not node.founders:
             raise ConfigError("a cell has fixed members: no node can join")
+        node.require_same_founders()
         options = {"lease": 4000, "drift": 1000, "election_timeout": 500, **node.options}
         self._replica = node.host(NotingReplica, options=options)
         self._replica.describe = self._replica.timed(self._replica.core.describe)

@@ -29,7 +29,6 @@ _DEFAULTS = {
     "check_quorum": True,
     "conflict_hints": True,
     "clock_drift": 50,
-    "max_batch": 16,  # Its commands must fit in max_message_bytes.
     "snapshot_chunk": 256 << 10,
 }
 _FIXED = {
@@ -74,7 +73,13 @@ class RaftStore(KeyValue):
             raise ConfigError(f"the store needs its own value of {fixed[0]}")
         if node.options.get("reads") == "none":
             raise ConfigError("the store needs reads=read_index or reads=lease")
-        self.hosted = node.host(_Raft, options={**_DEFAULTS, **node.options, **_FIXED})
+        fitting = self.settings.max_message_bytes // self.largest_command
+        batch: Any = node.options.get("max_batch", min(fitting, 16) or 1)
+        options = {**_DEFAULTS, **node.options, **_FIXED, "max_batch": batch}
+        self.hosted = node.host(_Raft, options=options)
+        if batch > fitting:
+            needed = batch * self.largest_command
+            raise ConfigError(f"the largest requests need max_message_bytes of {needed}")
         self.hosted.on_effect = self._on_effect
         self.core = self.hosted.core
         self.hosted.describe = Describer(self.core)

@@ -15,7 +15,8 @@ from .request import Request
 
 T = TypeVar("T")
 
-_BYTES = 256 << 10  # in a batch, which one request may exceed
+BYTES = 256 << 10
+"""The size of a batch, which its last item may exceed."""
 _CROWD = 8  # clients that are worth waiting for
 _LINGER = 0.005  # seconds, at most
 
@@ -31,18 +32,18 @@ class Batcher(Generic[T]):
         """`begin` makes the call, and answers the requests unless it is refused."""
         self._node = node
         self._begin = begin
-        self._waiting: deque[tuple[Request, T]] = deque()
+        self._waiting: deque[tuple[Request, T, int]] = deque()
         self._open: list[Request] = []
         self._began = 0.0
         self._busy = self._is_full = False
         self._expected = 0
         self._lingering: asyncio.TimerHandle | None = None
 
-    def add(self, request: Request, item: T) -> None:
-        """Put a request into the next batch."""
+    def add(self, request: Request, item: T, size: int) -> None:
+        """Put a request's item, of `size` bytes, into the next batch."""
         while self._waiting and self._waiting[0][0].done:
             self._waiting.popleft()
-        self._waiting.append((request, item))
+        self._waiting.append((request, item, size))
         if not self._busy and len(self._waiting) >= self._expected:
             self._go_on()
 
@@ -53,13 +54,13 @@ class Batcher(Generic[T]):
         self._node.driver.loop.call_soon(self._node.driver.guarded, self._next)
 
     def _next(self) -> None:
-        self._open, items, room = [], [], _BYTES
+        self._open, items, room = [], [], BYTES
         while self._waiting and room > 0:
-            request, item = self._waiting.popleft()
+            request, item, size = self._waiting.popleft()
             if not request.done:
                 self._open.append(request)
                 items.append(item)
-                room -= len(request.path) + len(request.body)
+                room -= size
         self._busy, self._began = bool(items), monotonic()
         self._is_full = room <= 0
         if items:

@@ -63,6 +63,7 @@ class Settings:
 
     cluster: str = ""  # nodes talk only to those with the same name here
     join: bool = False  # the node is no founder of the cluster, and waits to be added
+    lost_data: bool = False  # peers are to take the node back although its folder is new
     request_seconds: float = 5.0  # to receive a request, and again to answer it
     idle_seconds: float = 60.0
     max_request_bytes: int = 256 << 10

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import secrets
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -13,6 +14,7 @@ from .config import ConfigError
 
 _APART = "\x1f"  # between the name of a core and its key
 _IDENTITY = f"{_APART}identity"
+_FOLDER = f"{_APART}folder of "
 
 
 class Disk:
@@ -27,7 +29,8 @@ class Disk:
             raise ConfigError(f"{folder / 'log'} is missing, but a node has run in this folder")
         self.log = FileLog(folder / "log")
         self.must_force = False
-        stored = [entry for key, entry in self.log.entries() if key == _IDENTITY]
+        entries = self.log.entries()
+        stored = [entry for key, entry in entries if key == _IDENTITY]
         found: Any = json.loads(stored[0]) if stored else {**identity, "founders": founders}
         self.founders: tuple[str, ...] = tuple(found["founders"])
         for name, value in identity.items():
@@ -37,6 +40,19 @@ class Disk:
         if not stored:
             self._adopt(folder / "log.sqlite")
             self.log.append(_IDENTITY, json.dumps(found).encode(), forced=False)
+            self.must_force = True
+        self.folders = {
+            key.removeprefix(_FOLDER): one for key, one in entries if key.startswith(_FOLDER)
+        }
+        """The random id of this node's folder, and of each peer's that it has met."""
+        if found["node"] not in self.folders:
+            self.note_folder(found["node"], secrets.token_hex(8).encode())
+
+    def note_folder(self, node: str, folder: bytes) -> None:
+        """Remember a node's folder, durably before anything else leaves."""
+        if folder != self.folders.get(node, b""):
+            self.folders[node] = folder
+            self.log.append(_FOLDER + node, folder, forced=False)
             self.must_force = True
 
     def _adopt(self, path: Path) -> None:

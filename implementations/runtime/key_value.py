@@ -11,7 +11,7 @@ from typing import Annotated, Any
 import msgspec
 
 from ..contract import Refusal, Reply
-from .batching import Batcher
+from .batching import BYTES, Batcher
 from .config import ConfigError, Settings
 from .driver import Done
 from .flaws import OF_SESSIONS, store_with
@@ -21,6 +21,7 @@ from .service import Service, route
 from .store import NULL, Batch, Kind, Operation
 
 _SNAPSHOT_BYTES = 4 << 20  # of commands, after which a snapshot is due however few they are
+_FRAMING = 64  # bytes that an operation has besides its key and values, at most
 _CANONICAL = msgspec.json.Encoder(order="sorted")
 _Number = Annotated[int, msgspec.Meta(ge=1, le=(1 << 63) - 1)]
 
@@ -57,8 +58,9 @@ class KeyValue(Service):
         super().__init__(node)
         assert isinstance(node.settings, StoreSettings)
         self.settings = node.settings
-        # Two clusters' logs may agree in terms and indexes, so their nodes must never meet.
-        node.peers.founders = ", ".join(node.founders).encode()
+        node.require_same_founders()
+        self.largest_command = BYTES + self.settings.max_request_bytes + 4 * _FRAMING
+        """An upper bound on the bytes of a command. One that no message holds blocks the log."""
         self.store = store_with(node.config.flaws)
         self._writes = Batcher[Operation](node, self._propose_writes)
         self._reads = Batcher[str](node, self._confirm_reads)
@@ -134,7 +136,7 @@ class KeyValue(Service):
     def get(self, request: Request, key: str) -> None:
         """Read a key, linearizably."""
         self.require_leading()
-        self._reads.add(request, key)
+        self._reads.add(request, key, len(key))
 
     @route("PUT", "/kv/{}")
     def put(self, request: Request, key: str) -> None:
@@ -151,7 +153,7 @@ class KeyValue(Service):
     def open_session(self, request: Request) -> None:
         """Open a session: a write with `session` and `sequence` is executed once."""
         self.require_leading()
-        self._writes.add(request, Operation(Kind.OPEN_SESSION))
+        self._writes.add(request, Operation(Kind.OPEN_SESSION), _FRAMING)
 
     def _write(self, request: Request, kind: Kind, key: str, body: _Put, expect: object) -> None:
         if (body.session is None) != (body.sequence is None):
@@ -159,7 +161,10 @@ class KeyValue(Service):
         self.require_leading()
         value, old = _CANONICAL.encode(body.value), _CANONICAL.encode(expect)
         operation = Operation(kind, key, value, old, body.session or 0, body.sequence or 0)
-        self._writes.add(request, operation)
+        size = len(key.encode()) + len(value) + len(old)  # 1e15 has grown to 18 bytes
+        if size > (most := self.settings.max_request_bytes):
+            raise HttpError(413, f"the key and the values have more than {most} bytes")
+        self._writes.add(request, operation, size + _FRAMING)
 
     def _propose_writes(self, requests: list[Request], items: list[Operation], done: Done) -> None:
         batch = self.batch(items)
@@ -192,7 +197,7 @@ class TextKeyValue(KeyValue):
         super().__init__(node)
         self.flaws_of_core = {*node.config.flaws} - OF_SESSIONS
         # Sessions may double the store, the log since the snapshot adds to it, and base64 to both.
-        needed = 4 * self.settings.max_store_bytes + 2 * _SNAPSHOT_BYTES
+        needed = 4 * self.settings.max_store_bytes + 2 * (_SNAPSHOT_BYTES + self.largest_command)
         if min(self.settings.max_message_bytes, self.settings.max_queue_bytes) < needed:
             raise ConfigError(f"a snapshot needs max_message_bytes and max_queue_bytes of {needed}")
 

@@ -47,10 +47,11 @@ class Node:
         self.on_connection: Callable[[str, bool], None] = lambda peer, up: None
         self.draining = False
         protocol = config.protocol.rpartition(":")[2]
-        self.peers = Peers(config, settings, self.metrics, self, f"{protocol} {settings.cluster}")
         founders = () if settings.join else tuple(sorted([self.name, *config.peers]))
         identity = {"protocol": protocol, "node": self.name, "role": config.role}
         disk = Disk(config.data, identity, founders)
+        group = f"{protocol} {settings.cluster}"
+        self.peers = Peers(config, settings, self.metrics, self, group, disk)
         self.founders = disk.founders
         """The nodes that the cluster began with, in order; none if this one joined later."""
         events = Events(config.data, self.name, disk.log.writes, settings.max_event_bytes)
@@ -92,6 +93,10 @@ class Node:
         except ProtocolError as error:
             raise ConfigError(f"{self.config.data / 'log'}: damaged: {error}") from None
         return hosted
+
+    def require_same_founders(self) -> None:
+        """Refuse peers with other founders: their majorities need not overlap with this node's."""
+        self.peers.founders = ", ".join(self.founders).encode()
 
     def drop(self, part: str) -> None:
         """Stop a core for good. If its name begins with `_`, late messages cause no warning."""
@@ -225,6 +230,10 @@ class Node:
             if to == peer:
                 request.fail(504, f"lost {peer}: the request may still take effect")
         self.driver.loop.call_soon(self.driver.guarded, self.on_connection, peer, up)
+
+    def fail(self, error: Exception) -> None:
+        """See `Receiver`."""
+        self.driver.end(error)
 
     def receive(self, sender: str, time: int, items: list[Item]) -> None:
         """See `Receiver`."""

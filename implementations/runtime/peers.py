@@ -3,6 +3,9 @@
 A node writes to a peer on the stream that it dialled. Only if it has no address, as for a member
 that joined while it was down, does it answer on the peer's stream. A stream delivers in order,
 without gaps or copies. Messages are dropped while there is none, and a full queue ends it.
+
+A node that lost its data would break its promises. So each end of a new stream names its folder,
+and has to be the one that the other has met before.
 """
 
 from __future__ import annotations
@@ -18,11 +21,12 @@ import grpc
 import msgspec
 
 from .config import Address, Config, ConfigError, Settings
+from .disk import Disk
 from .http import bound
 from .metrics import Metrics
 
 _SERVICE, _METHOD = "quorate.v1.Peer", "Exchange"
-_ANSWERS_HERE = b"here"  # the greeting of a node that cannot dial back
+_ANSWERS_HERE = b"here"  # follows the folder in the greeting of a node that cannot dial back
 _PEER = b"quorate-peer"  # a second name in each node's certificate, which clients' must not have
 _MAX_STREAMS = 256
 _OVERHEAD = 64  # bytes allowed for the framing of a message
@@ -48,6 +52,9 @@ class Receiver(Protocol):
     def warn(self, text: str) -> None:
         """Tell the operator."""
 
+    def fail(self, error: Exception) -> None:
+        """Stop for good."""
+
 
 class _Link:
     """The state of the streams to and from one peer."""
@@ -70,7 +77,13 @@ class Peers:
     """All streams of a node."""
 
     def __init__(
-        self, config: Config, settings: Settings, metrics: Metrics, node: Receiver, group: str
+        self,
+        config: Config,
+        settings: Settings,
+        metrics: Metrics,
+        node: Receiver,
+        group: str,
+        disk: Disk,
     ) -> None:
         """Only nodes of the same `group` are accepted."""
         os.environ.setdefault("GRPC_VERBOSITY", "NONE")  # or each broken stream is news
@@ -81,6 +94,10 @@ class Peers:
         self._group = group.encode()
         self.founders = b""
         """If not empty, a peer that names other founders of the cluster is refused."""
+        self.may_lose_data = settings.lost_data
+        """If true, peers take this node back with a new folder."""
+        self._disk = disk
+        self._folder = disk.folders[config.name]
         self._links: dict[str, _Link] = {}
         self._server: grpc.aio.Server | None = None
         self._pem = [file.read_bytes() for file in config.tls or ()]
@@ -195,17 +212,27 @@ class Peers:
 
     async def _use(self, link: _Link, channel: grpc.aio.Channel) -> bool:
         """Open a stream, and write to it until it ends. Return True if the peer accepted it."""
-        names = ("from", self._config.name), ("to", link.name)
-        cluster = ("group-bin", self._group), ("founders-bin", self.founders)
-        call: Any = channel.stream_stream(f"/{_SERVICE}/{_METHOD}")(metadata=(*names, *cluster))
+        said = (
+            ("from", self._config.name),
+            ("to", link.name),
+            ("group-bin", self._group),
+            ("founders-bin", self.founders),
+            ("from-folder-bin", self._folder),
+            ("to-folder-bin", self._disk.folders.get(link.name, b"")),
+            ("may-lose-data", "yes" if self.may_lose_data else "no"),
+        )
+        call: Any = channel.stream_stream(f"/{_SERVICE}/{_METHOD}")(metadata=said)
         try:
             if (greeting := await call.read()) is grpc.aio.EOF:
                 return False
         except grpc.aio.AioRpcError as error:
             if error.code() is grpc.StatusCode.PERMISSION_DENIED:
                 self._node.warn(f"{link.name} refuses this node: {error.details()}")
+            elif error.code() is grpc.StatusCode.FAILED_PRECONDITION:
+                self._node.fail(ConfigError(f"{self._config.data}: {error.details()}"))
             return False
-        link.answered = greeting == _ANSWERS_HERE
+        self._disk.note_folder(link.name, greeting.removesuffix(_ANSWERS_HERE))
+        link.answered = greeting.endswith(_ANSWERS_HERE)
         await _first_of(self._start_writing(link, call.write), self._read(link, call.read))
         return True
 
@@ -216,6 +243,10 @@ class Peers:
         name = said.get("from", "")
         if reason := self._objection(name, said, context):
             await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason)
+        folder = said.get("from-folder-bin", b"")
+        if self._disk.folders.get(name, folder) != folder and said.get("may-lose-data") != "yes":
+            await context.abort(grpc.StatusCode.FAILED_PRECONDITION, _lost(name, self._config.name))
+        self._disk.note_folder(name, folder)
         link = self._links.setdefault(name, _Link(name))
         if link.reader is not None:  # The peer has given the old stream up.
             link.reader.cancel()
@@ -225,7 +256,7 @@ class Peers:
         self._note(link)
         try:
             here = link.address is None
-            await context.write(_ANSWERS_HERE if here else b"")
+            await context.write(self._folder + _ANSWERS_HERE * here)
             if not here:
                 await _first_of(reader)
             elif link.address is None:
@@ -248,6 +279,9 @@ class Peers:
         theirs = said.get("founders-bin")
         if theirs and self.founders and theirs != self.founders:
             return f"{self._config.name} belongs to the cluster of {self.founders.decode()}"
+        # This comes first, so that two clusters that meet by mistake do not stop each other.
+        if said.get("to-folder-bin", b"") not in (b"", self._folder) and not self.may_lose_data:
+            return _lost(self._config.name, name)
         return None
 
     # Both directions
@@ -305,6 +339,13 @@ class Peers:
         if up != link.up:
             link.up = up
             self._node.connected(link.name, up)
+
+
+def _lost(node: str, witness: str) -> str:
+    return (
+        f"{witness} has met {node} with another data folder. Without its data, {node} would break "
+        "its promises: replace it under a new name, or take the risk with --set lost_data=true"
+    )
 
 
 async def _first_of(*tasks: asyncio.Task[None]) -> None:

@@ -101,6 +101,17 @@ def test_a_folder_of_version_1_is_served_unless_it_is_damaged(tmp_path, damaged)
             assert values == list(range(7))
 
 
+def test_no_write_is_taken_that_a_message_cannot_hold(tmp_path):
+    with LocalCluster("raft", {"n1": None}, tmp_path, ["--set=max_request_bytes=1000"]) as cluster:
+        (node,) = cluster.nodes
+        assert answer(node, "PUT", "/kv/a", {"value": "x" * 900}) == OK
+        assert answer(node, "PUT", f"/kv/{'a' * 200}", {"value": "x" * 900})[0] == 413
+        node.arguments[-1] = "--set=max_request_bytes=20000000"
+        node.start()
+        assert node.process.wait(PATIENCE) == 2
+        assert "need max_message_bytes" in node.output.read_text()
+
+
 def test_a_leader_that_stops_answers_its_open_requests_and_hands_over(tmp_path):
     options = ["--timeout=10", f"--set=request_seconds={PATIENCE}"]
     with LocalCluster("raft", dict.fromkeys(["n1", "n2"]), tmp_path, options) as cluster:

@@ -1,5 +1,6 @@
 """Streams between real nodes that run a user's core."""
 
+import shutil
 import signal
 import socket
 from pathlib import Path
@@ -121,3 +122,18 @@ def test_a_core_that_raises_stops_its_node_and_recovers(cluster):
     node.start()
     assert eventually(lambda: health(node))["notes"] == before
     eventually(lambda: all(health(node)["peers"].values()))
+
+
+def test_a_node_that_has_lost_its_data_comes_back_only_if_told_to(cluster):
+    witness, _, node = cluster
+    for one in cluster:
+        one.stop()
+    shutil.rmtree(node.data)
+    witness.start()
+    node.start()
+    assert node.process.wait(nodes.PATIENCE) == 2
+    assert "n1 has met n3 with another data folder" in node.output.read_text()
+    assert not health(witness)["peers"]["n3"]
+    node.arguments.append("--set=lost_data=true")
+    node.start()
+    eventually(lambda: health(witness).get("peers", {}).get("n3"))
