@@ -77,6 +77,7 @@ class Transactions(Service):
         super().__init__(node)
         assert isinstance(node.settings, CommitSettings)
         self.settings = settings = node.settings
+        node.peers.may_lose_data = True  # A transaction names its logs, and no other may answer.
         self.stages: dict[Name, dict[str, Stage]] = {}
         """The transactions that are not forgotten, and their stages by the part of each core."""
         self._works: dict[str, _Work] = {}
