@@ -45,6 +45,7 @@ from .errors import NotLeaderError
 from .events import (
     AddServer,
     ApplyCommitted,
+    CatchUp,
     ClientRequest,
     Compact,
     Event,
@@ -91,6 +92,7 @@ __all__ = [
     "Timer",
     "Clock",
     "Received",
+    "CatchUp",
     "ClientRequest",
     "ReadRequest",
     "Replicate",

@@ -18,6 +18,7 @@ from .configuration import Configuration
 from .effects import Accepted, AlreadyApplied, Apply, Effect, ReadFailed, ReadReady
 from .events import (
     AddServer,
+    CatchUp,
     ClientRequest,
     Event,
     ReadRequest,
@@ -34,14 +35,15 @@ from .records import Record
 from .rules import Rules
 from .server import Role
 
-_MEMBERS = "members"
+_MEMBERS, _LEARNER = "members", "learner"
 
 
 class Raft(BaseCore[Effect]):
     """One server's core. `handle` either does the whole step or raises and does nothing.
 
     A `Call` is answered with `Apply` or `AlreadyApplied` for a command, `ReadReady` for a read, and
-    the `Configuration` for a change of members, once that is committed.
+    the `Configuration` for a change of members, once that is committed. `CatchUp` is answered with
+    None when its round is over.
     """
 
     interface = Interface(
@@ -116,6 +118,8 @@ class Raft(BaseCore[Effect]):
                 return next(one.index for one in effects if isinstance(one, Accepted))
             case ReadRequest():
                 return request
+            case CatchUp():
+                return _LEARNER
             case AddServer() | RemoveServer() | Reconfigure():
                 return _MEMBERS
         return None
@@ -143,6 +147,14 @@ class Raft(BaseCore[Effect]):
                 yield _MEMBERS, latest
         if server.role is not Role.LEADER:
             yield from ((key, UnknownOutcomeError("the leader has stepped down")) for key in keys)
+        elif _LEARNER in keys and server.learner is None:
+            yield _LEARNER, None
+
+    def _abandon(self, key: Hashable) -> tuple[()]:
+        if key == _LEARNER:
+            self._server.learner = None
+            self._server.align_progress()
+        return ()
 
     # Read-only state
 
@@ -233,8 +245,14 @@ class Raft(BaseCore[Effect]):
 
     @property
     def match_index(self) -> Mapping[str, int]:
-        """On a leader: the highest index known to be replicated on each follower."""
-        return {peer: one.match_index for peer, one in self._server.progress.items()}
+        """On a leader: the highest index known to be replicated on each other member."""
+        known, learner = self._server.progress, self.learner
+        return {peer: one.match_index for peer, one in known.items() if peer != learner}
+
+    @property
+    def learner(self) -> str | None:
+        """On a leader: the server that is catching up before it becomes a member."""
+        return self._server.learner
 
     @property
     def sessions(self) -> Mapping[str, int]:

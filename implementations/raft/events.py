@@ -75,6 +75,13 @@ class Compact:
 
 
 @dataclass(frozen=True)
+class CatchUp:
+    """Replicate to a server that is no member yet, until it has all entries so far (4.2.1)."""
+
+    name: str
+
+
+@dataclass(frozen=True)
 class AddServer:
     """Add one voting server (4.1)."""
 
@@ -109,6 +116,7 @@ Request: TypeAlias = (
     | Heartbeat
     | ApplyCommitted
     | Compact
+    | CatchUp
     | AddServer
     | RemoveServer
     | Reconfigure

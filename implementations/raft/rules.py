@@ -11,6 +11,7 @@ from .errors import NotLeaderError
 from .events import (
     AddServer,
     ApplyCommitted,
+    CatchUp,
     ClientRequest,
     Compact,
     Event,
@@ -77,6 +78,7 @@ class Rules(Election, Compaction, MembershipChanges, MessageChecks):
         | ReadRequest
         | Replicate
         | Heartbeat
+        | CatchUp
         | AddServer
         | RemoveServer
         | Reconfigure
@@ -100,6 +102,8 @@ class Rules(Election, Compaction, MembershipChanges, MessageChecks):
                 self.send_on_request(to, entries=True)
             case Heartbeat(to):
                 self.send_on_request(to, entries=False)
+            case CatchUp(name):
+                self.catch_up(name)
             case AddServer() | RemoveServer() | Reconfigure():
                 self.refuse_while_transferring()
                 self.append(self.requested_configuration(event))

@@ -106,6 +106,9 @@ class Server:
     progress: dict[str, Progress] = field(default_factory=dict)
     active: set[str] = field(default_factory=set)
     """The followers that have replied since the last QUORUM timeout."""
+    learner: str | None = None
+    """A server without a vote that gets entries until it has the one at `learner_goal` (4.2.1)."""
+    learner_goal: int = 0
     round: int = 0
     round_began: dict[int, int] = field(default_factory=dict)
     reads: dict[int, PendingRead] = field(default_factory=dict)
@@ -156,6 +159,11 @@ class Server:
         return tuple(sorted(self.configuration.members - {self.name}))
 
     @property
+    def followers(self) -> tuple[str, ...]:
+        """The servers to which a leader replicates."""
+        return self.peers if self.learner is None else (*self.peers, self.learner)
+
+    @property
     def last_log_term(self) -> int:
         """A candidate's lastLogTerm, even if its last entry is compacted (5.4.1, 7)."""
         return self.log.last_term
@@ -166,16 +174,20 @@ class Server:
         return self.log.term_at(self.commit_index) == self.current_term
 
     def align_progress(self) -> None:
-        """Make `progress` track exactly the other members.
+        """Make `progress` track exactly the `followers`.
 
         A new member starts at the entry that added it, so that it gets a message at once.
         """
         if self.role is not Role.LEADER:
             return
         known = self.progress
-        if known.keys() != self.configuration.members - {self.name}:
+        if self.learner is not None:
+            reached = known[self.learner].match_index if self.learner in known else 0
+            if reached >= self.learner_goal or self.learner in self.configuration.members:
+                self.learner = None
+        if known.keys() != {*self.configuration.members, self.learner} - {self.name, None}:
             last = self.log.last_index
-            self.progress = {peer: known.get(peer) or Progress(last) for peer in self.peers}
+            self.progress = {peer: known.get(peer) or Progress(last) for peer in self.followers}
 
     @property
     def hears_leader(self) -> bool:
@@ -299,4 +311,4 @@ class Server:
         self.effects.extend(ReadFailed(number) for number in self.reads)
         self.reads = {}
         self.progress = {}
-        self.transferee = None
+        self.transferee = self.learner = None

@@ -18,7 +18,15 @@ from ..runtime.service import route
 from ..runtime.store import Batch, Kind, Operation
 from .core import Raft
 from .effects import Apply, Restore
-from .events import AddServer, ClientRequest, Compact, ReadRequest, RemoveServer, TransferLeadership
+from .events import (
+    AddServer,
+    CatchUp,
+    ClientRequest,
+    Compact,
+    ReadRequest,
+    RemoveServer,
+    TransferLeadership,
+)
 from .messages import AppendEntries, Command
 from .served_events import Describer
 
@@ -142,9 +150,10 @@ class RaftStore(KeyValue):
     def _compact(self, *, waits: bool) -> None:
         """Discard what the last snapshot covers; if it `waits`, not while a follower lacks that."""
         saved = self._saved
-        if saved is None or (
-            waits and any(n < saved.index for n in self.core.match_index.values())
-        ):
+        if saved is None:
+            return
+        known = self.core.match_index.values()
+        if waits and (self.core.learner or any(index < saved.index for index in known)):
             return
         self._saved = None
         if saved.index > self.core.history.base_index:
@@ -192,6 +201,7 @@ class RaftStore(KeyValue):
                 await self._reach(new)
                 address = Operation(Kind.SET_ADDRESS, new.node, new.address.encode())
                 await self.hosted.ask(ClientRequest(self.batch([address]).encode()))
+                await self._catch_up(new.node)
                 await self.hosted.ask(AddServer(new.node))
             finally:
                 if new.node not in {*self.core.configuration.members, *self.node.config.peers}:
@@ -217,6 +227,14 @@ class RaftStore(KeyValue):
             if monotonic() > deadline:
                 raise HttpError(503, f"cannot reach {new.node}: start it with --set join=true")
             await asyncio.sleep(0.02)
+
+    async def _catch_up(self, name: str) -> None:
+        """Replicate in rounds until one is short: a voter that lags can hold commits up (4.2.1)."""
+        while True:
+            began = monotonic()
+            await self.hosted.ask(CatchUp(name))
+            if monotonic() - began < self.node.config.timeout:
+                return
 
     def _members(self) -> object:
         return {"voters": self.core.configuration.voters, "removed": self.core.removed}

@@ -43,6 +43,17 @@ class MembershipChanges(Server):
         self.require_own_term_commit()
         return new
 
+    def catch_up(self, name: str) -> None:
+        """Begin a round of replication to a future member. Raises LocalError."""
+        if self.options.membership is Membership.NONE:
+            raise LocalError("membership is none")
+        if name == self.name or name in self.configuration.members:
+            raise LocalError(f"{name!r} is a member already")
+        if self.learner not in (None, name):
+            raise LocalError(f"{self.learner!r} is catching up")
+        self.require_fresh_names(self.configuration.adding(name))
+        self.learner, self.learner_goal = name, self.log.last_index
+
     def _require_membership(self, kind: Membership) -> None:
         if self.options.membership is not kind:
             raise LocalError(f"membership is {self.options.membership.value}, not {kind.value}")

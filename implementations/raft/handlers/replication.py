@@ -32,7 +32,7 @@ class Replication(Commitment, SnapshotSending, LeadershipTransfer):
 
     def replicate(self) -> None:
         """Send all followers the entries that they lack."""
-        for peer in self.peers:
+        for peer in self.followers:
             self.replicate_to(peer)
 
     def replicate_to(self, peer: str) -> None:
@@ -94,7 +94,7 @@ class Replication(Commitment, SnapshotSending, LeadershipTransfer):
     def send_heartbeats(self, *, skips_silent: bool = False) -> None:
         """Send all followers AppendEntries in a new heartbeat round (5.2, 6.4)."""
         self.begin_round()
-        for peer in self.peers:
+        for peer in self.followers:
             progress = self.progress[peer]
             if skips_silent and progress.probing and not progress.answered:
                 continue

@@ -6,11 +6,14 @@ from itertools import chain, combinations
 
 import pytest
 
+from quorate.implementations.contract import Call, Cancel, Reply
 from quorate.implementations.raft import (
     AddServer,
     AppendEntries,
     AppendEntriesReply,
     CancelTimer,
+    CatchUp,
+    ClientRequest,
     Configuration,
     Entry,
     Flaw,
@@ -212,3 +215,23 @@ def test_a_leader_that_finds_a_joint_configuration_finishes_the_change() -> None
     for peer in "bd":
         core.handle(Received(peer, AppendEntriesReply(2, True, 2)))
     assert core.configuration == Configuration(("a", "b", "d"), (), ("c",))
+
+
+# Catching up (4.2.1)
+
+
+def test_a_server_that_catches_up_gets_entries_but_counts_for_no_majority() -> None:
+    core = changing(Membership.SINGLE)
+    core.handle(ClientRequest(b"x"))
+    assert [to for to, _ in sends(core.handle(Call(1, CatchUp("d"))))] == ["d"]
+    assert Reply(1, None) not in core.handle(Received("d", AppendEntriesReply(1, True, 1)))
+    assert Reply(1, None) in core.handle(Received("d", AppendEntriesReply(1, True, 2)))
+    assert (core.commit_index, core.learner, list(core.next_index)) == (1, None, ["b", "c"])
+
+
+def test_a_server_that_never_catches_up_is_given_up_with_the_call() -> None:
+    core = changing(Membership.SINGLE)
+    core.handle(Call(1, CatchUp("d")))
+    assert "d" in dict(sends(core.handle(TimedOut(Timer.HEARTBEAT))))
+    core.handle(Cancel(1))
+    assert "d" not in dict(sends(core.handle(TimedOut(Timer.HEARTBEAT))))
