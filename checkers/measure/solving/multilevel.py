@@ -8,17 +8,20 @@ become the quick ones of a smaller chain. Nothing here is trusted: `stationary.p
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any
 
 import numba
 import numpy as np
 from scipy import sparse
-from scipy.sparse.linalg import LinearOperator, gmres
+from scipy.sparse import csgraph
+from scipy.sparse.linalg import LinearOperator, gmres, splu
 
 from . import clock
 from .elimination import Floats, Ints, Matrix, inverse, sums, without_loops
 
 _COARSEST = 300
 _SETUPS = 30
+_NARROW = 3000  # states at one distance from a state, up to which LU factors stay sparse
 
 
 @numba.njit
@@ -127,16 +130,38 @@ def _built(
     return level, times
 
 
+def _factors(rates: Matrix, leak: Floats) -> Any:
+    """The LU factors of a system whose graph is narrow, such as a plane; else None."""
+    distance = csgraph.dijkstra(rates, directed=False, indices=0, unweighted=True)
+    if np.unique(distance, return_counts=True)[1].max() > _NARROW:
+        return None
+    system = (sparse.diags_array(rates.sum(axis=1) + leak) - rates.T).tocsc()
+    try:
+        return splu(system, "MMD_AT_PLUS_A", diag_pivot_thresh=0, options={"SymmetricMode": True})
+    except RuntimeError:  # singular after rounding
+        return None
+
+
 class Multilevel:
-    """A solver for one system. `estimate` has the rough times for `start`, which is positive."""
+    """A solver for one system. `estimate` has the rough times for `start`, which is positive.
+
+    Sweeps carry little along a random walk without drift. If the first estimate is that far off,
+    ordinary elimination takes over where it can.
+    """
 
     def __init__(self, rates: Matrix, leak: Floats, start: Floats) -> None:
         times = np.zeros(len(leak))
+        self._factors: Any = None
         for attempt in range(_SETUPS):
             self._top, self.estimate = _built(rates, leak, start, times)
             times = self.estimate.copy()
             if attempt:
                 change = self.times(start - self._top.net(times), 1e-3, 12)
+                if attempt == 1 and (abs(change) > 1e8 * times).any():
+                    factors = _factors(rates, leak)
+                    if factors is not None and ((direct := factors.solve(start)) > 0).all():
+                        self._factors, times = factors, direct
+                        break
                 times = np.maximum(times + change, times / 100)
                 if (abs(change) < self.estimate / 2).all():
                     break
@@ -144,6 +169,8 @@ class Multilevel:
 
     def times(self, start: Floats, tolerance: float = 1e-5, steps: int = 40) -> Floats:
         """Approximate times, with errors in proportion to `estimate`."""
+        if self._factors is not None:
+            return np.asarray(self._factors.solve(start))
         top, scale = self._top, self.estimate
         operator = LinearOperator(
             (len(scale), len(scale)), lambda v: top.cycle(top.net(v * scale)) / scale, dtype=float

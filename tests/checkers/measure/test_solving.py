@@ -5,13 +5,14 @@ from fractions import Fraction
 
 import numpy as np
 import pytest
+from scipy import sparse
 
 from quorate.checkers.measure.solving import elimination, passage, stationary
 from quorate.checkers.measure.solving.elimination import Unsolved
 from quorate.checkers.measure.solving.passage import Passage
 from quorate.checkers.measure.solving.process import Process, Reward
 from quorate.tests.checkers.measure import twin
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, when_deep
 
 
 def process_of(rates, size):
@@ -92,3 +93,11 @@ def test_a_percentile(seed, monkeypatch):
     before, after = (twin.left_by(rates, range(5), one)[0] for one in (low, high))
     assert before - 1e-12 <= 0.9 <= after + 1e-12
     assert high < low * (1 + 1e-5)
+
+
+@pytest.mark.parametrize("side", [120, *when_deep(775)])
+def test_two_queues_without_drift(side, monkeypatch):
+    monkeypatch.setattr(stationary, "_FILL", 0)
+    line = sparse.diags_array([np.ones(side - 1)] * 2, offsets=[-1, 1])
+    found = stationary.stationary(sparse.kronsum(line, 3 * line, "csr"))
+    assert found.times == pytest.approx(np.full(side**2, found.times[0]), rel=1e-7)
