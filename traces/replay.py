@@ -27,7 +27,16 @@ from .formatting import step_text
 from .replaying.compare import Difference, state_differences, unified
 from .replaying.coverage import Compared, pending_lines, shows_anything, unshown_lines
 from .replaying.fair_runs import Lap
-from .replaying.run import LONG_WAIT, UNAIMED, Apart, Run, Stopped, is_passive, with_strings
+from .replaying.run import (
+    LONG_WAIT,
+    UNAIMED,
+    Apart,
+    Run,
+    Stopped,
+    call_limit,
+    is_passive,
+    with_strings,
+)
 from .replaying.torn_steps import crashed, steps_from
 from .trace import OF_RUNS, Outcome, Trace, TraceError
 
@@ -267,7 +276,7 @@ class _Implementation:
 
     def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
-        calls = Apart(self.limit)
+        calls = Apart(call_limit(self.limit, self.adapter, self.trace.meta.processes))
         run = Run(
             self.adapter,
             self.trace.variables,

@@ -16,7 +16,7 @@ from ...traces.adapter import Adapter, Control, Trusts
 from ...traces.awaiting import strict_awaiting
 from ...traces.claims.lassos import unjudged
 from ...traces.claims.verification import variables_read
-from ...traces.replaying.run import LONG_WAIT
+from ...traces.replaying.run import LONG_WAIT, call_limit
 from ...traces.trace import stored
 from ..explorer.bfs.search import Reason
 from ..explorer.queries.graph import Graph, graph_of
@@ -205,7 +205,7 @@ class _Engine:
         ended = watched(
             lambda: drive(walks),
             drive.calls,
-            call_limit=patience,
+            call_limit=call_limit(patience, self.adapter, self.graph.instance.processes),
             deadline=deadline,
             tick=lambda: tell(done.steps),
             give_up=give_up,

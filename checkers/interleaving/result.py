@@ -55,6 +55,8 @@ class Saved:
         """Read a file. Raises UsageError."""
         try:
             return cls.of(json.loads(read_text(path)))
+        except OSError as error:
+            raise UsageError(f"cannot read {path}: {error.strerror}") from None
         except (ValueError, RecursionError) as error:
             raise UsageError(f"{path}: is not a saved schedule: {error}") from None
 

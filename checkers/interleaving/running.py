@@ -64,16 +64,16 @@ class _Patience:
     def __init__(self, loop: Loop, turns: float, table: Table | None) -> None:
         self._loop, self._turns, self._table = loop, turns, table
         self._calm = self._taken = self._left = 0
-        self._stride = 0.0
+        self.stride = 0.0
 
     def __call__(self) -> None:
         loop, scheduler = self._loop, self._loop.scheduler
-        scheduler.now += self._stride
+        scheduler.now += self.stride
         if loop.turns % 256:
             return
         if not loop.turns % 32_768:
             gc.collect(1)  # at a fixed turn, since finalizers are part of the run
-        if self._stride:
+        if self.stride:
             if loop.turns >= self._left:
                 self._end()
         elif self._taken < len(scheduler.taken) or any(
@@ -86,7 +86,7 @@ class _Patience:
                 return
             self._table.open, self._left = False, loop.turns + _LAST_TURNS
             far = max(loop.deadlines(), default=0) - scheduler.now
-            self._stride = max(_HOUR, 2 * far) / _LAST_TURNS
+            self.stride = max(_HOUR, 2 * far) / _LAST_TURNS
 
     def _end(self) -> None:
         loop, scheduler = self._loop, self._loop.scheduler
@@ -106,7 +106,7 @@ def run(
     began = time.perf_counter()
     loop = Loop(chooser)
     scheduler, table = loop.scheduler, Table(loop) if traced else None
-    loop.before_turn = _Patience(loop, patience, table)
+    waiting = loop.before_turn = _Patience(loop, patience, table)
     if isinstance(chooser, Randomly):
         chooser.loop = loop
     random.seed(chooser.schedule.seed)
@@ -125,7 +125,7 @@ def run(
     shape = Shape(scheduler.events, loop.timers, loop.turns, tuple(_durations(loop))[:64])
     found = Run(
         replace(chooser.schedule, decisions=tuple(one for one, _ in scheduler.taken)),
-        scheduler.ending,
+        _judged(scheduler.ending, loop, hurried=bool(waiting.stride)),
         tuple(told(*one) for one in scheduler.taken) if traced else (),
         shape,
         scheduler.digest,
@@ -138,6 +138,16 @@ def run(
     )
     loop.close()
     return found
+
+
+def _judged(ending: Ending | None, loop: Loop, *, hurried: bool) -> Ending | None:
+    """An ending, unless the scheduler itself may have caused it."""
+    if ending is None or ending.kind in (Kind.ESCAPED, Kind.OUT_OF_TIME, Kind.ENDLESS):
+        return ending
+    if loop.threads.blocked:
+        text = f"{loop.threads.blocked} waits in native code, while all other threads stand still"
+        return Ending(Kind.ESCAPED, f"{text}; then {ending.text}")
+    return None if hurried else ending  # the hurried clock fires the program's time-outs
 
 
 def _to_the_end(loop: Loop, program: Program) -> bool:

@@ -75,9 +75,10 @@ class Table:
     def _entered(self, frame: FrameType, *_: Any) -> Any:
         return self._line if self.open and is_own(frame.f_code.co_filename) else None
 
-    def _line(self, frame: FrameType, event: str, _: Any) -> Any:
+    def _line(self, frame: FrameType, event: str, arg: Any) -> Any:
         leaves = self._last is not None and _source(frame, frame.f_lineno).startswith(_BLOCKS)
-        if event == "exception" or (event == "line" and not leaves):
+        arrives = event == "exception" and self._last is None and arg[0] is not StopIteration
+        if arrives or (event == "line" and not leaves):
             self._last = frame, frame.f_lineno
         if event == "line":
             self._moved.add(frame)
@@ -85,9 +86,11 @@ class Table:
 
     def _callback(self, handle: Any, run: Callable[[Any], None]) -> None:
         task = getattr(handle._callback, "__self__", None)
-        began = self._scheduler.now
+        began, calm = self._scheduler.now, self._scheduler.calm
         run(handle)
-        if isinstance(task, asyncio.Task):
+        if calm:
+            self._moved, self._last = set(), None
+        elif isinstance(task, asyncio.Task):
             self._stretch(began, label(task), awaiting(task.get_coro()))
         else:
             self._stretch(began, "callback", [])

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Awaitable, Mapping
 from contextlib import suppress
-from types import FrameType
+from types import FrameType, ModuleType
 from typing import TYPE_CHECKING, Any
 
 from ...checkers.mutation.trials import implementation_modules
@@ -51,9 +51,15 @@ def code_lines(
     return tuple(tuple(step) for step in watched.steps)
 
 
-def raced_lines(race: Interleaving, trace: Trace) -> tuple[tuple[SourceLine, ...], ...]:
-    """List for each step the lines at which its client ran, while the steps overlapped."""
+def raced_lines(
+    race: Interleaving, trace: Trace, adapter: ModuleType
+) -> tuple[tuple[SourceLine, ...], ...]:
+    """List for each step the lines at which its client ran, while the steps overlapped.
+
+    Those of the module `adapter` count only if there are no others.
+    """
     rows = [one for one in (race.failure.rows if race.failure else ()) if one.who]
+    rows = [one for one in rows if one.file != adapter.__file__] or rows
     start = trace.meta.overlap.start if trace.meta.overlap else 0
     found: list[tuple[SourceLine, ...]] = [()] * start
     for label in trace.labels[start:]:

@@ -223,7 +223,7 @@ def _driven(case: CodeCase, model: Model, limits: Limits, trace_dir: Path) -> Ju
     )
     if group.race is None:
         return _with_lines(found, model, case, instance, group.trace)
-    code = raced_lines(group.race, group.trace)
+    code = raced_lines(group.race, group.trace, model.adapter_module(case.code.name))
     last = next((step[-1] for step in reversed(code) if step), None)
     return replace(found, actions=actions(model), code={case.code.name: code}, place=last)
 

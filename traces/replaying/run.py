@@ -233,7 +233,7 @@ class Run:
         self.background.enter()
         own = made = self._calls("start", lambda: self._made(parameters, flaws))
         self.background.keep()
-        needed = _METHODS[bool(self._scheduled and self._processes) :]
+        needed = ("project",) if self._scheduled and self._processes else _METHODS
         if self._scheduled is not None:
             self._session, own = made, self._scheduled.session
         if missing := [one for one in needed if not callable(getattr(own, one, None))]:
@@ -541,6 +541,11 @@ def _done(what: str, result: object) -> None:
     """Raise Stopped if a method returned without running its body, as a generator does."""
     if kind := never_ran(result):
         raise Stopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that is never run")
+
+
+def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:
+    """The time for a call of a session. Steering its processes may take many runs in one."""
+    return 20 * seconds if processes and adapter.control is Control.SCHEDULED else seconds
 
 
 def is_passive(ir: SpecIR) -> bool:

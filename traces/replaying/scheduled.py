@@ -36,7 +36,7 @@ T = TypeVar("T")
 LATE = 2.0
 """Virtual seconds for which pending work is watched, after a step that does not agree."""
 _MOVES, _EXTRA = 200, 16  # moves of a process until a step agrees, and beyond that
-_SEARCH = 8.0  # real seconds for other choices; a call of an adapter has ten
+_SEARCH = 20.0  # processor seconds for other choices
 _learnt: dict[object, dict[str, int]] = {}
 """For the processes of a spec, the extra moves that last worked for each action."""
 
@@ -156,8 +156,7 @@ class _Attempt:
         for _, task in self.processes.values():
             task.cancel()
         await self.loop.idle()
-        if self.driver.has("close"):
-            await self.driver.call("close")
+        await self.driver.close()
 
     def close(self) -> None:
         """Close the session and the loop."""
@@ -279,7 +278,7 @@ class Scheduled:
 
     def _searched(self, first: tuple[int, ...], failed: int) -> bool:
         """Try all other choices, those with few and late changes first."""
-        deadline = time.monotonic() + _SEARCH
+        deadline = time.process_time() + _SEARCH
         queue: list[tuple[int, int, tuple[int, ...]]] = []
         changes, changed, choices = 0, -1, first
         while True:
@@ -294,7 +293,7 @@ class Scheduled:
             if not queue:
                 self._again((*self._best[:-1], 0), refusing=True)
                 return False
-            if time.monotonic() > deadline:
+            if time.process_time() > deadline:
                 raise NondeterministicStep("there was no time to try all ways to steer the code")
             changes, back, choices = heapq.heappop(queue)
             if (found := self._again(choices)) is None:

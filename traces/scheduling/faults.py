@@ -28,7 +28,7 @@ class Faults:
         self._network, self._loop, self._scheduler = network, loop, network.scheduler
         self._asked = [one.partition("=")[::2] for one in self._scheduler.chooser.schedule.faults]
         self._hosts: dict[str, tuple[Party, asyncio.Future[float]]] = {}  # those that are up
-        self._parties: dict[asyncio.Task[Any], Party] = {}
+        self._first_life: asyncio.Task[Any] | None = None  # of the host that is being started
         self._cancelled: set[str] = set()
         self._starting = False
         self.met: set[str] = set()
@@ -50,17 +50,21 @@ class Faults:
             return coroutine
         call = _call_of(coroutine)
         coroutine.close()
-        return self._supervise(call, name)
+        life = self._first_life = self._live(call, name)  # it starts when it would without us
+        return self._supervise(call, name, life)
 
-    async def _supervise(self, call: Call, name: str) -> Any:
-        """Run a host, and start it again with the same arguments whenever it has died."""
+    def _live(self, call: Call, name: str) -> Any:
+        party, context = Party(name), copy_context()
+        context.run(PARTY.set, party)
+        self._starting = True
+        life = self._loop.create_task(call(), context=context)
+        self._starting, life.label = False, name
+        return life
+
+    async def _supervise(self, call: Call, name: str, life: Any) -> Any:
+        """Wait for a host, and start it again with the same arguments whenever it has died."""
         while True:
-            party, context, died = Party(name), copy_context(), self._loop.create_future()
-            context.run(PARTY.set, party)
-            self._starting = True
-            life = self._loop.create_task(call(), context=context)
-            self._starting, life.label = False, name
-            self._hosts[name] = party, died
+            party, died = self._hosts[name] = life.party, self._loop.create_future()
             try:
                 await asyncio.wait([life, died], return_when=asyncio.FIRST_COMPLETED)
             except asyncio.CancelledError:
@@ -72,6 +76,7 @@ class Faults:
             if not party.dead or life.done():
                 return await life
             await asyncio.sleep(died.result())
+            life = self._live(call, name)
 
     def kill(self, party: Party) -> None:
         """Stop a party as `kill -9` does: no `finally` runs, and its sockets are closed."""
@@ -83,19 +88,21 @@ class Faults:
         for one in [one for one in self._network.open.values() if one.party is party]:
             loop._remove_reader(one.fileno())
             loop._remove_writer(one.fileno())
-            Context().run(one._real_close)
+            Context().run(one.close)
         for thread in loop.threads.alive.values():
             if thread.party is party and thread.name == thread.actor:  # a job is a request sent
                 thread.party = Party(party.name, held=True)
 
-    def started(self, task: asyncio.Task[Any], context: Context | None) -> None:
+    def started(self, task: Any, context: Context | None) -> None:
         """Note the party of a new task."""
-        if (party := PARTY.get() if context is None else context.get(PARTY)) is not None:
-            self._parties[task] = party
+        task.party = PARTY.get() if context is None else context.get(PARTY)
+        life, self._first_life = self._first_life, None
+        if life is not None:  # its supervisor may be cancelled before it begins
+            task.add_done_callback(lambda _: life.cancel())
 
-    def lives(self, task: asyncio.Task[Any]) -> bool:
+    def lives(self, task: Any) -> bool:
         """False for a task of a host that has died."""
-        return task not in self._parties or not self._parties[task].dead
+        return task.party is None or not task.party.dead
 
     def targets(self, kind: str) -> dict[str, Any]:
         """The tasks, connections or hosts that a fault can strike now, by name."""

@@ -28,7 +28,7 @@ def is_own(file: str) -> bool:
 @cache
 def _is_foreign(file: str) -> bool:
     ours = any(Path(file).is_relative_to(mark.parent) for mark in _OURS.glob("*/py.typed"))
-    return is_users(file) and not (ours or file.startswith("<"))
+    return is_users(file) and not (ours or Path(file).parent == _OURS or file.startswith("<"))
 
 
 def awaiting(coroutine: Any) -> list[Line]:

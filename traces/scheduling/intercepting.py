@@ -14,6 +14,7 @@ import os
 import queue
 import random
 import select
+import signal
 import socket
 import subprocess
 import sys
@@ -24,15 +25,16 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from datetime import UTC, datetime
 from functools import partial, wraps
-from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
+from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorType, ModuleType
 from typing import Any
 
 from . import threads
 from .frames import is_own
 from .scheduler import Scheduler, here
-from .sockets import FIRST_FD, Socket, is_local
+from .sockets import FIRST_FD, End, Socket, is_local
 
-_MISSING = object()
+_MISSING, _HEAP_TYPE = object(), 1 << 9
+_gmtime, _localtime, _gettime = time.gmtime, time.localtime, time.clock_gettime
 _getaddrinfo, _seed, _as_completed = socket.getaddrinfo, random.Random.seed, asyncio.as_completed
 _users = 0
 _undo = ExitStack()
@@ -91,11 +93,12 @@ def _install() -> None:
     _set(threading, "Lock", threads.Lock)
     _set(threading, "_allocate_lock", threads.Lock)
     _set(threading, "_CRLock", None)
-    _set(queue, "SimpleQueue", vars(queue)["_PySimpleQueue"])
     functions: dict[Any, Callable[..., Any]] = {
         **_clocks(),
         os.urandom: lambda scheduler, size: scheduler.entropy.randbytes(size),
         **dict.fromkeys((os.system, os.fork, os.posix_spawn), program),
+        **dict.fromkeys((os.kill, signal.raise_signal), _escapes("it sends a signal")),
+        _thread.start_new_thread: _escapes("it starts a thread without `threading`"),
         socket.getaddrinfo: _resolved,
         socket.gethostbyname: lambda s, host: _resolved(s, host, 0, socket.AF_INET)[0][4][0],
         socket.gethostbyaddr: lambda s, host: ("localhost", [], [_resolved(s, host, 0)[0][4][0]]),
@@ -104,7 +107,9 @@ def _install() -> None:
         select.poll: _Poll,
         asyncio.as_completed: _in_order,
     }
-    _replace({id(real): _unbound(real, virtual) for real, virtual in functions.items()}, functions)
+    new = {id(real): _unbound(real, virtual) for real, virtual in functions.items()}
+    new[id(queue.SimpleQueue)] = vars(queue)["_PySimpleQueue"]  # it blocks on our locks
+    _replace(new, [*functions, queue.SimpleQueue])
     _replace_locks()
     _replace_now()
     _undo.callback(_forget_methods)
@@ -119,7 +124,7 @@ class _Builtin:
     """A routed built-in function. Like that, it does not become a method in a class."""
 
     def __init__(self, real: Any, virtual: Callable[..., Any]) -> None:
-        self._real, self._virtual, self.__name__ = partial(real), virtual, real.__name__
+        self._real, self._virtual, self.__name__ = real, virtual, real.__name__
 
     def __call__(self, *args: Any, **options: Any) -> Any:
         if (scheduler := here.scheduler) is None:
@@ -145,21 +150,45 @@ def _replace(new: dict[int, Any], old: Iterable[Any]) -> None:
     """Replace objects in all variables, attributes, closures and default arguments."""
     ours = {id(globals()), id(vars(threads))}
     ours |= {id(cell) for one in new.values() for cell in getattr(one, "__closure__", None) or ()}
-    ours |= {id(vars(one)) for one in new.values()}
-    holders = [one for one in gc.get_referrers(*old) if id(one) not in ours]
+    ours |= {id(part) for one in new.values() for part in (one, vars(one), *vars(one).values())}
+    holders = [one for one in gc.get_referrers(*old) if id(one) not in ours and one is not old]
     tuples = [one for one in holders if type(one) is tuple]
     for holder in (*holders, *gc.get_referrers(*tuples)):
-        kind = type(holder)
-        if kind is CellType and id(holder.cell_contents) in new:
-            _undo.callback(setattr, holder, "cell_contents", holder.cell_contents)
-            holder.cell_contents = new[id(holder.cell_contents)]
-        elif kind is FunctionType and any(id(one) in new for one in holder.__defaults__ or ()):
-            _undo.callback(setattr, holder, "__defaults__", holder.__defaults__)
-            holder.__defaults__ = tuple(new.get(id(one), one) for one in holder.__defaults__)
-        elif kind is dict or (kind.__dictoffset__ and not isinstance(holder, type)):
-            values = holder if kind is dict else object.__getattribute__(holder, "__dict__")
-            for key in [key for key, value in [*values.items()] if id(value) in new]:
-                _put(values, key, new[id(values[key])])
+        for value, put in [*_contents(holder)]:
+            if type(value) is tuple and any(id(one) in new for one in value):
+                put(tuple(new.get(id(one), one) for one in value))
+            elif id(value) in new:
+                put(new[id(value)])
+            else:
+                continue
+            _undo.callback(put, value)
+
+
+def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:
+    """The values that an object refers to, each with a way to put another in its place."""
+    kind = type(holder)
+    if kind in (dict, list):
+        pairs = [*holder.items()] if kind is dict else enumerate(holder)
+        yield from ((value, partial(holder.__setitem__, key)) for key, value in pairs)
+    elif kind in (CellType, FunctionType):
+        name = "cell_contents" if kind is CellType else "__defaults__"
+        yield getattr(holder, name), partial(setattr, holder, name)
+    elif kind is staticmethod:
+        yield holder.__func__, holder.__init__
+    elif kind is partial:
+        yield (
+            holder.func,
+            lambda one: holder.__setstate__((one, holder.args, holder.keywords, None)),
+        )
+    elif kind.__flags__ & _HEAP_TYPE and not isinstance(holder, type):
+        if kind.__dictoffset__:
+            yield from _contents(object.__getattribute__(holder, "__dict__"))
+        slots = (
+            one for base in kind.__mro__ if "__slots__" in vars(base) for one in vars(base).values()
+        )
+        for slot in (one for one in slots if type(one) is MemberDescriptorType):
+            with suppress(AttributeError):
+                yield slot.__get__(holder), partial(slot.__set__, holder)
 
 
 def _forget_methods() -> None:
@@ -169,18 +198,19 @@ def _forget_methods() -> None:
 
 def _replace_locks() -> None:
     """Wrap the locks that the program made on import, in its modules and their objects."""
-    wrapped: dict[int, Any] = {id(_thread.allocate_lock): threads.Lock}
-    modules = [one for one in [*sys.modules.values()] if type(one) is ModuleType]
-    spaces = [vars(one) for one in modules if is_own(vars(one).get("__file__") or "<")]
+    wrapped: dict[int, Any] = {}
+    modules = [vars(one) for one in [*sys.modules.values()] if type(one) is ModuleType]
+    for space in modules:
+        if space.get("Lock") is _thread.allocate_lock:  # `from threading import Lock`
+            _put(space, "Lock", threads.Lock)
+    spaces = [one for one in modules if is_own(one.get("__file__") or "<")]
     names = {space.get("__name__") for space in spaces}
     inner = (one for space in spaces for one in space.values())
     inner = (one for one in inner if (one if type(one) is type else type(one)).__module__ in names)
     for space in (*spaces, *(_dictionary(one) for one in [*inner])):
         for key, value in [*space.items()]:
-            if type(value) is _thread.LockType:
+            if type(value) in (_thread.LockType, _thread.RLock):
                 wrapped.setdefault(id(value), threads.Lock(value))
-            elif type(value) is _thread.RLock:
-                wrapped.setdefault(id(value), threading.RLock())
             if id(value) in wrapped:
                 _put(space, key, wrapped[id(value)])
 
@@ -196,16 +226,23 @@ def _wall(scheduler: Scheduler) -> float:
 
 
 def _clocks() -> dict[Any, Callable[..., Any]]:
-    gmtime, localtime = partial(time.gmtime), partial(time.localtime)
     return {
         time.time: _wall,
         time.time_ns: lambda scheduler: round(_wall(scheduler) * 1e6) * 1000,
         **dict.fromkeys((time.monotonic, time.perf_counter), Scheduler.time),
         **dict.fromkeys((time.monotonic_ns, time.perf_counter_ns), lambda s: int(s.time() * 1e9)),
-        time.gmtime: lambda s, when=None: gmtime(_wall(s) if when is None else when),
-        time.localtime: lambda s, when=None: localtime(_wall(s) if when is None else when),
+        time.gmtime: lambda s, when=None: _gmtime(_wall(s) if when is None else when),
+        time.localtime: lambda s, when=None: _localtime(_wall(s) if when is None else when),
+        time.clock_gettime: _by_number,
+        time.clock_gettime_ns: lambda scheduler, clock: int(_by_number(scheduler, clock) * 1e9),
         time.sleep: _sleep,
     }
+
+
+def _by_number(scheduler: Scheduler, clock: int) -> float:
+    if clock < 0 or clock in (time.CLOCK_PROCESS_CPUTIME_ID, time.CLOCK_THREAD_CPUTIME_ID):
+        return _gettime(clock)
+    return _wall(scheduler) if clock == time.CLOCK_REALTIME else scheduler.time()
 
 
 def _sleep(scheduler: Scheduler, seconds: float) -> None:
@@ -247,7 +284,7 @@ def _new_socket(cls: Any, family: int = -1, type: int = -1, *args: Any, **option
     if cls is not socket.socket or options.get("fileno", (*args, None, None)[1]) is not None:
         scheduler.escape("it uses a real socket")
     family = socket.AF_INET if family == -1 else family
-    return Socket.on(scheduler.network, family, socket.SOCK_STREAM if type == -1 else type)
+    return End(scheduler.network, family, socket.SOCK_STREAM if type == -1 else type).socket()
 
 
 def _resolved(scheduler: Scheduler, host: Any, port: Any, *args: Any, **options: Any) -> Any:

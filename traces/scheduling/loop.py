@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import errno
+import gc
 import math
 import selectors
 import traceback
+import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from contextvars import Context
 from select import POLLIN, POLLOUT
 from typing import Any
 
@@ -29,6 +33,7 @@ class Task(asyncio.Task[Any]):
 
     label: str
     number: int
+    party: Party | None = None
 
     def __hash__(self) -> int:
         return self.number
@@ -77,7 +82,8 @@ class Loop(asyncio.SelectorEventLoop):
         self.threads = threads.Threads(self.scheduler, self.raised)
         self.faults = Faults(self.network, self)
         self.tasks: dict[Task, None] = {}
-        """The tasks that are not done, or have raised."""
+        """The tasks that are not done."""
+        self._failed = weakref.WeakKeyDictionary[Task, Task | None]()
         self.turns = self.timers = self._made = self._restless = 0
         self.durations: dict[float, None] = {}
         """The times for which timers were set."""
@@ -130,7 +136,11 @@ class Loop(asyncio.SelectorEventLoop):
                 self._rest()
                 return []
             self._restless *= scheduler.wake_at <= scheduler.now
-            scheduler.advance(math.inf if timer is None else timer.when())
+            try:
+                scheduler.advance(math.inf if timer is None else timer.when())
+            except Stuck:
+                if not gc.collect(1):  # a finalizer may yet release something
+                    raise
 
     def idle(self) -> asyncio.Future[None]:
         """A future that is done once only a timer can change anything, or the loop only spins."""
@@ -211,11 +221,16 @@ class Loop(asyncio.SelectorEventLoop):
         task.label = self.scheduler.numbered(f"{function}#")
         options["name"] = options.get("name") or f"Task-{task.number}"
         Task.__init__(task, self.faults.hosted(coro, task.label), loop=self, **options)
-        if not task.number % 1000:
-            self.tasks = {one: None for one in self.tasks if not one.done() or _failed(one)}
+        task.add_done_callback(self._ended, context=Context())
         self.tasks[task] = None
         self.faults.started(task, options.get("context"))
         return task
+
+    def _ended(self, task: Any) -> None:
+        """Let go of a task as asyncio does, so that what it holds is freed."""
+        del self.tasks[task]
+        if (error := task._exception) is not None:  # `exception()` would count as reading it
+            self._failed[task] = task if isinstance(error, AssertionError) else None
 
     def default_exception_handler(self, context: dict[str, Any]) -> None:
         """End the run for an exception that asyncio would log."""
@@ -225,7 +240,7 @@ class Loop(asyncio.SelectorEventLoop):
             self.raised(label(task) if isinstance(task, asyncio.Task) else kind, error)
 
     def add_signal_handler(self, *_: Any) -> None:  # type: ignore[override]
-        """Do nothing: no signal arrives in a run."""
+        """Do nothing: no signal arrives in a run, and one that the program sends escapes."""
 
     async def _sock_sendfile_native(self, *_: Any) -> None:
         raise asyncio.SendfileNotAvailableError
@@ -243,6 +258,11 @@ class Loop(asyncio.SelectorEventLoop):
             error = error.exceptions[0]
         if isinstance(error, Stuck):
             self.stuck(list(traceback.walk_tb(error.__traceback__)), who)
+        elif _has_false_descriptor(error):
+            line = where(list(traceback.walk_tb(error.__traceback__)))
+            self.scheduler.end(
+                Ending(Kind.ESCAPED, f"it needs a socket's real descriptor ({line})")
+            )
         elif not isinstance(error, Over):
             self.scheduler.end(_described(who, error, handled=handled))
 
@@ -255,7 +275,7 @@ class Loop(asyncio.SelectorEventLoop):
 
     def find_unretrieved(self) -> None:
         """End the run for a task whose exception nobody read, or whose assertion was dropped."""
-        for task in filter(_failed, tuple(self.tasks)):
+        for task in [*self._failed, *filter(_failed, self.tasks)]:
             unread, error = getattr(task, "_log_traceback", False), task.exception()
             assert error is not None
             if unread:
@@ -287,6 +307,7 @@ class Loop(asyncio.SelectorEventLoop):
     def close(self) -> None:
         """End the threads, too."""
         self.threads.end()
+        self.network.remove_files()
         super().close()
 
 
@@ -297,7 +318,15 @@ def label(task: asyncio.Task[Any]) -> str:
 
 
 def _failed(task: Any) -> bool:
-    return task.done() and task._exception is not None  # `exception()` would count as reading it
+    return task.done() and task._exception is not None
+
+
+def _has_false_descriptor(error: BaseException) -> bool:
+    """True if the system has refused the number of a socket in memory."""
+    if not isinstance(error, OSError) or error.errno != errno.EBADF:
+        return False
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    return bool(frames) and frames[-1].f_globals["__name__"] != Network.__module__
 
 
 def _was_raised_again(task: Any, error: BaseException) -> bool:

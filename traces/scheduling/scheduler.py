@@ -130,7 +130,7 @@ class Scheduler:
     def __init__(self, chooser: Chooser) -> None:
         self.chooser = chooser
         self.now = self.began = float(chooser.schedule.monotonic)
-        self.entropy = Random(chooser.schedule.seed)
+        self.entropy = Random(f"{chooser.schedule.seed} {chooser.schedule.wall}")
         self.ending: Ending | None = None
         self.taken: list[tuple[Decision, str]] = []
         """The decisions so far, each with a description."""

@@ -48,6 +48,11 @@ class Driver:
             await self.call("begin", dict(initial))
         await self.settle()
 
+    async def close(self) -> None:
+        """Close the session. One for processes need not have the method."""
+        if self.has("close"):
+            await self.call("close")
+
     async def shown(self) -> Named:
         """The state, in a copy that the code cannot change."""
         found: Named = await self.call("project")

@@ -6,22 +6,24 @@ import errno
 import ipaddress
 import os
 import socket
+import stat
 from collections import deque
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import lru_cache, partial
 from select import POLLIN, POLLOUT
-from typing import Any
+from typing import Any, NoReturn
 
 from .frames import caller
-from .scheduler import Event, Party, Scheduler
+from .scheduler import Event, Party, Scheduler, here
 from .threads import actor, party, wait
 
 FIRST_FD = 1 << 24
 """Above any real descriptor."""
 _WINDOW = 4 << 20  # bytes that a connection holds, which is Linux's largest send buffer
 _SEGMENT = 1 << 16
-_PEEK = int(socket.MSG_PEEK)  # an operator of an enumeration is slow
+_PEEK, _DONTWAIT = int(socket.MSG_PEEK), int(socket.MSG_DONTWAIT)  # enumerations are slow
+_FLAGS = _PEEK | _DONTWAIT | int(getattr(socket, "MSG_NOSIGNAL", 0))
 _ANY: dict[int, str] = {socket.AF_INET: "0.0.0.0", socket.AF_INET6: "::"}
 _LOOPBACK: dict[int, str] = {socket.AF_INET: "127.0.0.1", socket.AF_INET6: "::1"}
 
@@ -49,56 +51,80 @@ class Network:
 
     def __init__(self, scheduler: Scheduler) -> None:
         self.scheduler = scheduler
-        self.open: dict[int, Socket] = {}
-        self.bound: dict[tuple[int, Any], Socket] = {}
-        self.stirred: dict[int, Socket] = {}
+        self.open: dict[int, End] = {}
+        self.bound: dict[tuple[int, Any], End] = {}
+        self.stirred: dict[int, End] = {}
         """The sockets that may be ready, in the order in which they became so."""
         self.refused: dict[Any, str] = {}
         """The addresses that were dialled and never bound, each with the program's line."""
+        self.files: list[str] = []
         self.fds, self.ports = FIRST_FD, 40_000
 
-    def at(self, kind: int, address: Any) -> Socket | None:
+    def at(self, kind: int, address: Any) -> End | None:
         """The socket that gets what is sent to an address."""
         if not isinstance(address, tuple):
             return self.bound.get((kind, address))
         hosts = address[0], "::" if ":" in address[0] else "0.0.0.0"
         return next(filter(None, (self.bound.get((kind, (h, address[1]))) for h in hosts)), None)
 
+    def remove_files(self) -> None:
+        """Remove the files of Unix sockets."""
+        for one in self.files:
+            with suppress(OSError):
+                os.unlink(one)
+
     def pair(self, family: int = socket.AF_UNIX, kind: int = socket.SOCK_STREAM) -> tuple[Any, Any]:
         """`socket.socketpair`."""
-        one, other = Socket.on(self, family, kind), Socket.on(self, family, kind)
+        one, other = End(self, family, kind), End(self, family, kind)
         one.peer, other.peer, one.remote, other.remote = other, one, "", ""
-        return one, other
+        one.is_pair = other.is_pair = True
+        return one.socket(), other.socket()
 
 
 class Socket(socket.socket):
-    """A stream or datagram socket without a descriptor. `home` is its side of a partition."""
+    """The program's handle of an `End`, without a descriptor. Dropping it closes that."""
 
     proto = 0
+    _end: End
 
     def __init__(self, *_: Any, **__: Any) -> None:
-        """Nothing: see `on`."""
+        """Nothing: see `End.socket`."""
 
-    @classmethod
-    def on(cls, network: Network, family: int, kind: int, name: str = "") -> Socket:
-        """Open a socket."""
-        made = cls()
-        made._open(network, family, kind & 0xF, name)
-        return made
+    family = property(lambda self: socket.AddressFamily(self._end.family))
+    type = property(lambda self: socket.SocketKind(self._end.kind))
 
-    def _open(self, network: Network, family: int, kind: int, name: str) -> None:
+    def _real_close(self, *_: Any) -> None:
+        if here.scheduler is self._end.network.scheduler:
+            self._end.close()
+
+    __del__ = _real_close
+
+    def _escape(self, *_: Any) -> NoReturn:
+        self._end.network.scheduler.escape("it needs a socket's real descriptor")
+
+    detach = dup = recvmsg = recvmsg_into = _escape
+
+    def __repr__(self) -> str:
+        return f"<socket {self._end.name}>"
+
+
+class End:
+    """One end of a stream, or a datagram socket. `home` is its side of a partition."""
+
+    def __init__(self, network: Network, family: int, kind: int, name: str = "") -> None:
+        kind &= 0xF
         scheduler = network.scheduler
         if family not in (*_ANY, socket.AF_UNIX) or kind > socket.SOCK_DGRAM:
             scheduler.escape("it opens a socket that is neither TCP, UDP nor a Unix socket")
-        self._network, self._family, self._kind = network, family, kind
-        self._io_refs, self._closed = 0, False
+        self.network, self.family, self.kind = network, family, kind
         self.name = name or scheduler.numbered(f"{actor()} socket ")
         self.party: Party | None = party()
         self.home = self.party.name if self.party else ""
         self.local: Any = None
         self.remote: Any = None
-        self.peer: Socket | None = None
+        self.peer: End | None = None
         self._listens = self._connecting = self._eof = self._shut = self._broken = False
+        self.is_pair = False
         self._finished = False  # the peer has sent all
         self._data, self._queue = bytearray(), deque[Any]()  # bytes; datagrams or connections
         self._unread = self._sent = self._error = 0
@@ -106,6 +132,15 @@ class Socket(socket.socket):
         self._options: dict[tuple[int, int], Any] = {}
         self._fd = network.fds = network.fds + 1
         network.open[self._fd] = self
+
+    def socket(self) -> Any:
+        """The handle. It has those methods of this class that a real socket has."""
+        made: Any = Socket()
+        made._end, made._io_refs, made._closed = self, 0, False
+        return made
+
+    def _lacks(self, what: str) -> NoReturn:
+        self.network.scheduler.escape(f"it uses {what}, which a socket in memory lacks")
 
     # -- events ------------------------------------------------------------------------------------
 
@@ -117,21 +152,24 @@ class Socket(socket.socket):
         return ready | (0 if self._connecting or self._unread >= _WINDOW else POLLOUT)
 
     def _stir(self) -> None:
-        self._network.stirred[self._fd] = self
+        self.network.stirred[self._fd] = self
 
-    def _transfer(self, text: str, to: Socket | None, action: Callable[[], object]) -> None:
+    def _transfer(self, text: str, to: End | None, action: Callable[[], object]) -> None:
+        if self.is_pair:  # it wakes a loop or a thread, and stands for no network
+            action()
+            return
         self._sent += 1
-        key, stream = f"{self.name} #{self._sent}", self._kind == socket.SOCK_STREAM
+        key, stream = f"{self.name} #{self._sent}", self.kind == socket.SOCK_STREAM
         event = Event(
             key, self.name.removesuffix(" peer"), f"{text} from {self.name} arrives", action
         )
-        lossy = not stream and "loss" in self._network.scheduler.chooser.schedule.faults
+        lossy = not stream and "loss" in self.network.scheduler.chooser.schedule.faults
         event.lane, event.is_datagram = None if lossy else self, not stream
         event.party = party()
         event.ends = (self.home, to.home) if to is not None and to.home != self.home else ()
-        self._network.scheduler.issue(event)
+        self.network.scheduler.issue(event)
 
-    def _arrived(self, data: bytes, sender: Socket) -> None:
+    def _arrived(self, data: bytes, sender: End) -> None:
         if self._fd < 0 and not self._broken:
             self._broken = True
             self._transfer("a reset", sender, sender.reset)
@@ -149,13 +187,15 @@ class Socket(socket.socket):
             self._broken, self._error = True, errno.EPIPE if self._finished else errno.ECONNRESET
             self._stir()
 
-    def _wait(self, flag: int) -> None:
+    def _wait(self, flag: int, flags: int = 0) -> None:
+        if flags & ~_FLAGS:
+            self._lacks(f"the flags {flags:#x}")
         if self._fd < 0:
             raise _error(errno.EBADF)
         if not self.readiness() & flag:
-            if self._timeout == 0:
+            if self._timeout == 0 or flags & _DONTWAIT:
                 raise _error(errno.EAGAIN)
-            if not wait(self._network.scheduler, lambda: self.readiness() & flag, self._timeout):
+            if not wait(self.network.scheduler, lambda: self.readiness() & flag, self._timeout):
                 raise TimeoutError("timed out")
 
     def _raise_pending(self) -> None:
@@ -166,43 +206,50 @@ class Socket(socket.socket):
     # -- addresses ---------------------------------------------------------------------------------
 
     def _address(self, given: Any, *, binding: bool = False) -> Any:
-        if self._family == socket.AF_UNIX:
+        if self.family == socket.AF_UNIX:
             return os.fsdecode(given)
         host, port = given[:2]
         if not is_local(host):
-            self._network.scheduler.escape(f"it needs a real socket, for {shown(given)}")
+            self.network.scheduler.escape(f"it needs a real socket, for {shown(given)}")
         if host in ("", *_ANY.values()) and binding:
-            return _ANY[self._family], port
-        return _LOOPBACK[self._family] if host in ("", "localhost", *_ANY.values()) else host, port
+            return _ANY[self.family], port
+        return _LOOPBACK[self.family] if host in ("", "localhost", *_ANY.values()) else host, port
 
     def _told(self, address: Any) -> Any:
-        return (*address, 0, 0) if self._family == socket.AF_INET6 else address
+        return (*address, 0, 0) if self.family == socket.AF_INET6 else address
 
     def bind(self, address: Any) -> None:
         """Take an address."""
-        network, address = self._network, self._address(address, binding=True)
+        network, address = self.network, self._address(address, binding=True)
         if isinstance(address, tuple) and not address[1]:
             network.ports += 1
             address = address[0], network.ports
-        other = network.at(self._kind, address)
-        if other is not None and other.family == self._family:
+        wild = isinstance(address, tuple) and address[0] == _ANY[self.family]
+        other = network.at(self.kind, (_LOOPBACK[self.family], address[1]) if wild else address)
+        if other is not None and other.family == self.family:
+            if self._options.get((socket.SOL_SOCKET, socket.SO_REUSEPORT)):
+                self._lacks("one port with several sockets")
             raise _error(errno.EADDRINUSE)
+        if isinstance(address, str) and address[:1] not in ("", "\0"):
+            with suppress(FileExistsError, PermissionError):  # programs look at the file
+                os.mknod(address, stat.S_IFSOCK | 0o755)
+                network.files.append(os.path.abspath(address))
         self.local, self.home = address, self.home or shown(address)
-        network.bound[self._kind, address] = self
+        network.bound[self.kind, address] = self
         network.refused[address[1] if isinstance(address, tuple) else address] = ""
 
     def _source(self) -> Any:
-        if self._family == socket.AF_UNIX:
+        if self.family == socket.AF_UNIX:
             return self.local or ""
         if self.local is None:
             home = self.home
-            self.bind((_LOOPBACK[self._family], 0))
+            self.bind((_LOOPBACK[self.family], 0))
             self.home = home
         return self._address(self.local)
 
     def getsockname(self) -> Any:
         """The own address."""
-        unbound = (_ANY[self._family], 0) if self._family in _ANY else ""
+        unbound = (_ANY[self.family], 0) if self.family in _ANY else ""
         return self._told(self.local or unbound)
 
     def getpeername(self) -> Any:
@@ -218,22 +265,27 @@ class Socket(socket.socket):
         self._source()
         self._listens = True
 
-    def accept(self) -> tuple[socket.socket, Any]:
+    def accept(self) -> tuple[Any, Any]:
         """The next connection."""
         self._wait(POLLIN)
+        if not self._listens:
+            raise _error(errno.EINVAL)
         accepted = self._queue.popleft()
-        return accepted, self._told(accepted.remote)
+        return accepted.socket(), self._told(accepted.remote)
 
     def connect(self, address: Any) -> None:
         """Begin a connection, and wait for it unless the socket does not block."""
-        network, target = self._network, self._address(address)
+        network, target = self.network, self._address(address)
         self._source()
-        if self._kind == socket.SOCK_DGRAM:
+        if self.kind == socket.SOCK_DGRAM:
             self.remote = target
             return
-        if (listener := network.at(self._kind, target)) is None:
+        if (listener := network.at(self.kind, target)) is None:
             key = target[1] if isinstance(target, tuple) else target
             network.refused.setdefault(key, f"{shown(target)} ({caller()})")
+            if isinstance(target, str):
+                is_missing = target[:1] != "\0" and not os.path.exists(target)
+                raise _error(errno.ENOENT if is_missing else errno.ECONNREFUSED)
         self._connecting = True
         self._transfer("a connection", listener, lambda: self._dialled(target))
         if self._timeout == 0:
@@ -250,11 +302,11 @@ class Socket(socket.socket):
         return 0
 
     def _dialled(self, target: Any) -> None:
-        listener, self._connecting = self._network.at(self._kind, target), False
+        listener, self._connecting = self.network.at(self.kind, target), False
         if listener is None or not listener._listens:
             self._error = errno.ECONNREFUSED
         elif self._fd >= 0:
-            other = Socket.on(self._network, self._family, self._kind, f"{self.name} peer")
+            other = End(self.network, self.family, self.kind, f"{self.name} peer")
             other.local, other.remote, other.peer = target, self._source(), self
             other.party, other.home = listener.party, listener.home
             self.remote, self.peer = target, other
@@ -266,6 +318,10 @@ class Socket(socket.socket):
         """End one direction, or both."""
         if self._fd < 0:
             raise _error(errno.EBADF)
+        if self._listens:
+            self._listens = False
+            self._ended()
+            return
         if self.peer is None or self._broken or (self._shut and self._finished):
             raise _error(errno.ENOTCONN)
         if how != socket.SHUT_WR:
@@ -275,12 +331,13 @@ class Socket(socket.socket):
             self._shut = True
             self._transfer("the end of the stream", self.peer, self.peer._ended)
 
-    def _real_close(self, *_: Any) -> None:
-        network, peer = self._network, self.peer
+    def close(self) -> None:
+        """Close it. Unread data makes that a reset."""
+        network, peer = self.network, self.peer
         if network.open.pop(self._fd, None) is None:
             return
-        if network.bound.get((self._kind, self.local)) is self:
-            del network.bound[self._kind, self.local]
+        if network.bound.get((self.kind, self.local)) is self:
+            del network.bound[self.kind, self.local]
         for waiting in self._queue if self._listens else ():
             waiting._data += b"unread"
             waiting.close()
@@ -297,9 +354,9 @@ class Socket(socket.socket):
 
     def send(self, data: Any, flags: int = 0, /) -> int:
         """Send as much as fits."""
-        if self._kind == socket.SOCK_DGRAM:
+        if self.kind == socket.SOCK_DGRAM:
             return self.sendto(data, self.remote)
-        self._wait(POLLOUT)
+        self._wait(POLLOUT, flags)
         self._raise_pending()
         if (peer := self.peer) is None or self._shut or self._broken:
             raise _error(errno.EPIPE)
@@ -328,11 +385,11 @@ class Socket(socket.socket):
             raise _error(errno.EMSGSIZE)
         self._wait(POLLOUT)
         self._raise_pending()
-        network, source = self._network, self._source()
+        network, source = self.network, self._source()
         target = more[-1] and self._address(more[-1])
 
         def arrive() -> None:
-            to = self.peer or network.at(self._kind, target)
+            to = self.peer or network.at(self.kind, target)
             if to is not None and to.remote in (None, source):
                 to._queue.append((data, source))
                 to._stir()
@@ -340,15 +397,15 @@ class Socket(socket.socket):
                 self._error = errno.ECONNREFUSED
                 self._stir()
 
-        self._transfer(repr(data[:24]), network.at(self._kind, target), arrive)
+        self._transfer(repr(data[:24]), network.at(self.kind, target), arrive)
         return len(data)
 
     def recvfrom(self, size: int, flags: int = 0, /) -> tuple[bytes, Any]:
         """Receive what has arrived, with its source."""
-        if self._kind == socket.SOCK_STREAM and self.peer is None and self._fd >= 0:
+        if self.kind == socket.SOCK_STREAM and self.peer is None and self._fd >= 0:
             raise _error(errno.ENOTCONN)
-        self._wait(POLLIN)
-        if self._kind == socket.SOCK_DGRAM:
+        self._wait(POLLIN, flags)
+        if self.kind == socket.SOCK_DGRAM:
             self._raise_pending()
             data, source = self._queue[0] if flags & _PEEK else self._queue.popleft()
             return data[:size], self._told(source)
@@ -379,9 +436,6 @@ class Socket(socket.socket):
 
     # -- settings ----------------------------------------------------------------------------------
 
-    family = property(lambda self: socket.AddressFamily(self._family))
-    type = property(lambda self: socket.SocketKind(self._kind))
-
     def fileno(self) -> int:
         """A number that only the scheduler knows."""
         return self._fd
@@ -406,19 +460,26 @@ class Socket(socket.socket):
         """Remember an option. Only SO_LINGER has an effect."""
         self._options[level, option] = value
 
-    def getsockopt(self, level: int, option: int, *_: Any) -> Any:
+    def getsockopt(self, level: int, option: int, *length: int) -> Any:
         """An option, the type, or the pending error."""
         if (level, option) == (socket.SOL_SOCKET, socket.SO_ERROR):
             number, self._error = self._error, 0
             return number
-        is_type = (level, option) == (socket.SOL_SOCKET, socket.SO_TYPE)
-        return self._options.get((level, option), self._kind if is_type else 0)
+        if length:
+            self._lacks("an option of the system")
+        usual = {socket.SO_TYPE: self.kind, socket.SO_SNDBUF: _WINDOW, socket.SO_RCVBUF: _WINDOW}
+        return self._options.get(
+            (level, option), usual.get(option, 0) * (level == socket.SOL_SOCKET)
+        )
 
-    def detach(self) -> Any:
-        """End the run: the descriptor would go to native code, such as `ssl.wrap_socket`."""
-        self._network.scheduler.escape("it needs the real descriptor of a socket")
+    def set_inheritable(self, inheritable: bool) -> None:
+        """Do nothing: no program is started."""
 
-    dup = detach
 
-    def __repr__(self) -> str:
-        return f"<socket {self.name}>"
+def _forwarded(method: Callable[..., Any]) -> Callable[..., Any]:
+    return lambda handle, *args, **options: method(handle._end, *args, **options)
+
+
+for _name in (vars(End).keys() & dir(socket.socket)) - {"close"}:
+    if not _name.startswith("_"):
+        setattr(Socket, _name, _forwarded(getattr(End, _name)))

@@ -11,17 +11,19 @@ import logging
 import math
 import sys
 import threading
+import time
 from asyncio import current_task
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from .frames import caller, function_name, stack, where
+from .frames import caller, function_name, is_own, stack, where
 from .scheduler import PARTY, Event, Party, Scheduler, here
 
 _start, _join = threading.Thread.start, threading.Thread.join
-_submit = ThreadPoolExecutor.submit
+_submit, _clock = ThreadPoolExecutor.submit, time.monotonic
+_BLOCKED = 0.9  # seconds
 
 
 class _Local(threading.local):
@@ -43,6 +45,9 @@ class Threads:
         self.started: dict[str, None] = {}
         self.running: Thread | None = None
         self.pooling = self.ended = False
+        self.hook = threading.excepthook
+        self.blocked = ""
+        """A thread that has waited in real time, as for the lock of a database."""
         self.around: Callable[[Thread, Callable[[], None]], None] = lambda _, run: run()
         """Wraps each stretch that a thread runs."""
 
@@ -81,7 +86,12 @@ class Thread:
         except SystemExit:
             pass
         except BaseException as error:  # noqa: BLE001 - Python would only print it
-            self.threads.raised(self.name or "a thread", error)
+            hook: Any = threading.excepthook
+            file = getattr(getattr(hook, "__code__", None), "co_filename", "<")
+            if hook is not self.threads.hook or is_own(file):
+                hook(threading.ExceptHookArgs((type(error), error, error.__traceback__, self.real)))
+            else:
+                self.threads.raised(self.name or "a thread", error)
         finally:
             here.scheduler, self._done = None, True
             self._back.release()
@@ -97,8 +107,11 @@ class Thread:
         self.threads.running = None
 
     def _switch(self) -> None:
+        name, began, used = self.name, _clock(), time.process_time()
         self._go.release()
         self._back.acquire()
+        if _clock() - began > _BLOCKED and time.process_time() - used < _BLOCKED / 50:
+            self.threads.blocked = name
 
     def stop(self) -> None:
         """Give control back until `resume`. Called by the thread itself."""
@@ -241,7 +254,7 @@ def submit(
 
 
 class Lock:
-    """`threading.Lock`, which waits in virtual time within a run. It may wrap an older one."""
+    """`threading.Lock`, which waits in virtual time within a run. It may wrap an older lock."""
 
     def __init__(self, real: Any = None) -> None:
         self._real = real or _thread.allocate_lock()
@@ -251,10 +264,12 @@ class Lock:
         real, scheduler = self._real, here.scheduler
         if scheduler is None or not blocking:
             return bool(real.acquire(blocking, timeout))
-        if real.acquire(False):
-            return True
-        free = wait(scheduler, lambda: not real.locked(), None if timeout < 0 else timeout)
-        return free and bool(real.acquire())
+        deadline = math.inf if timeout < 0 else scheduler.now + timeout
+        while not real.acquire(False):
+            # An RLock has no other way to tell if it is free.
+            if not wait(scheduler, lambda: "<unlocked" in repr(real), deadline - scheduler.now):
+                return False
+        return True
 
     __enter__ = acquire
 

@@ -53,6 +53,11 @@ class Case:
     lanes: Lanes
     strict: bool = True
 
+    @property
+    def steps(self) -> tuple[Label, ...]:
+        """The steps of all lanes."""
+        return tuple(one for lane in self.lanes for one in lane)
+
 
 class Paths:
     """Follows labels through a spec."""

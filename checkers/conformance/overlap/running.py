@@ -129,7 +129,7 @@ class Overlapping:
         for step in order:
             await _called(step, driver.step, clock, calls)
         calls.append(Call(None, next(clock), next(clock), await driver.shown()))
-        await driver.call("close")
+        await driver.close()
 
     async def _arrive(self, case: Case, calls: list[Call]) -> Driver:
         """Start a session, and take it to the state of a case."""
@@ -162,7 +162,7 @@ class Overlapping:
         for task in await work(driver, case, calls):
             task.cancel()
         await driver.loop.idle()
-        await driver.call("close")
+        await driver.close()
 
     async def _lanes(
         self, driver: Driver, case: Case, calls: list[Call]
@@ -199,7 +199,7 @@ class Overlapping:
             if found := state_differences(shown, await driver.shown()):
                 steps = " and ".join(step_text(one) for lane in case.lanes for one in lane)
                 text = f"{_fields(found)} changed after {steps} had ended{pending}"
-                data = _Unexplained(tuple(one for lane in case.lanes for one in lane), found)
+                data = _Unexplained(case.steps, found)
                 driver.loop.scheduler.end(Ending(Kind.RAISED, text, "late", data=data))
         return tasks
 
@@ -255,7 +255,9 @@ class Overlapping:
             text += driver.pending() if end == "stuck" else ""
             kind = Kind.RAISED if follows is False else Kind.OUT_OF_TIME
             text += "" if follows is False else ", as far as it was searched"
-            loop.scheduler.end(Ending(kind, text, f"unexplained {end}", data=_Unexplained()))
+            loop.scheduler.end(
+                Ending(kind, text, f"unexplained {end}", data=_Unexplained(case.steps))
+            )
         return tasks
 
     # -- the finding -------------------------------------------------------------------------------
@@ -264,7 +266,7 @@ class Overlapping:
         if found.failure is None or found.ending is None or found.saved is None:
             return None
         case, ending = self._case_of(found.failure.schedule), found.ending
-        nearest = ending.data or _Unexplained(tuple(one for lane in case.lanes for one in lane))
+        nearest = ending.data or _Unexplained(case.steps)
         taken = self._paths.taken(case.states[-1], nearest.order)
         reason = "; ".join([ending.text, *ending.details[:3]])
         if ending.data is None:

@@ -7,10 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate.tests.checkers.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
 
-__all__ = ["own_imports", "quorate"]
+__all__ = ["intercepted_once", "own_imports", "quorate"]
 
 FOUND = Path(__file__).parents[4] / "shared" / "found" / "code"
 RUNS = by_depth(40, 2000)

@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import datetime
 import os
-import queue
 import random
 import socket
 import subprocess
@@ -13,6 +12,8 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
+from functools import partial
+from queue import SimpleQueue
 from time import monotonic
 
 POOL, MUTEX = ThreadPoolExecutor(1), threading.Lock()
@@ -46,12 +47,15 @@ async def sold_once():
 class Stamp:
     at: datetime.datetime = field(default_factory=datetime.datetime.now)
     wall: float = field(default_factory=time.time)
+    utc: datetime.datetime = field(default_factory=partial(datetime.datetime.now, datetime.UTC))
+    clock = staticmethod(time.monotonic)
 
 
 async def clocks_agree(clock=time.perf_counter):
     def read():
         stamp, loop = Stamp(), asyncio.get_running_loop()
-        return stamp.at.timestamp(), stamp.wall, monotonic(), clock(), loop.time()
+        dates = stamp.at.timestamp(), stamp.utc.timestamp()
+        return *dates, stamp.wall, stamp.clock(), monotonic(), clock(), loop.time()
 
     before = read()
     await asyncio.sleep(86_400)
@@ -97,7 +101,7 @@ async def one_worker_keeps_its_order():
 
 
 async def own_thread():
-    loop, work = asyncio.get_running_loop(), queue.SimpleQueue()
+    loop, work = asyncio.get_running_loop(), SimpleQueue()
 
     def serve():
         while future := work.get():
@@ -109,6 +113,32 @@ async def own_thread():
     assert await future == 7
     work.put(None)
     thread.join()
+
+
+async def frees_what_it_drops():
+    lock = asyncio.Lock()
+
+    async def rows():
+        async with lock:
+            yield 1
+
+    async def first():
+        await anext(unfinished := rows())
+        return unfinished
+
+    await asyncio.wait([asyncio.create_task(first())])
+    await lock.acquire()
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        socket.create_connection(server.getsockname()).sendall(b"last")
+        with server.accept()[0] as accepted:
+            assert (accepted.recv(9), accepted.recv(9)) == (b"last", b"")
+
+
+async def wakes_itself_by_a_pair():
+    one, other = socket.socketpair()
+    with one, other:
+        one.send(b"!")
+        assert other.recv(1, socket.MSG_DONTWAIT) == b"!"
 
 
 async def first_use_of_a_global():
@@ -175,6 +205,24 @@ async def waits_beside_a_heartbeat():
 
 async def only_takes_long():
     await _beside_a_heartbeat(lambda: asyncio.sleep(86_400))
+
+
+async def only_polls_long():
+    async def poll():
+        async with asyncio.timeout(1000):
+            for _ in range(30_000):
+                await asyncio.sleep(0)
+
+    await _beside_a_heartbeat(poll)
+
+
+async def needs_a_descriptor():
+    with socket.socket() as one:
+        os.write(one.fileno(), b"!")
+
+
+async def sends_a_signal():
+    os.kill(os.getpid(), 0)
 
 
 async def has_a_time_out():

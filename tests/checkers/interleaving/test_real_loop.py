@@ -24,12 +24,6 @@ def simulated(program):
         loop.close()
 
 
-@pytest.fixture(autouse=True, scope="module")
-def intercepted_once():
-    with intercepting():
-        yield
-
-
 CALLS = {
     "send": lambda one: one.send(b"abc"),
     "recv": lambda one: one.recv(2),

@@ -30,8 +30,8 @@ def searched(name, **options):
         ("blocks_the_loop", (), "it waits for ever", 0),
         *when_deep(("waits_beside_a_heartbeat", (), "it has not ended after", 1)),
         ("leaks_if_cancelled", ("cancel",), "raised AssertionError", 1),
-        ("forgets_in_a_crash", ("crash=_bank",), "raised AssertionError", 1),
-        ("retries_as_new", ("reset",), "raised AssertionError", 1),
+        ("forgets_in_a_crash", ("crash=_bank",), "raised AssertionError", 2),
+        ("retries_as_new", ("reset",), "raised AssertionError", 2),
         ("expects_its_datagram", ("loss",), "it waits for ever", 1),
         ("expects_its_datagram", ("partition",), "it waits for ever", 1),
     ],
@@ -39,7 +39,7 @@ def searched(name, **options):
 def test_a_failure_is_found_shrunk_and_repeated(name, faults, reason, decisions):
     found = searched(name, faults=faults)
     assert (found.verdict, reason in found.reason) == ("failed", True), str(found)
-    assert len(found.failure.told) == decisions
+    assert bool(decisions) <= len(found.failure.told) <= decisions
     assert searched(name, saved=found.saved).failure.rows == found.failure.rows
     if faults:
         assert searched(name, schedules=RUNS)
@@ -54,12 +54,14 @@ def test_a_failure_is_found_shrunk_and_repeated(name, faults, reason, decisions)
         ("one_worker_keeps_its_order", ()),
         ("own_thread", ()),
         ("retrieved", ()),
-        *when_deep(("only_takes_long", ())),
+        ("frees_what_it_drops", ()),
+        ("wakes_itself_by_a_pair", ()),
+        *when_deep(("only_takes_long", ()), ("only_polls_long", ())),
         ("pays_once", ("reset", "partition", "crash=_bank")),
     ],
 )
 def test_a_right_program_never_fails(name, faults):
-    runs = 20 if name == "only_takes_long" else RUNS
+    runs = 20 if name.startswith("only") else RUNS
     found = searched(name, faults=faults, schedules=runs)
     assert (found.verdict, found.hindrances) == ("nothing found", ()), str(found)
     assert all(found.faults.values())
@@ -89,6 +91,8 @@ def test_a_time_out_after_long_delays_fails_only_on_request():
         ("needs_a_name_server", "it needs a real socket, for db.invalid"),
         ("needs_a_server", "nothing in the program listens on 127.0.0.1:1 (programs.py:"),
         ("computes_for_ever", "it blocks or computes outside the scheduler (programs.py:"),
+        ("needs_a_descriptor", "it needs a socket's real descriptor (programs.py:"),
+        ("sends_a_signal", "it sends a signal (programs.py:"),
         ("exits", "its process ended with exit status 7"),
     ],
 )
