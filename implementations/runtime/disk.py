@@ -41,6 +41,8 @@ class Disk:
             self._adopt(folder / "log.sqlite")
             self.log.append(_IDENTITY, json.dumps(found).encode(), forced=False)
             self.must_force = True
+        self.cores = {"", *(key.split(_APART)[1] for key, _ in entries if _APART in key)}
+        """The names of all cores that may have entries. For others the file need not be read."""
         self.folders = {
             key.removeprefix(_FOLDER): one for key, one in entries if key.startswith(_FOLDER)
         }
@@ -75,13 +77,14 @@ class Share:
     """One core's part of the log, as a `RecordLog`. The node forces it before anything leaves."""
 
     def __init__(self, disk: Disk, core: str) -> None:
-        self._disk = disk
+        self._disk, self._core = disk, core
         self._prefix = f"{_APART}{core}{_APART}"
 
     def append(self, key: str, entry: bytes, *, forced: bool) -> None:
         """Add an entry."""
         self._disk.log.append(self._prefix + key, entry, forced=False)
         self._disk.must_force |= forced
+        self._disk.cores.add(self._core)
 
     def force(self) -> None:
         """Ask for the force."""
@@ -89,6 +92,8 @@ class Share:
 
     def entries(self) -> tuple[tuple[str, bytes], ...]:
         """The core's entries, oldest first."""
+        if self._core not in self._disk.cores:
+            return ()
         entries, prefix = self._disk.log.entries(), self._prefix
         return tuple((key[len(prefix) :], one) for key, one in entries if key.startswith(prefix))
 

@@ -69,6 +69,16 @@ def test_a_folder_keeps_its_owner_and_its_founders(tmp_path):
         drive(tmp_path, take_notes)
 
 
+def test_a_further_core_recovers_from_its_own_records(tmp_path):
+    def scenario(node, _, left):
+        take_notes(node, node.host(Notes, part="other"), left)
+        assert len(node.cores["other"].journal.load()) == node.cores["other"].core.count
+
+    drive(tmp_path, scenario)
+    node, _ = drive(tmp_path, scenario)
+    assert [one.core.count for one in node.cores.values()] == [0, 6]
+
+
 def test_a_log_in_sqlite_is_taken_over_once(tmp_path):
     with SqliteLog(tmp_path / "log.sqlite") as old:
         old.append("record", b'{"record":"note","text":"old","copies":1}', forced=True)
