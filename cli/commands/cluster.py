@@ -21,10 +21,11 @@ from ..running.serving import (
     needing_the_runtime,
 )
 from ..terminal.options import FlawOption, int_option, path_option, seconds_option
-from ..terminal.status import Status, guarded, tell
+from ..terminal.status import Status, guarded, say, tell
 
 _HIDDEN = ("node", "ready", "peers", "connections", "open_requests", "log_bytes", "store_bytes")
 _STARTING = 3.0  # seconds for which the states of a starting cluster are no news
+_TRACEBACK = 20  # lines
 _PAUSE = 0.5  # seconds between looks at a cluster that has started
 
 
@@ -57,13 +58,13 @@ def command(
                 suppress(KeyboardInterrupt),
                 LocalCluster(protocol, roles, Path(folder), options, port) as cluster,
             ):
-                _watch(cluster.nodes, began, began + (time_limit or math.inf))
+                return _watch(cluster.nodes, began, began + (time_limit or math.inf))
         except (FileExistsError, NotADirectoryError, PermissionError) as error:
             raise UsageError(f"{error.filename}: {error.strerror}") from None
     return Status.HOLDS
 
 
-def _watch(nodes: Sequence[LocalNode], began: float, end: float) -> None:
+def _watch(nodes: Sequence[LocalNode], began: float, end: float) -> Status:
     """Print a line whenever a node's state has changed."""
     for node in nodes:
         assert node.process is not None
@@ -76,7 +77,8 @@ def _watch(nodes: Sequence[LocalNode], began: float, end: float) -> None:
         quiet = not (started or ready) and time.monotonic() < began + _STARTING
         for node, (_, health) in zip(nodes, answers, strict=True):
             if not health and not started:
-                _require_alive(node)
+                if _has_crashed(node):
+                    return Status.INTERNAL
             elif not quiet and (state := _state(node, health)) != shown.get(node.name):
                 shown[node.name] = state
                 tell(f"{time.monotonic() - began:7.2f} s  {node.name}  {state}")
@@ -84,11 +86,18 @@ def _watch(nodes: Sequence[LocalNode], began: float, end: float) -> None:
             started = True
             tell(f"ready; for the routes: curl http://127.0.0.1:{nodes[0].port}/", bold=True)
         time.sleep(_PAUSE if started else 0.05)
+    return Status.HOLDS
 
 
-def _require_alive(node: LocalNode) -> None:
-    if node.process is not None and node.process.poll() is not None:
+def _has_crashed(node: LocalNode) -> bool:
+    """Show the traceback of a node that raised. Raises UsageError if it has ended otherwise."""
+    if node.process is None or (status := node.process.poll()) is None:
+        return False
+    if status != Status.INTERNAL:
         raise UsageError(f"{node.name}: {_last_words(node)}")
+    lines = node.output.read_text(errors="replace").splitlines()
+    say("\n".join([f"error: {node.name} has raised an exception:", *lines[-_TRACEBACK:]]))
+    return True
 
 
 def _last_words(node: LocalNode) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from difflib import get_close_matches
 from functools import cached_property
 from typing import Any, ClassVar, Generic, Self, TypeVar
 
@@ -115,7 +116,13 @@ class BaseCore(Generic[E_co]):
         except ValueError as error:  # as constructors and classes of options raise it
             raise LocalError(str(error)) from error
         if unknown := sorted(setup.options.keys() - setup.known):
-            raise LocalError(f"no option {unknown[0]!r}: there are {sorted(setup.known)}")
+            known = sorted(setup.known)
+            hint = "".join(
+                f" (did you mean {x!r}?)" for x in get_close_matches(unknown[0], known, 1)
+            )
+            raise LocalError(
+                f"no option {unknown[0]!r}{hint}: there are {', '.join(known) or 'none'}"
+            )
         core.__first, core.__running, core.__time = first, False, setup.now
         return core
 

@@ -116,6 +116,10 @@ class Client(BaseCore[object]):
             case Put(lock, server, data) if self.may_use(lock):
                 self._writes += 1
                 return [Send(server, Write(lock, self.tokens[lock], self._writes, data))]
+            case Put(lock) if lock in self.held:
+                raise LocalError(f"the session's lease on the lock {lock!r} has run out")
+            case Unlock(lock) | Put(lock):
+                raise LocalError(f"the session does not hold the lock {lock!r}")
         raise LocalError(
             f"cannot handle {event!r}: {self.status.value}, holding {sorted(self.held)}"
         )

@@ -194,8 +194,9 @@ class Node:
 
     def _find(self, request: Request) -> tuple[Handler, list[str]]:
         path = request.path.partition("?")[0]
+        asked = (request.method, "GET") if request.method == "HEAD" else (request.method,)
         for method, pattern, handler in self._routes:
-            if method == request.method and (found := pattern.fullmatch(path)):
+            if method in asked and (found := pattern.fullmatch(path)):
                 try:
                     return handler, [unquote(one, errors="strict") for one in found.groups()]
                 except UnicodeError:

@@ -32,6 +32,7 @@ NODE = ["--node", "n1", "--data", "data", "--listen", "127.0.0.1:0", "--http", "
         ("raft --role boss", "takes none"),
         ("raft --set max_requests=-1", "above 0"),
         ("raft --set snapshot=1", "snapshot_every"),
+        ("raft --set read=lease", "did you mean 'reads'?"),
         ("raft --set eager=false", "its own value of eager"),
         ("raft --flaw nothing", "vote_not_persisted"),
         ("rafts", "give FILE.py:NAME, or one of"),
@@ -70,6 +71,14 @@ def test_a_cluster_reports_a_node_that_cannot_start(quorate):
         ran = quorate("cluster", "raft", "--nodes", 1, "--port", taken.getsockname()[1])
     assert ran.status == 2
     assert "n1: cannot listen on" in ran.err
+
+
+def test_a_cluster_shows_where_a_users_core_has_raised(quorate, tmp_path):
+    _, text = block("file", "tickets.py", ROOT / "docs/serving.md")
+    (file := tmp_path / "typo.py").write_text(text.replace("len(records)", "records.size"))
+    ran = quorate("cluster", f"{file}:Counter", "--nodes", 1)
+    assert ran.status == 4
+    assert re.search(r'typo.py", line \d+, in _open', ran.err)
 
 
 def test_a_cluster_shows_its_nodes_and_leaves_none_behind(tmp_path):

@@ -48,6 +48,12 @@ def test_get_put_and_compare_and_set(node):
     assert answer(node, "GET", path) == (200, {"value": 2})
 
 
+def test_head_is_answered_like_get_without_the_body(node):
+    with connect(node) as link, link.makefile("rb") as stream:
+        link.sendall(b"HEAD /health HTTP/1.1\r\nConnection: close\r\n\r\n")
+        assert re.fullmatch(rb"HTTP/1.1 200 [^{]*\r\n\r\n", stream.read())
+
+
 BAD = {
     "not HTTP": (b"\x16\x03\x01 hello\r\n\r\n", 400),
     "not JSON": (put(b"{"), 400),
