@@ -11,6 +11,7 @@ from quorate.tests.checkers.interleaving import programs
 from quorate.tests.depth import by_depth, sample, when_deep
 
 RACES = Path(__file__).parents[4] / "shared" / "found" / "races"
+DOZEN = Path(__file__).parent / "dozen"
 RUNS = by_depth(40, 5000)
 
 
@@ -119,12 +120,21 @@ def test_wrong_options_are_refused(options):
         searched("sold_once", **options)
 
 
+def only_the_racy_one_fails(path):
+    module = runpy.run_path(str(path))
+    assert interleave(module["racy"], schedules=3000, time_limit=120).verdict == "failed"
+    assert interleave(module["fixed"], schedules=RUNS, time_limit=120)
+
+
 @pytest.mark.parametrize(
     "path", sample(sorted(RACES.glob("*.py")), 6) if RACES.is_dir() else [None]
 )
 def test_the_shared_races(path):
     if path is None:
         pytest.skip("the shared inputs are missing")
-    module = runpy.run_path(str(path))
-    assert interleave(module["racy"], schedules=3000, time_limit=120).verdict == "failed"
-    assert interleave(module["fixed"], schedules=RUNS, time_limit=120)
+    only_the_racy_one_fails(path)
+
+
+@pytest.mark.parametrize("path", sample(sorted(DOZEN.glob("*.py")), 3), ids=lambda path: path.stem)
+def test_races_written_without_a_look_at_the_scheduler(path):
+    only_the_racy_one_fails(path)
