@@ -3,7 +3,7 @@ import redis.asyncio
 from .workload import impatient_clients, resp, serving
 
 
-async def own_answers():
+async def own_answers(*tolerated):
     async with serving(resp) as port:
         client = redis.asyncio.Redis(host="127.0.0.1", port=port, decode_responses=True)
 
@@ -11,4 +11,8 @@ async def own_answers():
             answer = await client.get(key)
             assert answer == key, f"asked for {key}, got {answer}"
 
-        await impatient_clients(request)
+        await impatient_clients(request, *tolerated)
+
+
+async def despite_resets():
+    await own_answers(redis.ConnectionError)

@@ -5,16 +5,17 @@ import contextlib
 import random
 
 
-async def impatient_clients(request):
+async def impatient_clients(request, *tolerated):
     async def client(number):
         for turn in range(3):
             patience = random.choice((0.01, 0.02)) if random.random() < 0.5 else None
-            with contextlib.suppress(TimeoutError):
+            with contextlib.suppress(TimeoutError, *tolerated):
                 async with asyncio.timeout(patience):
                     await request(f"c{number}r{turn}")
 
     await asyncio.gather(*map(client, range(4)))
-    await request("last")  # whatever was cancelled before, this one is served
+    with contextlib.suppress(*tolerated):
+        await request("last")  # whatever was cancelled before, this one is served
 
 
 @contextlib.asynccontextmanager
@@ -39,7 +40,8 @@ async def http(reader):
 
 
 async def resp(reader):
-    """Answer a command of Redis with its last word."""
+    """Answer a GET of Redis with its key, and agree to all that a client says on connecting."""
     words = int((await reader.readuntil(b"\n"))[1:])
-    last = [await reader.readuntil(b"\n") for _ in range(2 * words)][-1]
-    return b"+" + last
+    lines = [await reader.readuntil(b"\n") for _ in range(2 * words)]
+    answers = {b"GET": b"+" + lines[-1], b"HELLO": b"%1\r\n+proto\r\n:3\r\n"}
+    return answers.get(lines[1].strip(), b"+OK\r\n")
