@@ -35,7 +35,7 @@ T = TypeVar("T")
 
 LATE = 2.0
 """Virtual seconds for which pending work is watched, after a step that does not agree."""
-_MOVES, _EXTRA = 200, 16  # moves of a process until a step agrees, and beyond that
+_MOVES = 2000  # of a process within one step
 _SEARCH = 20.0  # processor seconds for other choices
 _learnt: dict[object, dict[str, int]] = {}
 """For the processes of a spec, the extra moves that last worked for each action."""
@@ -57,6 +57,8 @@ class _Attempt:
     loop: Loop = field(default_factory=lambda: Loop(Chooser(Schedule())))
     processes: dict[Any, tuple[Party, asyncio.Task[Any]]] = field(default_factory=dict)
     moved: list[int] = field(default_factory=list)
+    is_cut: bool = False
+    """True if a process was given up on that might still have come to agree."""
 
     def __post_init__(self) -> None:
         self.driver, self.loop.parks = Driver(self.loop), True
@@ -98,33 +100,47 @@ class _Attempt:
             party = Party(f"{key[0]}({', '.join(map(show, key[1]))})", held=True)
             self.processes[key] = party, driver.spawn(driver.process(*key), party.name, party)
             await self.loop.idle()
-        party, task = self.processes[key]
+        (party, task), limit = self.processes[key], self.loop.time() + PATIENCE
         for _ in range(_MOVES):
-            if not state_differences(step.after, await driver.shown()):
+            agrees = not state_differences(step.after, await driver.shown())
+            if agrees and (task.done() or not step.move.ends):
                 break
-            if not await self._move(party, task):
+            if not await self._move(party, task, step, limit := max(limit, self._own(party))):
                 return False
+        else:
+            self.is_cut = True
+            return False
         for _ in range(extra):
-            if not await self._move(party, task):
+            if not await self._move(party, task, step, limit := max(limit, self._own(party))):
                 return False
             if state_differences(step.after, await driver.shown()):
                 return False
-        return not state_differences(step.after, await driver.shown())
+        return True
 
-    async def _move(self, party: Party, task: asyncio.Task[Any]) -> bool:
+    def _own(self, party: Party) -> float:
+        """The time at which a long sleep of a process ends; short ones may repeat for ever."""
+        last = max(self.loop.deadlines(party), default=0)
+        return last + 1 if last > self.loop.scheduler.now + PATIENCE / 2 else 0
+
+    async def _move(
+        self, party: Party, task: asyncio.Task[Any], step: _Taken, limit: float
+    ) -> bool:
         """Let a process do one thing: run to its next await, or have a job or a write happen."""
-        limit, scheduler = self.loop.time() + PATIENCE, self.loop.scheduler
         while not party.parked:
-            if event := next((one for one in scheduler.pending if one.party is party), None):
+            if event := next((e for e in self.loop.scheduler.pending if e.party is party), None):
                 event.party = None
                 break
-            if not self.loop.has_timer(party) or not await self.driver.next_timer(limit):
+            before = await self.driver.shown()
+            if task.done() and not self.loop.deadlines(party):
                 return False
+            if not await self.driver.next_timer(limit):
+                return False
+            if (shown := await self.driver.shown()) != before:
+                # Time alone has done it, as when a lease runs out. That must be this very step.
+                return not state_differences(step.after, shown)
         else:
             self.loop.release(party, 1)
         await self.loop.idle()
-        if task.done():
-            self.loop.find_unretrieved()
         return True
 
     def crash(self, step: _Taken, tables: Sequence[ProcessTable]) -> None:
@@ -237,8 +253,12 @@ class Scheduled:
         if label.action == ALL_ENDED:
             return
         step = _Taken(label, before, after, move_of(self._tables, label, after))
-        if not self._extended(step) and step.move is None:
+        if self._extended(step):
+            return
+        if step.move is None:
             self._require_final(after)
+        elif not state_differences(after, self.project()):
+            raise StepRefused(f"the process does not end{self._now.driver.pending()}")
 
     def _require_final(self, after: Named) -> None:
         """Raise NondeterministicStep if the states agree a little later."""
@@ -280,21 +300,22 @@ class Scheduled:
         """Try all other choices, those with few and late changes first."""
         deadline = time.process_time() + _SEARCH
         queue: list[tuple[int, int, tuple[int, ...]]] = []
-        changes, changed, choices = 0, -1, first
+        changes, changed, choices, is_cut = 0, -1, first, False
         while True:
             # Each combination comes once: only steps after the last changed one are changed.
             for at in range(max(changed, 0), failed + 1):
                 extra = choices[at] + 1 if at == changed else 0
                 extra += extra == first[at]
                 goes_on = at != changed or failed > at
-                if self._is_open(at) and goes_on and extra <= _EXTRA:
+                if self._is_open(at) and goes_on:
                     other = (*choices[:at], extra, *choices[at + 1 :])
                     heapq.heappush(queue, (changes + (at != changed), -at, other))
-            if not queue:
+            is_cut |= self._now.is_cut
+            if not queue and not is_cut:
                 self._again((*self._best[:-1], 0), refusing=True)
                 return False
-            if time.process_time() > deadline:
-                raise NondeterministicStep("there was no time to try all ways to steer the code")
+            if not queue or time.process_time() > deadline:
+                raise NondeterministicStep("the code can be steered in more ways than were tried")
             changes, back, choices = heapq.heappop(queue)
             if (found := self._again(choices)) is None:
                 steps = zip(self._steps, choices, first, strict=True)

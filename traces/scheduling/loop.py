@@ -179,15 +179,11 @@ class Loop(asyncio.SelectorEventLoop):
         party.passes += len(released)
         self._ready.extend(released)
 
-    def has_timer(self, party: Party) -> bool:
-        """True if a task of a party has set a timer that is running."""
-        timers: list[Any] = self._scheduled
-        return any(one._context.get(PARTY) is party and not one.cancelled() for one in timers)
-
-    def deadlines(self) -> list[float]:
-        """The times at which timers fire."""
-        last = self.scheduler.now + NEVER
-        return [one.when() for one in self._scheduled if not one.cancelled() and one.when() < last]
+    def deadlines(self, party: Party | None = None) -> list[float]:
+        """The times at which timers fire: all, or those that a party has set."""
+        last, timers = self.scheduler.now + NEVER, list[Any](self._scheduled)
+        timers = [one for one in timers if party is None or one._context.get(PARTY) is party]
+        return [one.when() for one in timers if not one.cancelled() and one.when() < last]
 
     # -- asyncio's interface -----------------------------------------------------------------------
 

@@ -24,7 +24,7 @@ from ....traces.replaying.scheduled import LATE
 from ....traces.scheduling.loop import Loop
 from ....traces.scheduling.schedule import Schedule
 from ....traces.scheduling.scheduler import Chooser, Ending, Event, Kind
-from ....traces.scheduling.sessions import PATIENCE, Driver
+from ....traces.scheduling.sessions import Driver
 from ....traces.trace import Outcome, Overlap, Trace, TraceMeta, stored
 from ...interleaving import Interleaving, interleave
 from ...interleaving.result import Saved
@@ -234,18 +234,21 @@ class Overlapping:
                 _begun(driver, name, partial(driver.process, move.process.name, move.arguments))
             )
         await loop.idle()
-        limit, end = loop.time() + PATIENCE, ""
-        for _ in range(_RESTS):
+        end = ""
+        for rest in range(_RESTS + 1):
+            if rest == _RESTS and case.strict:
+                await driver.finished(tasks)
+                await loop.idle()
             loop.find_unretrieved()
             if not loop.scheduler.pending:
                 loop.scheduler.calm = True
                 seen.append(await driver.shown())
                 loop.scheduler.calm = False
-            if all(one.done() for one in tasks) or not loop.deadlines():
-                end = "ended" if all(one.done() for one in tasks) else "stuck"
-                break
-            if not await driver.next_timer(limit):
-                break
+                if all(one.done() for one in tasks) or not loop.deadlines():
+                    end = "ended" if all(one.done() for one in tasks) else "stuck"
+                    break
+            if not await driver.next_timer(math.inf):
+                await loop.idle()
         loop.scheduler.calm = True
         follows = self._oracle.follows(calls, seen, end * case.strict) if seen else True
         if not follows:

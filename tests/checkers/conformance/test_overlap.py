@@ -197,6 +197,16 @@ class Blind(Right):
     async def write(self, me, seen):
         await asyncio.to_thread(self.put, me, seen, None)
 
+class Patient(Right):
+    async def write(self, me, seen):
+        await asyncio.sleep(3600)
+        await super().write(me, seen)
+
+class NeverEnds(Right):
+    async def worker(self, me):
+        await super().worker(me)
+        await asyncio.Event().wait()
+
 class OneCallDown(Right):
     async def write(self, me, seen):
         if await asyncio.to_thread(lambda: self.count) == seen:
@@ -273,6 +283,8 @@ def test_a_counterexample_with_processes_is_steered(conform, quorate, name, stat
     ("name", "reason"),
     [
         ("Right", None),
+        ("Patient", None),
+        ("NeverEnds", "the process does not end"),
         ("Blind", "no run of the spec"),
         ("OneCallDown", "processes end with count=1"),
     ],
