@@ -26,6 +26,7 @@ from .values import (
     boxes,
     elements,
     item,
+    iterator,
     keyed,
     of_value,
     present,
@@ -183,6 +184,8 @@ class Scope:
                         inner.assume(test, True)
                 if isinstance(node, ast.DictComp):
                     return box(dict, inner.value(node.key), inner.value(node.value))
+                if isinstance(node, ast.GeneratorExp):
+                    return iterator(inner.value(node.elt))
                 return box(set if isinstance(node, ast.SetComp) else list, inner.value(node.elt))
         return []
 

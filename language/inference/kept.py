@@ -13,7 +13,7 @@ from ..base.kinds import Span
 from ..base.source_maps import original
 from ..declare.members import Attribute
 from ..declare.processes import expansion_of
-from ..process.loops import sources
+from ..process.snapshots import sources
 from ..runtime.collections import Map
 from .expressions import Scope, text_of
 from .hints import hint_of
@@ -84,23 +84,18 @@ class Kept:
             case ast.Constant(None) if isinstance(target, ast.Name):
                 return self._place(node).is_empty
             case ast.List([ast.Starred(iterated)]) if text_of(target) in self._loops:
-                for source in sources(iterated):
-                    live = (
-                        o
-                        for o in boxes(scope.value(source))
-                        if not o.library or (o.is_dict and source is not iterated)
-                    )
-                    if any(_is_state(one) for one in live):
-                        text = ast.unparse(iterated)
-                        message = (
-                            f"other steps may change `{ast.unparse(source)}` while this loop waits"
-                        )
-                        self._refuse(
-                            node,
-                            message,
-                            f"loop over a copy, such as `list({text})`, or write a `while`",
-                        )
+                self._require_snapshot(scope, iterated, node)
         return False
+
+    def _require_snapshot(self, scope: Scope, iterated: ast.expr, node: ast.stmt) -> None:
+        advice = f"loop over a copy, such as `list({ast.unparse(iterated)})`, or write a `while`"
+        for source in sources(iterated):
+            found, is_view = boxes(scope.value(source)), source is not iterated
+            if any(_is_state(o) for o in found if not o.library or (o.is_dict and is_view)):
+                message = f"other steps may change `{ast.unparse(source)}` while this loop waits"
+                self._refuse(node, message, advice)
+            elif any(one.lazy for one in found):
+                self._refuse(node, "an iterator cannot be kept across a point", advice)
 
     def _variable(self, node: ast.expr) -> str:
         """The variable, if this is the entry of the instance that takes the step."""
@@ -115,6 +110,9 @@ class Kept:
             message = f"{name} would share a mutable object with the state, or with another local"
             advice = "keep a copy, as in `list(...)`, or look it up again after the point"
             self._refuse(node, message, advice)
+        elif any(one.lazy for one in boxes(values)):
+            message = f"{self._locals[variable]} is an iterator or a view, which cannot be kept"
+            self._refuse(node, message, "keep its elements, as in `list(...)`")
         self._slots[variable].add(values)
 
     def _place(self, node: ast.stmt) -> Span:

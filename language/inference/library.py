@@ -21,6 +21,7 @@ from .values import (
     elements,
     entries,
     item,
+    iterator,
     keyed,
     of_hint,
     present,
@@ -43,6 +44,7 @@ _RESULTS = {
     for name in names.split()
 }
 _REMOVING = ("remove", "discard", "clear", "sort", "reverse", "rotate", "move_to_end")
+_EAGER = "sorted", "nsmallest", "nlargest", "product", "combinations", "permutations"
 _HEAPS = {"heappush": "add", "heappop": "pop", "heapify": "sort", "insort_right": "add"}
 _HEAPS |= {"insort_left": "add"}
 
@@ -113,6 +115,7 @@ def _keywords(named: Named) -> Values:
 
 def _of_dict(one: Box, name: str, args: list[Values]) -> Values | None:
     keys, values = entries([one])
+    live = not one.library and one.usage is not None and one.usage.is_changed()
     if name in ("pop", "popitem"):
         one.change()
     match name, args:
@@ -123,11 +126,11 @@ def _of_dict(one: Box, name: str, args: list[Values]) -> Values | None:
             one.change(key, default[0] if default else [NONE])
             return one.at()
         case "keys", _:
-            return box(set, keys)
+            return iterator(keys, set, lazy=live)
         case "values" | "elements", _:
-            return box(list, values if name == "values" else keys)
+            return iterator(values if name == "values" else keys, lazy=live)
         case "items" | "most_common", _:
-            return box(list, row(keys, values))
+            return iterator(row(keys, values), lazy=live and name == "items")
         case "popitem", _:
             return row(keys, values)
     return None
@@ -169,11 +172,12 @@ def function(called: Any, args: list[Values], named: Named, apply: Apply) -> Val
             return union(start, apply(first, [start, elements(second)]))
         case "groupby":
             key, items = second or named.get("key"), elements(first)
-            return box(list, row(apply(key, [items]) if key else items, box(list, items)))
+            return iterator(row(apply(key, [items]) if key else items, box(list, items)))
         case "map":
-            return box(list, apply(first, [elements(one) for one in args[1:]]))
-    found = _yielded(name, args, named)
-    return of_hint(called, {}) or _scalar(name) if found is None else box(list, found)
+            return iterator(apply(first, [elements(one) for one in args[1:]]))
+    if (found := _yielded(name, args, named)) is None:
+        return of_hint(called, {}) or _scalar(name)
+    return iterator(found, lazy=not name.startswith(_EAGER))
 
 
 def _collection(cls: type, args: list[Values], named: Named, apply: Apply) -> Values:

@@ -8,7 +8,7 @@ from contextlib import nullcontext
 
 from . import library
 from .expressions import Closure, Scope, Self, unpacked
-from .values import Values, box, boxes, elements, entries, item, tagged, union
+from .values import Values, boxes, elements, entries, item, iterator, tagged, union
 
 
 class Run:
@@ -59,9 +59,9 @@ class Run:
     def _simple(self, scope: Scope, node: ast.stmt) -> None:
         match node:
             case ast.Expr(ast.Yield(value)):
-                self.yielded += box(list, scope.value(value))
+                self.yielded += iterator(scope.value(value))
             case ast.Expr(ast.YieldFrom(value)):
-                self.yielded += box(list, elements(scope.value(value)))
+                self.yielded += iterator(elements(scope.value(value)))
             case ast.Expr(value):
                 scope.value(value)
             case ast.Assert(test):

@@ -133,6 +133,7 @@ class Box:
     library: bool = False  # declared as a `Set`, `Seq`, `Bag` or `Map`: loops run over a snapshot
     names: tuple[str, ...] = ()  # a dict's literal keys; their slots follow the first two
     usage: Usage | None = None
+    lazy: bool = False  # an iterator or a view: it reads its source only when it is used
 
     @property
     def is_dict(self) -> bool:
@@ -239,6 +240,11 @@ def boxes(values: Values) -> list[Box]:
 def box(cls: Any, *contents: Values) -> Values:
     """A new collection or record."""
     return [Box(cls, [Slot(one) for one in contents])]
+
+
+def iterator(items: Values, cls: type = list, *, lazy: bool = True) -> Values:
+    """A new iterator or view."""
+    return [Box(cls, [Slot(items)], lazy=lazy)]
 
 
 def row(*items: Values, tag: object = None) -> Values:

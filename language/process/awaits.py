@@ -139,8 +139,18 @@ class Awaits:
         last = max((at for at, (one, key) in enumerate(places) if waits(one[key])), default=-1)
         for at, (holder, field) in enumerate(places[: last + 1]):
             holder[field] = self._value(holder[field], out)
+            if at < last and holder[field] in _unpacked(node):
+                copy = expression("{**ALL}", ALL=holder[field])
+                holder[field] = standing_for(copy, holder[field])
             if at < last:
                 holder[field] = self._kept(holder[field], out)
+
+
+def _unpacked(node: ast.expr) -> list[ast.expr]:
+    """The operands with `**`. Their entries are copied as soon as they are evaluated."""
+    if isinstance(node, ast.Dict):
+        return [value for key, value in zip(node.keys, node.values, strict=True) if key is None]
+    return [one.value for one in getattr(node, "keywords", ()) if one.arg is None]
 
 
 def _operands(node: ast.AST) -> Iterator[tuple[Any, Any]]:
@@ -156,6 +166,9 @@ def _operands(node: ast.AST) -> Iterator[tuple[Any, Any]]:
     for field, part in ast.iter_fields(node):
         if field == "func" and isinstance(part, ast.Attribute):
             yield vars(part), "value"  # A bound method is no value for the state.
+        elif field == "args" and [*map(type, part)] == [ast.Starred]:
+            yield vars(part[0]), "value"  # CPython unpacks a lone one only in the call.
+            continue
         elif isinstance(part, ast.expr):
             yield vars(node), field
         for at, one in enumerate(part if isinstance(part, list) else ()):

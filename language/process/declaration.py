@@ -10,6 +10,7 @@ from typing import Any, Concatenate, Generic, Literal, ParamSpec, Self, overload
 from ..base.failures import UsageError
 from ..base.kinds import Kind
 from ..declare.declarations import action, mark_given_by, mark_of
+from ..declare.processes import expansion_of
 
 P = ParamSpec("P")
 OnCrash = Literal["restart", "end"]
@@ -53,7 +54,11 @@ class Instances(Generic[P]):
         self._spec, self._process = spec, declared
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self._spec, f"{self._process.__name__}_{name}")
+        own, expansion = self._process.__name__, expansion_of(type(self._spec))
+        dies = own in expansion.tables and name in expansion.tables[own].locals
+        if dies and (own, name) not in expansion.members:
+            raise UsageError(f"{name} is not kept everywhere: read it as `self.{own}.{name}`")
+        return getattr(self._spec, f"{own}_{name}")
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, Any]:
         """The real coroutine."""

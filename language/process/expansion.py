@@ -26,7 +26,8 @@ from ..values.core import Node
 from .calls import require_right_calls
 from .declaration import Process
 from .graph import Graph
-from .source import MEMBERS, Function, RefusedError, code, expression, name_of
+from .reach import names_in, reached
+from .source import MEMBERS, Function, RefusedError, UnreadableError, code, expression, name_of
 from .translation import Translation
 from .writing import compiled
 
@@ -53,13 +54,25 @@ class _Class:
 
     @cached_property
     def syntax(self) -> list[ast.AST]:
-        """Every node of the modules that define the class and its bases."""
+        """Every node of the modules of the class and its bases, and of what they call elsewhere."""
         found: list[ast.AST] = []
         for name in dict.fromkeys(one.__module__ for one in self.classes):
             with contextlib.suppress(OSError, SyntaxError, ValueError):
                 path = getattr(sys.modules.get(name), "__file__", None) or ""
                 found += ast.walk(syntax_tree(path, read_source(path)))
+        modules = {one.__module__ for one in self.classes}
+        members = (member for one in self.classes for member in vars(one).values())
+        for function in reached(members, self.spec):
+            if function.__module__ not in modules:
+                with contextlib.suppress(UnreadableError):
+                    found += ast.walk(Function.read(function, None).node)
         return found
+
+    def _moves_itself(self, name: str, declared: Process[Any]) -> bool:
+        """True if a step of a process may stop or reset its own instance."""
+        names = {n for one in reached([declared], self.spec) for n in names_in(one.__code__)}
+        direct = any(one.endswith((HOOK, f"{name}_stop", f"{name}_reset")) for one in names)
+        return direct or (bool(names & {"stop", "reset"}) and any(map(name.endswith, names)))
 
     def is_rebound(self, name: str) -> bool:
         """True if some step may give an attribute another object."""
@@ -108,6 +121,7 @@ class _Class:
                 )
             graph = Graph(self.spec, Function.read(declared.function, owner), self.is_rebound)
             made.append(Translation(name, graph, self._watched(name), self._initial(name)))
+            made[-1].moves_itself = self._moves_itself(name, declared)
             self.expansion.owners[name] = owner
         for one in made:
             self._add_process(one)

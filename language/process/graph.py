@@ -15,6 +15,7 @@ from . import loops
 from .awaits import Awaits, assignment, waits
 from .declaration import Process, kind_of, point
 from .nodes import Branch, Handler, Loop, Node, Run, Stop
+from .snapshots import require_snapshot
 from .source import (
     Function,
     Names,
@@ -46,6 +47,7 @@ class Context:
     handlers: tuple[Handler, ...] = ()
     heads: tuple[Node, ...] = ()
     handling: ast.ExceptHandler | None = None
+    body: tuple[ast.stmt, ...] = ()  # of the innermost function
 
 
 class Graph:
@@ -92,7 +94,14 @@ class Graph:
             return node
 
         body = rebuilt(self.names.body(function, same), resolved)
+        context = replace(context, body=tuple(body))
         return self.block([*body, ast.Return(None)], context.returns, context)
+
+    def _callee(self, node: ast.expr) -> tuple[Any, int]:
+        if (found := self.names.value(node)) is MISSING and isinstance(node, ast.Attribute):
+            member = inspect.getattr_static(self.spec, node.attr, None)
+            return getattr(member, "__func__", member), not isinstance(member, staticmethod)
+        return found, 0
 
     def _owner(self, name: str, behind: type | None, at: ast.AST) -> type:
         classes = self.spec.__mro__
@@ -130,13 +139,9 @@ class Graph:
                 target = context.breaks if isinstance(node, ast.Break) else context.continues
                 assert target is not None
                 return target
-            case ast.Return(value):
-                first = (
-                    assignment(context.result, value or ast.Constant(None))
-                    if context.result
-                    else ast.Expr(value or ast.Constant(None))
-                )
-                return self.block([standing_for(first, node)], context.returns, context)
+            case ast.Return():
+                first = loops.returning(node, self.names, context.result)
+                return self.block([first], context.returns, context)
             case ast.Raise(None):
                 return self._raise_again(node, context)
             case ast.Raise() if not waits(node):
@@ -207,6 +212,8 @@ class Graph:
             return self.block([*first, standing_for(again, node)], then, context)
         if not waits(*node.body, getattr(node, "test", None)):
             return self.block(loops.without_jumps(node, self.names, context.result), then, context)
+        if isinstance(node, ast.For):
+            require_snapshot(node, context.body, self.own, self._callee)
         first, test, taking, rounds, rest = loops.as_while(node, self.names, self._is_stable)
         self.loops.add(rest)
         head = Loop(statement=node, outer=context.heads, rounds=rounds)

@@ -45,6 +45,9 @@ class _Flow:
             case ast.BoolOp(_, [first, *rest]) | ast.Assert(first, rest):
                 known = self._one(first, known)
                 self.block(rest if isinstance(rest, list) else [rest], known)
+            case ast.Compare(left, _, [first, *rest]):
+                known = self.block([left, first], known)
+                self.block(rest, known)
             case ast.Break() | ast.Continue() | ast.Raise() | ast.Return():
                 self.block(ast.iter_child_nodes(node), known)
                 self._breaks += [known] * isinstance(node, ast.Break)

@@ -55,6 +55,14 @@ def require_end(node: ast.stmt) -> None:
             raise RefusedError(loop, NO_POINT, ADD_POINT)
 
 
+def returning(node: ast.Return, names: Names, result: str) -> ast.stmt:
+    """The statement that evaluates the value of a `return`, into the local `result` if any."""
+    value = node.value or ast.Constant(None)
+    if not (result or isinstance(value, ast.Constant | ast.Call | ast.Await)):
+        result = names.local((origin(node), "unused"), "unused")  # A bare value is not compiled.
+    return standing_for(assignment(result, value) if result else ast.Expr(value), node)
+
+
 def without_jumps(node: ast.For | ast.While, names: Names, result: str) -> list[ast.stmt]:
     """A loop without a point that notes how it ends, and then the statements that act on it."""
     way = names.local((origin(node), "way"), "way")
@@ -69,8 +77,7 @@ def without_jumps(node: ast.For | ast.While, names: Names, result: str) -> list[
         for one in block:
             inner_loop = isinstance(one, ast.For | ast.While) and jumps(one, in_loop=True)
             if isinstance(one, ast.Return):
-                value = one.value or ast.Constant(None)
-                yield standing_for(assignment(result, value) if result else ast.Expr(value), one)
+                yield returning(one, names, result)
                 yield from (*code(f"{way} = 2"), ast.Break())
                 continue
             parts = [one, *getattr(one, "handlers", ()), *getattr(one, "cases", ())]
@@ -124,7 +131,6 @@ def as_while(
             first, high = [*first, assignment(end, high)], expression(end)
         test = expression(f"{at} {'<' if step > 0 else '>'} HIGH", HIGH=high)
         return While(first, test, [*code(f"{item} = {at}; {at} = {at} + {step}"), target], rounds)
-    _require_snapshot(node)
     first = [assignment(rest, standing_for(expression("[*ALL]", ALL=node.iter), node.iter))]
     taking = [*code(f"{item} = {rest}[0]; {rest} = {rest}[1:]"), target]
     return While(first, expression(rest), taking, rest=rest)
@@ -139,41 +145,3 @@ def _range(node: ast.expr, names: Names) -> tuple[ast.expr, ast.expr, int] | Non
                 low, high = given[:2] if given[1:] else (ast.Constant(0), given[0])
                 return low, high, int(step)
     return None
-
-
-_LAZY = {"map", "filter", "iter", "count", "cycle", "repeat", "takewhile", "dropwhile", "groupby"}
-_WRAPPERS = {"enumerate", "zip", "reversed", "chain", "islice", "pairwise", "zip_longest"}
-
-
-def sources(node: ast.expr) -> Iterator[ast.expr]:
-    """The expressions whose objects a loop reads while it runs."""
-    match node:
-        case ast.Call(ast.Attribute(inner, "items" | "keys" | "values"), []):
-            yield inner
-        case ast.Call(ast.Name(name) | ast.Attribute(attr=name), given) if name in _WRAPPERS:
-            yield from (found for one in given for found in sources(one))
-        case ast.IfExp(_, first, second):
-            yield from (*sources(first), *sources(second))
-        case _:
-            yield node
-
-
-def _require_snapshot(node: ast.For) -> None:
-    """Refuse a loop whose elements cannot be listed before its first round."""
-    advice = f"loop over `list({ast.unparse(node.iter)})`, or write a `while`"
-    for source in sources(node.iter):
-        called = getattr(source, "func", None)
-        if (
-            isinstance(source, ast.GeneratorExp)
-            or getattr(called, "attr", name_of(called)) in _LAZY
-        ):
-            raise RefusedError(source, "an iterator cannot be kept across a point", advice)
-        for one in (one for part in node.body for one in ast.walk(part)):
-            match one:
-                case (
-                    ast.Call(ast.Attribute(changed))
-                    | ast.AugAssign(changed)
-                    | ast.Subscript(changed, _, ast.Store() | ast.Del())
-                ) if name_of(changed) and name_of(changed) == name_of(source):
-                    if getattr(getattr(one, "func", None), "attr", "") not in ("get", "index"):
-                        raise RefusedError(one, "the loop may change what it runs over", advice)

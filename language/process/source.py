@@ -220,8 +220,8 @@ class Names:
     def body(self, function: Function, same: Mapping[str, ast.expr]) -> list[ast.stmt]:
         """The statements of a function in this scope. Some parameters are the `same` as others."""
         own, every = function.locals, list(ast.walk(function.node))
-        inner = {one.arg for one in every if isinstance(one, ast.arg)}
-        inner |= {
+        taken = {o.arg for one in function.node.body for o in ast.walk(one) if type(o) is ast.arg}
+        inner = taken | {
             n for one in every if hasattr(one, "ctx") or binding_field(one) for n in bound_in(one)
         }
         inner -= own
@@ -246,6 +246,9 @@ class Names:
                     node.id = renamed(name, node)
                 case ast.arg(name):
                     node.arg = renamed(name, node)
+                case ast.Call(ast.Name(name), _, keywords) if name in self.locals:
+                    for one in (one for one in keywords if one.arg in taken):
+                        one.arg = renamed(one.arg or "", one)
                 case ast.Nonlocal(names):
                     node.names = [renamed(name, node) for name in names]
                 case ast.Attribute(_, name) if name.startswith("__") and not name.endswith("__"):

@@ -23,6 +23,9 @@ from .nodes import Loop, Node, Run, Stop, reachable
 from .source import MEMBERS, RefusedError, code, expression, origin, rebuilt, standing_for
 from .steps import Step, mentioned
 
+_RUNNING = "is running"
+"""The counter during a first step, so that a reset to its beginning shows. No state has it."""
+
 
 def _place(name: str, at: Span, action: str, kept: Collection[str]) -> Place:
     return Place(name, written_in(at.file), at.line, action, tuple(sorted(kept)))
@@ -40,6 +43,9 @@ class Translation:
     Properties read the `watched` locals, so these never die. `initial` replaces the first value of
     the program counter, unless it is empty.
     """
+
+    moves_itself = False
+    """True if a step may stop or reset its own instance, which then stays where it was put."""
 
     def __init__(self, name: str, graph: Graph, watched: Collection[str], initial: str) -> None:
         self.name, self.graph, self.own = name, graph, graph.own
@@ -114,8 +120,10 @@ class Translation:
         for stop, live in self.live.items():
             counter = self.counters[stop]
             place = self.table.places[counter]
-            step = Step(self.graph.names, partial(self._arrive, live))
+            step = Step(self.graph.names, partial(self._arrive, stop))
             body = [self.guard(rebuilt(stop.until))] if stop.until else []
+            if self._during(stop) != counter:
+                body += code(f"{self.slot()} = {_RUNNING!r}")
             body += step.code(stop.successors[0])
             loaded = sorted(live & mentioned(Run([], body)))
             loads = code("\n".join(f"{name} = {self.slot(name)}" for name in loaded))
@@ -129,11 +137,17 @@ class Translation:
             vars(made)["origin"] = stop.calls[-1]
             yield made, stop.kind or (kind if stop is self.first else Kind.INTERNAL)
 
-    def _arrive(self, before: set[str], node: Node, used: frozenset[str]) -> list[ast.stmt]:
+    def _during(self, left: Stop) -> str:
+        return _RUNNING if self.moves_itself and left is self.first else self.counters[left]
+
+    def _arrive(self, left: Stop, node: Node, used: frozenset[str]) -> list[ast.stmt]:
+        before = self.live[left]
         after = self.live[node] if isinstance(node, Stop) else self.watched
         lines = [f"{self.slot(name)} = {name}" for name in sorted(after & used)]
         lines += [f"{self.slot(name)} = None" for name in sorted(before - after)]
         made = code("\n".join([*lines, f"{self.slot()} = {self.counters[node]!r}", "return"]))
+        if self.moves_itself:
+            made[:0] = code(f"if {self.slot()} != {self._during(left)!r}: return")
         for one in made if isinstance(node, Stop) else ():
             at = node.calls[-1]  # type: ignore[attr-defined]
             vars(one)["origin"] = Span(at.file, at.line, at.column, at.line, at.column)
@@ -198,7 +212,8 @@ class Translation:
         """The name, annotation and initial value of each variable. `counters` are further ones."""
         keys, hints = self.key_types(), self.annotated()
         key = keys[0] if len(keys) == 1 else GenericAlias(tuple, tuple(keys))
-        hints["pc"] = Literal[tuple(dict.fromkeys([*self.table.places, *counters]))]
+        values = [*self.table.places, *counters, *[_RUNNING] * self.moves_itself]
+        hints["pc"] = Literal[tuple(dict.fromkeys(values))]
         for local in ("pc", *self.locals):
             hint, value = hints.get(local, Any), self.table.initial if local == "pc" else None
             if keys:

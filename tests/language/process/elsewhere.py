@@ -20,3 +20,13 @@ class Base(Spec):
         value = await self.prepare(1 if me else 0)
         await point("store")
         self.count = value % LIMIT
+
+
+async def raise_level(spec):
+    spec.level += 1
+    await point()
+    return 0
+
+
+def last_seen(spec):
+    return spec.job.seen

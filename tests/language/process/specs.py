@@ -215,3 +215,32 @@ class Pairs(Spec):
             seen = self.count
             await point()
             self.count = seen + colour.value
+
+
+class Moments(Spec):
+    """Values that are taken before a point, or only seem to be."""
+
+    level: int = 0
+    table: dict[int, int] = {0: 0}
+    log: list[int] = [0]
+    results: list[int] = []
+
+    async def change(self):
+        self.table[0] += 1
+        self.log.append(len(self.log))
+        await point()
+
+        def less(number):
+            return number - 9
+
+        return less(number=1)
+
+    @process
+    async def worker(self, me: bool):
+        old = 5
+        first = self.level + await elsewhere.raise_level(self)
+        second = {**self.table, 1: await self.change()}[0]
+        third = max(*self.log, 0, await self.change())
+        if 9 < self.level < (old := 2):
+            return
+        self.results = [first, second, third, old]

@@ -30,6 +30,12 @@ def test_written_processes_are_compiled_and_step_as_their_coroutines(spec):
     assert any(after == FAILS for _, _, after in real) is (spec is specs.Failures)
 
 
+def test_operands_are_taken_at_the_same_moment_as_in_the_coroutine():
+    real, translated = both_graphs(under_cpython(specs.Moments, {}))
+    assert translated == real
+    assert all(after != FAILS for _, _, after in real)
+
+
 def test_a_flaw_takes_a_point_away():
     real, translated = both_graphs(instantiate(specs.Overriding, flaws=("hasty",)))
     assert translated == real != both_graphs(instantiate(specs.Overriding))[0]

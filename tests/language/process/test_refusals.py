@@ -10,7 +10,7 @@ from quorate.language.handover import under_cpython
 from quorate.tests.language.process.generated import loaded
 
 HEAD = """\
-import asyncio
+import asyncio, heapq
 from dataclasses import dataclass
 from quorate.language import *
 
@@ -32,6 +32,16 @@ class Example(Spec):
         await point()
         return self.count + len(log or [])
 
+    def counts(self):
+        yield self.count
+
+    def push(self, heap):
+        heapq.heappush(heap, 2)
+
+    async def grow(self, todo):
+        await point()
+        self.push(todo)
+
     @process
     async def worker(self, me: bool):
 """
@@ -46,6 +56,12 @@ REFUSED = [
     "for n, m in enumerate(self.log):  # other steps may change\n    await point()",
     "todo = [1]\nfor n in todo:\n    await point()\n    todo.append(2)  # the loop may change",
     "for n in (m for m in self.log):  # an iterator cannot be kept\n    await point()",
+    "todo = [1]\nfor n in todo:\n    await self.grow(todo)  # the loop may change",
+    "m = {1: [1]}\nfor n in m[1]:\n    await point()\n    m[1].append(2)  # the loop may change",
+    "a = [1]\nb = a\nfor n in a:\n    await point()\n    b.append(2)  # the loop may change",
+    "for n in self.counts():  # an iterator cannot be kept\n    await point()",
+    "pairs = enumerate(self.log)\nfor n in pairs:  # an iterator cannot\n    await point()",
+    "later = self.counts()\nawait point()  # later is an iterator\nself.count = sum(later)",
     "await self.missing()  # has no method 'missing'",
     "if me:\n    seen = 1\nawait point()  # seen may have no value\nself.count = seen",
     "f = lambda: 1\nawait point()  # f is a function\nself.count = f()",
@@ -72,6 +88,8 @@ ACCEPTED = [
     "mine = [1]\nself.count = await self.read(mine) + len(mine)",
     "for n in self.queue:\n    await point()\n    self.count = n",
     "for n in sorted(self.log):\n    await point()",
+    "todo = [1]\nfor n in todo:\n    await self.read(todo)\ntodo.append(2)",
+    "for n in list(self.counts()):\n    await point()",
 ]
 
 

@@ -9,6 +9,7 @@ from quorate.language import (
     Nodes,
     Spec,
     SpecErrors,
+    UsageError,
     between,
     crash,
     instantiate,
@@ -23,6 +24,7 @@ from quorate.language import (
 from quorate.language.base.kinds import Kind
 from quorate.models.environment import CrashRestart
 from quorate.models.environment.nodes import N
+from quorate.tests.language.process.elsewhere import last_seen
 from quorate.tests.reference_search import reference_search
 
 
@@ -181,3 +183,56 @@ def test_a_part_brings_its_processes_and_helpers():
     states, found = searched(TwoStores)
     assert {(one["cache_value"], one["disk_value"]) for one in states} >= {(2, 1), (1, 0)}
     assert not found.violated
+
+
+class Overwrites(Spec):
+    total: int = 0
+
+    @process
+    async def job(self):
+        seen = 1
+        await point()
+        self.total, seen = seen, 2
+        await point()
+
+
+class WatchesFromAfar(Overwrites):
+    @invariant
+    def sees(self):
+        return last_seen(self) != 3
+
+
+def test_a_local_that_a_function_of_another_file_reads_is_kept():
+    states, _ = searched(WatchesFromAfar)
+    assert [one["job_seen"] for one in states] == [None, 1, 2, 2]
+
+
+def test_a_local_that_is_not_kept_cannot_be_read_in_a_roundabout_way():
+    with pytest.raises(UsageError, match="seen is not kept everywhere"):
+        last_seen(Overwrites())
+
+
+class Aborts(Spec):
+    tries: int = 0
+    is_late: bool = False
+
+    def abort_all(self):
+        for one in (False, True):
+            self.job.stop(one)
+
+    @process
+    async def job(self, me: bool):
+        await point("begin")
+        if self.tries < 2:
+            self.tries += 1
+            self.job.reset(me)
+        await point("abort")
+        self.abort_all()
+        await point("late")
+        self.is_late = True
+
+
+def test_a_process_that_stops_or_resets_itself_stays_where_it_was_put():
+    states, _ = searched(Aborts)
+    places = {(one["tries"], place) for one in states for place in one["job_pc"].values()}
+    assert places == {(0, "begin"), (1, "begin"), (2, "begin"), (2, "abort"), (2, "ended")}
