@@ -1,8 +1,9 @@
 """Tears the last write to a file, without touching anything that was acknowledged.
 
 The node is silenced, so nobody learns what it writes from then on. It is killed once the file has
-changed. If no other file of its has, then taking back the end of that change gives a state in
-which a power cut could have left it.
+changed. If no other file of its has, and the change is an append, then taking back its end gives a
+state in which a power cut could have left the node. Of other changes the order is unknown: a
+header may have been written after the data behind it was synced.
 """
 
 from __future__ import annotations
@@ -54,7 +55,7 @@ class Tear:
             time.sleep(0.001)
 
     def apply(self, random: Random) -> bool:
-        """Tear the file of the dead node. False if it has not changed, or another has too."""
+        """Tear the file of the dead node. False unless an append to it is the only change."""
         after, file, old = stamps(self._folder), self._file, self._old
         changed = {path for path, _ in self._before.items() ^ after.items()}
         if file is None or changed != {file} or after.get(file, (0,))[0] != self._before[file][0]:
@@ -64,15 +65,25 @@ class Tear:
             return False
         if new.startswith(old):
             cut = random.randrange(len(old) + (len(new) > len(old) + 1), len(new))
-        else:  # written in place, where a disk keeps or loses whole sectors
-            pieces = _differing(old, new, range(0, len(old), _PIECE))
-            span = range(pieces[0], pieces[-1] + _PIECE, SECTOR)
-            cut = random.choice(_differing(old, new, span))
+        elif sectors := _filled(old, new):
+            cut = random.choice(sectors)
+        else:
+            return False
         with file.open("r+b") as stream:
             stream.seek(cut)
             stream.write(memoryview(old)[cut:])
             stream.truncate()
         return True
+
+
+def _filled(old: bytes, new: bytes) -> list[int]:
+    """The sectors of an append in room that was reserved with zeros; none for another change."""
+    if not new.startswith(old.rstrip(b"\0")):
+        return []
+    pieces = _differing(old, new, range(0, len(old), _PIECE))
+    sectors = _differing(old, new, range(pieces[0], pieces[-1] + _PIECE, SECTOR))
+    has_gap = sectors[-1] - sectors[0] >= SECTOR * len(sectors)
+    return [] if has_gap else sectors
 
 
 def _differing(old: bytes, new: bytes, starts: range) -> list[int]:

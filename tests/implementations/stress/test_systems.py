@@ -127,9 +127,9 @@ def test_torn_writes_cost_a_correct_log_nothing():
         faults = [crash("n1", 0.3 + at, 0.1, torn=True) for at in range(by_depth(1, 10))]
         found = strike("log.toml", faults, faults[-1].at + 0.5, "patience=60")
         assert not troubles(found)
-        if torn := sum(one.torn for one in found.struck):
+        if noticed := (found.folder / "n1.log").read_text().count("torn"):
             break
-    assert (found.folder / "n1.log").read_text().count("torn") == torn > 0
+    assert 0 < noticed <= sum(one.torn for one in found.struck)  # A cut may fall between lines.
 
 
 def test_a_run_ends_at_its_limit_and_says_if_it_showed_nothing(quorate):

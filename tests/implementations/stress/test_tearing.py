@@ -40,6 +40,23 @@ def test_room_that_was_reserved_keeps_whole_sectors(log):
     assert {len(OLD)} < sizes <= {len(OLD), 3 * SECTOR, 4 * SECTOR}
 
 
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (b"1" + OLD, b"2" + OLD + b"x" * 1000),
+        (b"1" + bytes(2000), b"2" + b"x" * 2000),
+        (bytes(5000), b"1" + bytes(3999) + b"x" * 1000),
+    ],
+    ids=["appended", "reserved", "blank"],
+)
+def test_a_header_is_never_left_without_the_data_that_was_synced_before_it(log, old, new):
+    log.write_bytes(old)
+    tear = Tear(log.parent, "log")
+    log.write_bytes(new)
+    assert not tear.apply(Random(0))
+    assert log.read_bytes() == new
+
+
 @pytest.mark.parametrize("change", ["nothing", "another file", "replaced", "shortened"])
 def test_other_changes_are_left_alone(log, change):
     tear, other = Tear(log.parent, "log"), log.with_name("snapshot")
