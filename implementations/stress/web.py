@@ -102,7 +102,8 @@ class Web:
         if body and body.startswith((b"{", b"[")) and "content-type" not in map(str.lower, headers):
             headers["Content-Type"] = "application/json"
         status, data = self._exchange(request.method, path, body, headers)
-        if status == HTTPStatus.GONE:
+        # Without an operation that opens another session, the numbers must never begin anew.
+        if status == HTTPStatus.GONE and "session" in self._requests:
             self._node.memory.pop("session", None)
         if status in request.missing:
             return None if values.get("value") is None else False

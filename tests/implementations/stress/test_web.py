@@ -25,7 +25,7 @@ def said(status, body="", headers=""):
     return f"HTTP/1.0 {status}\r\n{headers}\r\n{body}"
 
 
-def perform(call, *answers, asked=None):
+def perform(call, *answers, asked=None, requests=REQUESTS, times=1):
     """Make a call at a server that gives these answers, each over a connection of its own."""
 
     def serve():
@@ -38,7 +38,9 @@ def perform(call, *answers, asked=None):
         ports = {"http": server.getsockname()[1]}
         threading.Thread(target=serve, daemon=True).start()
         node = Endpoint("n1", ports, 30, others={"n1": ports}, routes={9: ports["http"]})
-        with closing(Web(REQUESTS, "http", node)) as client:
+        with closing(Web(requests, "http", node)) as client:
+            for _ in range(times - 1):
+                client.perform(call)
             return client.perform(call)
 
 
@@ -75,3 +77,9 @@ def test_a_refusal_after_a_lost_answer_is_no_failure(monkeypatch):
     with pytest.raises(HTTPException):
         perform(Call("write", 1, 5), said(200, "42"), "", *[said(503)] * 4, asked=asked)
     assert asked == ["/session", *["/1/42/1/5"] * 5]
+
+
+def test_a_client_that_is_its_own_session_uses_no_number_twice():
+    asked, requests = [], {"read": Request("/{client}/{sequence}", missing=[410])}
+    perform(Call("read", 1), said(410), said(410), asked=asked, requests=requests, times=2)
+    assert asked == ["/0/1", "/0/2"]
