@@ -151,6 +151,7 @@ class FileLog:
         self._file = os.open(self._path, os.O_RDWR)
         os.ftruncate(self._file, self.size)
         self._seal()  # A whole frame of a killed process may not be on the device yet.
+        sync_folder(self._path.parent)  # Neither may the name of a file that it has rewritten.
 
     def _sealed(self, data: bytes) -> tuple[int, int]:
         """The newer of the intact seals. They are written in turn, so a crash spoils only one."""
