@@ -34,6 +34,12 @@ _SESSION = """
         set_config('idle_in_transaction_session_timeout', $3, false)
     FROM pg_control_system(), pg_database WHERE datname = current_database()
 """
+# A client's statement can change settings and take locks that outlast its transaction.
+_RESET = """
+    SET SESSION AUTHORIZATION DEFAULT; RESET ROLE; RESET ALL; DISCARD SEQUENCES;
+    SELECT pg_advisory_unlock_all();
+    SET lock_timeout = {}; SET statement_timeout = {}; SET idle_in_transaction_session_timeout = {}
+"""
 _PREPARED = (
     "SELECT gid FROM pg_prepared_xacts WHERE database = current_database() ORDER BY prepared"
 )
@@ -99,12 +105,12 @@ class Database:
     async def roll_back(self, connection: Connection) -> None:
         """End an open transaction. If that fails, the server ends it with the connection."""
         with suppress(DatabaseError):
-            async with self._using(connection):
+            async with self._using(connection), self._resetting(connection):
                 await connection.execute("ROLLBACK")
 
     async def prepare(self, connection: Connection, gid: str) -> None:
         """Make an open transaction survive crashes. After an error it may be prepared or not."""
-        async with self._using(connection):
+        async with self._using(connection), self._resetting(connection):
             done = await connection.execute(sql.SQL("PREPARE TRANSACTION {}").format(gid))
             if done.statusmessage != "PREPARE TRANSACTION":
                 raise DatabaseError("the transaction was rolled back")
@@ -140,6 +146,17 @@ class Database:
                 await connection.close()
                 raise
         return connection
+
+    @asynccontextmanager
+    async def _resetting(self, connection: Connection) -> AsyncIterator[None]:
+        """Leave the next client nothing of this one's session, or else close the connection."""
+        try:
+            yield
+            await connection.execute(_RESET.format(*self._limits).encode(), prepare=False)
+        except BaseException:
+            if not connection.broken:
+                await connection.close()
+            raise
 
     @asynccontextmanager
     async def _using(self, connection: Connection) -> AsyncIterator[Connection]:

@@ -1,5 +1,6 @@
 """Two-phase and three-phase commit on a real PostgreSQL server with two databases."""
 
+import asyncio
 import json
 import os
 import shutil
@@ -13,6 +14,7 @@ import psycopg
 import pytest
 
 from quorate.implementations.postgres import stress
+from quorate.implementations.postgres.database import Database, Statement
 from quorate.implementations.runtime.cluster import LocalCluster, free_ports
 from quorate.implementations.stress.processes import Tree
 from quorate.tests.cli.conftest import quorate
@@ -216,3 +218,27 @@ def test_resolve_and_restarts_finish_a_crash(server, quorate, tmp_path, protocol
         restart(nodes[needed:])
         forget_all(nodes)
     assert server.having(5) == []
+
+
+def test_a_client_leaves_nothing_in_the_session(server):
+    changes = (
+        "SELECT pg_advisory_lock(7), set_config('search_path', 'x', false), "
+        "set_config('lock_timeout', '0', false), set_config('role', 'pg_monitor', false)"
+    )
+    state = (
+        "SELECT pg_backend_pid(), current_user, current_setting('search_path'), "
+        "current_setting('lock_timeout'), count(*) FROM pg_locks WHERE locktype = 'advisory'"
+    )
+
+    async def states():
+        database, seen = Database(server.address("n1"), 60, 60), []
+        for text in (state, changes, state):
+            connection, results = await database.work([Statement(text)])
+            await database.prepare(connection, "own")
+            await database.finish("own", commit=True)
+            seen.append(results)
+        await database.close()
+        return seen
+
+    before, _, after = asyncio.run(states())
+    assert after == before
