@@ -17,6 +17,7 @@ from ...language.base.failures import UsageError
 from .calls import Call, Refused, Workload
 from .cluster import Cluster, Node
 from .loopback import NotLoopback, confined
+from .processes import bind_forks
 from .target import Client
 
 _MOST_ERRORS = 50
@@ -37,6 +38,7 @@ class Journal:
         self.outcomes = Counter[tuple[str, str]]()
         """The number of events, by operation and type."""
         self.errors = Counter[str]()
+        self.last_success = 0.0
 
     def now(self) -> float:
         """The seconds since the run began."""
@@ -50,6 +52,8 @@ class Journal:
                 self._file.write(f"{json.dumps(event)}\n".encode())
                 self.lines += 1
                 self.outcomes[f, kind] += process != "nemesis"
+                if kind == "ok":
+                    self.last_success = event["time"]
             return self.lines - 1
 
     def blame(self, error: BaseException, doing: str) -> str:
@@ -113,6 +117,7 @@ class _Session:
         journal, workload = self._clients.journal, self._clients.workload
         known = {"key": call.key, "value": call.value, "node": self._node.place.name}
         position = journal.write(self.number, "invoke", call.f, **known)
+        result = None
         try:
             result = self._client.perform(call)
             with journal.lock:
@@ -122,7 +127,8 @@ class _Session:
             raise
         except Exception as error:  # noqa: BLE001 - as above
             call.outcome = "fail" if isinstance(error, Refused) else "info"
-            known["error"] = journal.blame(error, call.f)
+            is_usual = call.f == "cas" and result is False
+            known["error"] = str(error) if is_usual else journal.blame(error, call.f)
         else:
             call.outcome, call.result, known["value"] = "ok", result, result
         journal.write(self.number, call.outcome, call.f, **known)
@@ -182,6 +188,7 @@ class Clients:
 
     def _spawn(self, work: Callable[..., None], session: _Session, *given: Any) -> None:
         def guarded() -> None:
+            bind_forks()
             try:
                 with confined():
                     try:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import socket
 import subprocess
-import tempfile
 from collections import Counter
 from collections.abc import Sequence
 from contextlib import ExitStack
@@ -19,11 +18,13 @@ from .calls import HOST, Endpoint
 from .loopback import require_text
 from .network import Network
 from .places import Place
-from .processes import Stream, Tree, socket_between
+from .processes import Stream, Tree, scratch_folder, socket_between
 from .proxies import Proxies
 from .schedule import CLIENTS, Fault
 from .target import Client, Group, Target
 from .tearing import Tear, stamps
+
+_LAST_LINES = 20  # enough for an error above its stack
 
 
 @dataclass(eq=False)
@@ -39,11 +40,14 @@ class Node:
     """True from the moment at which it serves until it is killed."""
 
     def last_words(self) -> str:
-        """The end of what it has printed."""
+        """The end of what it has printed, and the file that has all."""
         with self.log.open("rb") as stream:
-            stream.seek(max(0, self.log.stat().st_size - 1000))
+            stream.seek(max(0, self.log.stat().st_size - (1 << 16)))
             lines = stream.read().decode(errors="replace").strip().splitlines()
-        return "".join(f"\n    {line}" for line in lines[-6:])
+        shown = [one if len(one) <= 200 else f"{one[:200]}..." for one in lines[-_LAST_LINES:]]
+        if shown != lines:
+            shown.append(f"(all is in {self.log})")
+        return "".join(f"\n    {line}" for line in shown)
 
 
 class Cluster:
@@ -58,8 +62,7 @@ class Cluster:
         self.problem = ""
         """A breach of the rules by a node, after which the run cannot go on."""
         self._holds = Counter[tuple[str, str]]()
-        scratch = tempfile.TemporaryDirectory(prefix="quorate-stress-", ignore_cleanup_errors=True)
-        root, places = Path(stack.enter_context(scratch)), list[Place]()
+        root, places = stack.enter_context(scratch_folder()), list[Place]()
         root.chmod(0o711)  # for nodes that run as another user
         values = {"here": str(target.folder), "target": target.name, **target.values}
         for group in target.groups:
@@ -158,7 +161,6 @@ class Cluster:
                 folder=node.group.folder or node.place.data,
                 environment={k: node.place.fill(v) for k, v in node.group.environment.items()},
                 user=node.group.user,
-                scratch=node.place.data.parent,
             )
 
     def _kill(self, nodes: Sequence[Node]) -> None:

@@ -1,8 +1,7 @@
 """Runs a command, and kills all that it has started once a pipe closes or the command ends.
 
-Usage: `python -I -S keeper.py DESCRIPTOR USER SCRATCH COMMAND...`. As a subreaper it inherits
-orphans, so neither a double fork nor a new session escapes it. If the pipe closes without a word,
-its holder has died, and the folder SCRATCH is removed too. It imports little, to start quickly.
+Usage: `python -I -S keeper.py DESCRIPTOR USER COMMAND...`. As a subreaper it inherits orphans, so
+neither a double fork nor a new session escapes it. It imports little, to start quickly.
 """
 
 import ctypes
@@ -39,6 +38,11 @@ def send(processes: list[int], number: int) -> None:
             continue
 
 
+def die_with_parent() -> None:
+    """Have this process killed when the thread that has forked it ends."""
+    ctypes.CDLL(None).prctl(_SET_DEATH_SIGNAL, signal.SIGKILL, 0, 0, 0)
+
+
 def _become(command: list[str], user: str) -> None:
     try:
         if user and os.getuid() == 0:
@@ -48,7 +52,7 @@ def _become(command: list[str], user: str) -> None:
             os.setgroups([])
             os.setgid(account.pw_gid)
             os.setuid(account.pw_uid)
-        ctypes.CDLL(None).prctl(_SET_DEATH_SIGNAL, signal.SIGKILL, 0, 0, 0)
+        die_with_parent()
         for number in (signal.SIGPIPE, signal.SIGXFSZ):  # which Python ignores
             signal.signal(number, signal.SIG_DFL)
         os.execvp(command[0], command)
@@ -93,18 +97,5 @@ def _keep(lifeline: int, user: str, command: list[str]) -> int:
         return code if code >= 0 else 128 - code
 
 
-def _main(descriptor: str, user: str, scratch: str, *command: str) -> None:
-    lifeline = int(descriptor)
-    status = _keep(lifeline, user, [*command])
-    os.set_blocking(lifeline, False)
-    try:
-        if scratch and not os.read(lifeline, 1):
-            import shutil
-
-            shutil.rmtree(scratch, ignore_errors=True)
-    finally:  # also if there is nothing to read
-        os._exit(status)
-
-
 if __name__ == "__main__":
-    _main(*sys.argv[1:])
+    os._exit(_keep(int(sys.argv[1]), sys.argv[2], sys.argv[3:]))

@@ -2,18 +2,61 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import signal
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
-from contextlib import suppress
+import tempfile
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import IO
 
-from . import keeper
+from . import janitor, keeper
 
 Stream = IO[bytes] | int
+
+_PYTHON = sys.executable, "-I", "-S"
+_MARK = "QUORATE_STRESS_RUN"
+_thread = threading.local()
+
+
+@contextmanager
+def scratch_folder() -> Iterator[Path]:
+    """A temporary folder. It and the programs that are started meanwhile end with the block.
+
+    Another process sees to that, since this one may be killed, also in the middle of the removal.
+    """
+    folder = os.path.abspath(tempfile.mkdtemp(prefix="quorate-stress-"))
+    command, quiet = [*_PYTHON, janitor.__file__, _MARK, folder], subprocess.DEVNULL
+    with subprocess.Popen(
+        command, stdin=subprocess.PIPE, stdout=quiet, stderr=quiet, start_new_session=True
+    ) as process:
+        os.environ[_MARK] = folder
+        try:
+            yield Path(folder)
+        finally:
+            os.environ.pop(_MARK, None)
+            assert process.stdin
+            with suppress(BrokenPipeError):  # A fork may hold the pipe open.
+                os.write(process.stdin.fileno(), b"!")
+
+
+def bind_forks() -> None:
+    """Make this thread's forks die with it: they hold the pipes whose closing ends the nodes."""
+    _watch_forks()
+    _thread.binds = True
+
+
+@functools.cache
+def _watch_forks() -> None:
+    def forked() -> None:
+        if getattr(_thread, "binds", False):
+            keeper.die_with_parent()
+
+    os.register_at_fork(after_in_child=forked)
 
 
 class Tree:
@@ -29,25 +72,15 @@ class Tree:
         folder: Path | None = None,
         environment: Mapping[str, str] | None = None,
         user: str = "",
-        scratch: Path | str = "",
     ) -> None:
-        """`scratch` is a folder to remove if this process is killed."""
         # A proxy from the environment would take the requests of a node off this machine.
         inherited = {k: v for k, v in os.environ.items() if not k.lower().endswith("_proxy")}
+        inherited.pop(_MARK, None)  # The janitor must not kill a keeper before its work is done.
         watched, held = os.pipe()
         self._lifeline = open(held, "wb", buffering=0)  # noqa: SIM115 - `kill` closes it
         try:
             self.keeper = subprocess.Popen(
-                [
-                    sys.executable,
-                    "-I",
-                    "-S",
-                    keeper.__file__,
-                    str(watched),
-                    user,
-                    scratch,
-                    *command,
-                ],
+                [*_PYTHON, keeper.__file__, str(watched), user, *command],
                 stdin=source,
                 stdout=output,
                 stderr=errors,

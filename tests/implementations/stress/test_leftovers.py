@@ -29,7 +29,21 @@ faults = { pause = 50 }
 lasts = 1000
 workload = "echo"
 nodes = { count = 1, ports = ["p"], command = ["{python}", "-IS", "{here}/node.py", "{port.p}"] }
-client = { echo = { path = "/" } }
+client = { python = "client.py:Client" }
+clients = 1
+"""
+CLIENT = """
+import os, subprocess, time
+
+class Client:
+    def __init__(self, node):
+        subprocess.Popen(["sleep", "600"], start_new_session=True)
+        if not os.fork():
+            os.setsid()
+            open("forked", "w").close()
+        time.sleep(600)
+
+    def echo(self, text): ...
 """
 
 
@@ -41,8 +55,9 @@ def state(process):
 
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM, *when_deep(signal.SIGINT)])
-def test_paused_daemons_end_with_the_command(number, tmp_path):
+def test_daemons_of_nodes_and_clients_end_with_the_command(number, tmp_path):
     (tmp_path / "node.py").write_text(NODE)
+    (tmp_path / "client.py").write_text(CLIENT)
     (tmp_path / "t.toml").write_text(TARGET)
     (scratch := tmp_path / "scratch").mkdir()
     command = [Path(sys.executable).with_name("quorate"), "stress", "t.toml", "--json=out.json"]
@@ -55,6 +70,7 @@ def test_paused_daemons_end_with_the_command(number, tmp_path):
     ) as process:
         try:
             wait_for(lambda: [*map(state, descendants(process.pid))].count("T") == 2)
+            wait_for((tmp_path / "forked").exists)
             family = descendants(process.pid)
         finally:
             os.killpg(process.pid, number)
