@@ -101,7 +101,9 @@ class Judgement:
         """A row for each operation and the latest faults. Events are evenly spaced."""
         ends = {one: one.end if one.outcome in ("ok", "fail") else NEVER for one in operations}
         places = {one.call for one in operations} | set(ends.values()) - {NEVER}
-        faults = [one for one in self.history.faults if one[0] < max(places)][-_FAULTS:]
+        faults = [one for one in self.history.faults if one[0] < max(places)]
+        # Where there is no room for all, the beginning of a fault says more than its end.
+        faults = sorted(sorted(faults, key=lambda x: not x[1].startswith("end-"))[-_FAULTS:])
         places |= {at for at, _ in faults}
         step = max(1, min(5, width // 3 // len(places)))
         column = {at: step * number for number, at in enumerate(sorted(places))}
