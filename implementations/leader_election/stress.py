@@ -36,8 +36,8 @@ class Leaders(Workload):
     def unsettled(
         self, operations: Sequence[Operation], last: Mapping[str, Sequence[Operation]]
     ) -> Iterator[str]:
-        """Nodes that do not follow the highest."""
+        """Nodes that follow a lower one than the highest that has answered."""
         for node, reads in last.items():
             for leader, *_ in (one.result for one in reads):
-                if leader != max(last):
+                if leader < max(last):
                     yield f"{node} follows {leader}, although {max(last)} runs"

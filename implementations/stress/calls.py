@@ -94,6 +94,10 @@ class Workload:
         """Violations besides those of `model`. The history may be cut, with operations open."""
         return ()
 
+    def untested(self, operations: Sequence[Operation]) -> str:
+        """The reason why a history could hardly have shown a violation, if there is one."""
+        return ""
+
     def unsettled(
         self, operations: Sequence[Operation], last: Mapping[str, Sequence[Operation]]
     ) -> Iterable[str]:

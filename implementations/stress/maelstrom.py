@@ -192,6 +192,10 @@ def _message(line: bytes) -> Body:
     return found
 
 
+class Unknown(Exception):
+    """An error after which the operation may have happened."""
+
+
 class _Asking:
     """A client of one node."""
 
@@ -205,8 +209,11 @@ class _Asking:
         if reply.get("type") == "error":
             if reply.get("code") == _NO_KEY and call.f == "read" and call.key is not None:
                 return None
+            if reply.get("code") in (_NO_KEY, _MISMATCH) and call.f == "cas":
+                return False
             definite = type(reply.get("code")) is int and reply["code"] in DEFINITE
-            raise (Refused if definite else OSError)(f"error {reply.get('code')}")
+            said = f"error {reply.get('code')} {reply.get('text') or ''}".strip()
+            raise (Refused if definite else Unknown)(said)
         fields = [reply[name] for name in _RESULTS.get(call.f, ()) if name in reply]
         if reply.get("type") != f"{call.f}_ok" or (call.f in _RESULTS and not fields):
             raise ValueError(f"not a reply to {call.f}: it has the type {reply.get('type')}")

@@ -64,6 +64,7 @@ class Outcome:
     nothing: str = ""
     """The reason why the run has shown nothing."""
     notes: list[str] = field(default_factory=list)
+    """The checks at the end that could not be made."""
     interrupted: bool = False
     window: tuple[float, float] = (0.0, 0.0)
     """The times at which the clients began and stopped."""
@@ -131,6 +132,7 @@ class _Run:
         self._eventual = type(self._workload).unsettled is not Workload.unsettled
         self._last: dict[str, list[int]] = {}
         self._judged = -1
+        self._has_settled, self._untested = False, ""
         self._under_faults = Counter[tuple[str, str]]()
 
     def run(self, faults: Iterable[Fault], seconds: float) -> Outcome:
@@ -205,6 +207,8 @@ class _Run:
         self._nemesis.wait(lambda: errand.complete is not None, until)
         if not errand.complete:
             self._found.nothing = "the first operations did not succeed in time"
+            if any("HTTP 404" in one for one in self._journal.errors):
+                self._found.nothing += "; if 404 means no such key, write `missing = [404]`"
         return bool(errand.complete)
 
     def _calm(self, until: float) -> None:
@@ -225,6 +229,7 @@ class _Run:
                 return
             unsettled = self._judge(self._setup.deadline)
             if not unsettled or found.is_wrong:
+                self._has_settled |= bool(self._last)
                 return
             if asked >= due and len(nemesis.exits) == exits and all(one.up for one in nodes):
                 found.complaints += [
@@ -232,7 +237,7 @@ class _Run:
                 ]
                 return
             if asked >= due or time.monotonic() + pause >= until:
-                found.notes.append(f"{unsettled[0]}, but the nodes had no time to settle")
+                found.notes.append(f"{unsettled[0]}, and the nodes had no time to settle")
                 return
             nemesis.wait(bool, min(due, time.monotonic() + pause))
             pause = min(2 * pause, 1.0)
@@ -272,6 +277,7 @@ class _Run:
         reads = {one.call: one for one in operations if one.call in wanted}
         last = {node: [reads[at] for at in some] for node, some in self._last.items()}
         found.complaints = _asked(workload.wrong, operations) or found.complaints
+        self._untested = workload.untested(operations)
         found.lost = workload.lost(operations, last) if last else None
         return _asked(workload.unsettled, operations, last)
 
@@ -285,19 +291,31 @@ class _Run:
             found.lost = None if found.lost else found.lost  # They may yet have arrived.
         elif found.lost and not found.is_wrong:
             found.complaints.append(f"{found.lost[0]} was acknowledged, and is lost")
+        elif found.is_wrong:
+            found.lost = found.lost or None  # A lost write may have been overwritten since.
         silent = [
             one.place.name for one in self._cluster.served if one.place.name not in self._last
         ]
         if silent and found.window[1] and not found.is_wrong:
-            found.notes.append(f"the last reads did not succeed at {', '.join(silent)}")
-        seen = self._under_faults
+            found.notes.append(f"the last reads did not succeed in time at {', '.join(silent)}")
+        found.nothing = found.nothing or self._why_nothing()
+
+    def _why_nothing(self) -> str:
+        seen, found, last = self._under_faults, self._found, self._journal.last_success
         good, every = (
             sum(n for (_, x), n in seen.items() if x == kind) for kind in ("ok", "invoke")
         )
         never = [f for f in self._workload.needs if not seen[f, "ok"]]
-        if not found.nothing and (good < max(_FEWEST, _LEAST_SHARE * every) or never):
-            few = f"{good:,} of {counted(every, 'operation')} succeeded"
-            found.nothing = f"no {never[0]} succeeded" if never and good else few
+        if never and good:
+            return f"no {never[0]} succeeded"
+        if good < max(_FEWEST, _LEAST_SHARE * every):
+            return f"{good:,} of {counted(every, 'operation')} succeeded"
+        began, ended = found.window
+        if last < (began + ended) / 2:  # Clients of a dead system make few calls, or none.
+            return f"no operation succeeded after {last - began:.1f} of {ended - began:.1f} s"
+        if self._eventual and not self._has_settled:
+            return found.notes[0] if found.notes else "the last reads were not judged"
+        return self._untested
 
     def _validate(self, arguments: Sequence[str]) -> events.Validated:
         if any(one.torn for one in self._found.struck) and not self._target.groups[0].tear:

@@ -34,8 +34,9 @@ def headline(outcome: Outcome) -> str:
         return f"showed nothing: {outcome.nothing}"
     if outcome.judgement is not None and outcome.judgement.verdict is Verdict.INCONCLUSIVE:
         return f"{verdict(outcome)}, but the history is not decided"
-    ended = f", but {outcome.exits[0][1]} ended by itself" if outcome.exits else ""
-    return verdict(outcome) + ended
+    if outcome.exits:
+        return f"{verdict(outcome)}, but {outcome.exits[0][1]} ended by itself"
+    return verdict(outcome) + (f", but {outcome.notes[0]}" if outcome.notes else "")
 
 
 def facts(outcome: Outcome, target: Target) -> Iterator[tuple[str, str]]:
@@ -45,9 +46,12 @@ def facts(outcome: Outcome, target: Target) -> Iterator[tuple[str, str]]:
     yield "operations", f"{outcome.count('invoke'):,} in {seconds:.1f} s: {ends}"
     if latency := outcome.latency:
         yield "latency", ", ".join(f"{name} {x * 1000:,.1f} ms" for name, x in latency.items())
-    kinds = Counter(one.kind for one in {one.fault for one in outcome.struck})
+    kinds = Counter(one.kind for one in {one.fault for one in outcome.struck if one.fault.nodes})
     kinds["torn"] = sum(one.torn for one in outcome.struck)
-    yield "faults", ", ".join(f"{n} {kind}" for kind, n in sorted((+kinds).items())) or "none"
+    shares = {one.fault.kind: one.fault.amount for one in outcome.struck if not one.fault.nodes}
+    struck = [f"{n} {kind}" for kind, n in sorted((+kinds).items())]
+    struck += [f"{100 * share:g}% {kind}" for kind, share in sorted(shares.items())]
+    yield "faults", ", ".join(struck) or "none"
     if (judged := outcome.judgement) is not None and (judged.model or judged.reason):
         yield "history", judged.word + (f": {judged.reason}" if judged.reason else "")
     if outcome.lost is not None:
@@ -71,9 +75,10 @@ def _course(samples: Sequence[int | None]) -> str:
     known = [one for one in samples if one is not None]
     size = len(known)
     thirds = [known[at * size // 3 : (at + 1) * size // 3] for at in range(3)]
-    return (
-        " → ".join(f"{median(one) / 2**20:,.1f}" for one in thirds if one) + " MiB" if size else "?"
-    )
+    if not size:
+        return "?"
+    unit, name = (2**20, "MiB") if max(known) >= 2**20 else (2**10, "KiB")
+    return " → ".join(f"{median(one) / unit:,.1f}" for one in thirds if one) + f" {name}"
 
 
 def _fault(one: Struck) -> dict[str, Any]:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from bisect import bisect
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import count
+from itertools import accumulate, count
 from random import Random
 from typing import Any
 
@@ -52,12 +53,15 @@ class Registers(Workload):
                 self._seen[call.key] = call.result if call.f == "read" else number
 
     def answer(self, call: Call, result: Any) -> Any:
-        """A store may give a number back as text. What it answers `false` has not happened."""
+        """Take `false` for a failure, and an answer that is in doubt for no success."""
+        result = _meant(result)
         if call.f == "read":
-            text = result.decode(errors="replace") if isinstance(result, bytes) else result
-            return int(text) if isinstance(text, str) and text.isdecimal() else text
+            return result
         if result is False:
             raise Refused("answered false")
+        parts = [*result.values()] if isinstance(result, dict) else result
+        if call.f == "cas" and isinstance(parts, list | tuple) and any(x is False for x in parts):
+            raise ValueError(f"the result must be true or false alone, not {result}")
         if result == 0:
             raise ValueError("answered 0, which some stores mean as success and others as failure")
         return call.value
@@ -65,6 +69,11 @@ class Registers(Workload):
     def last(self) -> Iterable[Call]:
         """Read every key that was used."""
         return [Call("read", key) for key in sorted(self._seen)]
+
+    def untested(self, operations: Sequence[Operation]) -> str:
+        """Reads of missing keys say nothing about what becomes of a write."""
+        has_seen = any(one.result is not None for one in _reads(operations))
+        return "" if has_seen else "no read has returned a value"
 
     def lost(self, operations: Sequence[Operation], last: Last) -> Sequence[Operation] | None:
         """Writes that began after those had been answered whose values the last reads saw."""
@@ -81,6 +90,15 @@ class Registers(Workload):
             return end < write.call and write.answered < read.call
 
         return [one for one in writes if all(is_older(read, one) for read in reads[one.key])]
+
+
+def _meant(result: Any) -> Any:
+    """A result, with the number or `false` that a store has given as text."""
+    text = result.decode(errors="replace") if isinstance(result, bytes) else result
+    if not isinstance(text, str):
+        return text
+    word = text.strip().lower()
+    return int(word) if word.isdecimal() else False if word == "false" else text
 
 
 def _written(one: Operation) -> Any:
@@ -117,6 +135,12 @@ class Broadcast(Workload):
         for number in self._numbers:
             reads = random.random() < min(0.3, 20 / number)
             yield Call("read") if reads else Call("broadcast", value=number)
+
+    def answer(self, call: Call, result: Any) -> Any:
+        """A node without messages may answer null."""
+        if call.f == "read" and isinstance(result, list | tuple | set | frozenset | None):
+            return [*map(_meant, result or ())]
+        return _meant(result)
 
     def last(self) -> Iterable[Call]:
         """One read."""
@@ -158,15 +182,24 @@ class Counter(Workload):
         while True:
             yield Call("read") if random.random() < 0.3 else Call("add", value=random.randint(1, 5))
 
+    def answer(self, call: Call, result: Any) -> Any:
+        """A counter may be missing until something is added."""
+        return 0 if call.f == "read" and result is None else _meant(result)
+
     def last(self) -> Iterable[Call]:
         """One read."""
         return [Call("read")]
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
-        """Answers that are no numbers."""
+        """Answers that are no numbers, or more than all that anybody has tried to add."""
+        adds = [one for one in operations if one.f == "add" and one.outcome != "fail"]
+        calls, sums = [one.call for one in adds], [0, *accumulate(one.value for one in adds)]
         for one in _reads(operations):
+            most = sums[bisect(calls, one.answered)]
             if type(one.result) not in (int, float):
                 yield f"a read was answered {shown(one.result)}, which is no number"
+            elif not 0 <= one.result <= most:
+                yield f"a read was answered {one.result}, but 0 to {most} had been added"
 
     def unsettled(self, operations: Sequence[Operation], last: Last) -> Iterator[str]:
         """Values that no choice of the additions with unknown outcome explains."""

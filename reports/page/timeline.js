@@ -75,7 +75,8 @@ function drawSizes(pen, x, top, column, word) {
     });
     pen.stroke();
   });
-  const title = `${word}, up to ${(most / 2 ** 20).toFixed(1)} MiB:`;
+  const [unit, name] = most < 2 ** 20 ? [2 ** 10, "KiB"] : [2 ** 20, "MiB"];
+  const title = `${word}, up to ${(most / unit).toFixed(1)} ${name}:`;
   caption(pen, title, top + 9);
   let at = pen.measureText(title).width + 12;
   nodes.forEach(([name], number) => {

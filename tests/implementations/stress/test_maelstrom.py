@@ -9,11 +9,14 @@ import re
 import shlex
 import shutil
 import sys
+import time
 from pathlib import Path
 
 import pytest
 
+from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.implementations.stress.maelstrom import DEFINITE, Router, grid
+from quorate.implementations.stress.run import Setup, _Run, run
 from quorate.implementations.stress.schedule import Fault
 from quorate.tests.depth import when_deep
 from quorate.tests.implementations.stress.runs import crash, isolate, strike, troubles
@@ -56,6 +59,26 @@ def test_only_a_definite_error_says_that_nothing_happened(code, wrong):
     settings = "rate=300", "patience=60"
     found = strike(None, [], 0.4, *settings, maelstrom=f"{NODE} {code}")
     assert found.violated == wrong
+
+
+def test_a_system_that_never_comes_back_has_shown_nothing():
+    once = shlex.join(["sh", "-c", f"mkdir ran && exec {NODE}; sleep 600"])
+    settings = "nodes=1", "rate=1000", "patience=0.1", "timeout=0.2"
+    found = once_only(once, "echo", [crash("n1", 0.2, 0.01)], 2, settings)
+    assert found.nothing
+
+
+def test_nodes_that_had_no_time_to_agree_have_shown_nothing(monkeypatch):
+    calm = _Run._calm
+    monkeypatch.setattr(_Run, "_calm", lambda self, _: calm(self, time.monotonic() + 0.5))
+    found = once_only(f"{NODE} silent", "broadcast", [], 0.4, ["rate=1000", "patience=60"])
+    assert found.nothing
+    assert not found.violated
+
+
+def once_only(command, workload, faults, seconds, settings):
+    target = with_settings(find_target(None, command, workload), settings, ())
+    return run(Setup(target, 0, time.monotonic() + 600), faults, Path(), seconds)
 
 
 def test_a_restarted_node_is_greeted_again():

@@ -121,5 +121,5 @@ def test_a_node_reaches_the_others_through_proxies():
 
 
 def test_the_guide_says_what_became_of_each_flaw_of_raft():
-    tables = (DOCS / "stress.md").read_text().partition("## Known flaws")[2]
+    tables = (DOCS / "stress.md").read_text().partition("## Known flaws")[2].partition("###")[0]
     assert [one.value for one in Flaw if tables.count(f"`{one.value}`") != 1] == []

@@ -9,6 +9,7 @@ import pytest
 from quorate.checkers.histories import check_history
 from quorate.checkers.histories.history import NEVER, Operation
 from quorate.cli.catalog.targets import find_target
+from quorate.implementations.leader_election.stress import Leaders
 from quorate.implementations.stress import Call, Refused
 from quorate.implementations.stress.workloads import Broadcast, Counter, Registers
 
@@ -49,6 +50,25 @@ def test_the_answers_of_a_register():
         answer(Call("cas"), 0)
 
 
+@pytest.mark.parametrize("said", ["0", b"0\n", "False", b"false", {"ok": False}, (False, 7)])
+def test_a_cas_that_may_have_failed_is_no_success(said):
+    with pytest.raises((Refused, ValueError)):
+        Registers().answer(Call("cas"), said)
+
+
+def test_numbers_as_text_and_missing_data_are_no_violation():
+    read = Call("read")
+    assert Registers().answer(read, "17\n") == 17
+    assert [Counter().answer(read, one) for one in (None, "12", b"12", 12)] == [0, 12, 12, 12]
+    assert [Broadcast().answer(read, one) for one in (None, ["1"], {b"2"})] == [[], [1], [2]]
+
+
+def test_a_counter_never_has_more_than_was_added():
+    adds = [done("add", 4, 0, 1), done("add", 2, 3, NEVER), done("add", 5, 8, 9)]
+    wrong = {n for n in range(-1, 9) if [*Counter().wrong([*adds, done("read", None, 2, 4, n)])]}
+    assert wrong == {-1, 7, 8}
+
+
 def test_a_counter_has_a_sum_that_is_possible():
     adds = [done("add", 4, 0, 1), done("add", 2, 2, NEVER), done("add", 5, 3, NEVER)]
     reads = {str(value): [done("read", None, 8, 9, value)] for value in [*range(14), 6.5, "x"]}
@@ -73,3 +93,15 @@ def test_the_workload_of_the_guide():
         call.outcome, call.result = "ok", True
         lines += [{"process": 0, "type": kind, "f": call.f} for kind in ("invoke", "ok")]
     assert check_history(lines, workload.model)
+
+
+def test_a_leader_that_is_slow_to_answer_may_still_be_followed():
+    follows = {name: [done("read", None, 0, 1, (name, 1, ()))] for name in ("n1", "n3")}
+    assert not [*Leaders().unsettled([], {"n1": follows["n3"], "n2": follows["n3"]})]
+    assert [*Leaders().unsettled([], {"n1": follows["n1"], "n2": follows["n3"]})]
+
+
+def test_reads_of_missing_keys_test_nothing():
+    history = [done("read", None, 0, 1), done("write", 1, 2, 3), done("read", None, 4, NEVER)]
+    assert Registers().untested(history)
+    assert not Registers().untested([*history, done("read", None, 5, 6, 1)])
