@@ -93,7 +93,10 @@ def rows_of(found: Measured) -> list[tuple[str, str]]:
     if "downtime_per_year" in figures:
         del figures["downtime_per_year"]
         shares = figures.pop("unavailability"), figures.pop("share")
-        rows += _share_rows(f"share of {found.question.share}", *shares)
+        # Of what is hardly ever true, such as a failure, nobody asks for the nines.
+        every = list(_share_rows(f"share of {found.question.share}", *shares))
+        rare = [every[0], ("  time a year", text_of(shares[1].scaled(YEAR), duration_text))]
+        rows += rare if shares[1].high < 0.1 else every
     for name in sorted(figures, key=lambda one: not one.startswith(("recovery", "failures"))):
         title, shown = title_of(found, name)
         text = text_of(figures[name], shown)

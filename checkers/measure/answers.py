@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import math
 from dataclasses import replace
 
 import numpy as np
 
-from ...language.base.failures import UsageError
+from ...language.base.failures import FileError, UsageError
 from ...language.ir.nodes import SpecIR
 from . import ends
 from .chain import Chain
@@ -47,7 +46,16 @@ class _Runs:
         """The probability that a run ends in these nodes."""
         if not self.process.is_open and not self.meets(self.ended & ~nodes):
             return Figure(1.0, 1.0)
-        found = self._answers.ratio(self.process, Reward(nodes), Reward(self.ended))
+        answers, rewards = self._answers, (Reward(nodes), Reward(self.ended))
+        endless = self.process.avoiding(self.ended) if self.process.is_open else self.ended & False
+        if not self.meets(endless):
+            found = answers.ratio(self.process, *rewards)
+        else:
+            # A schedule under which a run never ends does not show in a ratio to the runs that do.
+            low = _Runs(answers, self.ended | endless).probability(nodes).low
+            high = answers.ratio(self.process, *rewards, signs=(1,)).high
+            found = Figure(low, high, Cause.SCHEDULES)
+            found = Figure(low, high) if is_point(Interval(low, high)) else found
         return replace(found, high=min(found.high, 1.0))
 
     def mean(self) -> Figure:
@@ -61,13 +69,15 @@ class _Answers:
         self.chain, self.process, self.ir, self.question = chain, process, ir, question
         self.found = Measured(question)
 
-    def ratio(self, process: Process, gain: Reward, per: Reward) -> Figure:
+    def ratio(
+        self, process: Process, gain: Reward, per: Reward, signs: tuple[int, ...] = (-1, 1)
+    ) -> Figure:
         try:
-            interval = process.ratio(gain, per)
+            interval = process.ratio(gain, per, signs)
         except (Undecided, Unsolved) as problem:
             if not process.is_open:
                 raise
-            why = str(problem) or "some schedule confines a run to a part of the graph"
+            why = str(problem) or "under some schedule it has no end, or a run is shut in"
             what = f"no range can be given ({why}) for"
             raise self.chain.undecided(process.reachable & process.decides, what) from None
         ranging = process.is_open and not is_point(interval)
@@ -83,7 +93,12 @@ class _Answers:
         scene = Scene(self.question, counters, chain.timed, *truths, chain.costs)
         for name, gain, per in scene.ratios():
             if self.process.earned(per)[self.process.lasting].any():
-                found.figures[name] = self.ratio(self.process, gain, per)
+                try:
+                    found.figures[name] = self.ratio(self.process, gain, per)
+                except FileError as problem:
+                    if not found.figures:
+                        raise
+                    found.refusals.append(f"no {name}: {problem}")
             elif name == "recovery_mean":
                 found.notes.append(f"{self.question.recovery} never turns false in the long run")
             else:
@@ -132,22 +147,34 @@ class _Answers:
         beyond = chain.bound & ~goal
         runs = _Runs(self, goal | beyond)
         end = ends.declared(chain, self.ir, runs.process.reachable & ~goal)
+        going = ~goal & ~beyond
+        before = self.process.only(going[chain.source]).reachable & going
+        if budget := ends.fault_budget(chain, self.process, self.ir, before):
+            found.refusals.append(f"no time until {self.question.reach}: {budget}")
+            return
         for action, nodes in ends.dying(chain, self.process, self.ir):
-            if ends.has_budget(action) and runs.meets(nodes & ~goal):
+            if ends.has_budget(action) and (nodes & before).any():
                 found.notes.append(
                     f"{action.name} can happen only so often, which is taken to be true of the "
                     "system: if it is a bound of the model, write it with `within`"
                 )
         if by is not None:
-            self._reach_by(by, runs, goal, beyond, end)
+            try:
+                self._reach_by(by, runs, goal, beyond, end)
+            except Unsolved as problem:
+                if not found.figures:  # a simulation may do better, and loses nothing
+                    raise
+                found.refusals.append(f"no probability by that time: {problem}")
         if end is None and not runs.meets(runs.hopeless):
             found.figures["reach_mean"] = runs.mean()
         elif end is None:
             found.figures["reach_eventually"] = runs.probability(goal)
         elif by is None:
-            lost = found.figures.setdefault("bound_probability", runs.probability(beyond))
+            lost = runs.probability(beyond)
+            found.figures.setdefault("bound_probability", lost)
             found.figures["reach_eventually"] = _doubtful(runs.probability(goal), lost)
-            first = f"with probability {lost.high:.6g} the chain first reaches {end.text}"
+            chance = "up to " * (lost.cause is Cause.SCHEDULES) + f"{lost.high:.6g}"
+            first = f"with probability {chance} the chain first reaches {end.text}"
             found.refusals.append(f"no mean time until {self.question.reach}: {first}")
 
     def _reach_by(
@@ -167,7 +194,8 @@ class _Answers:
 def _doubtful(chance: Figure, lost: Figure) -> Figure:
     """A probability, to which the runs that are lost at a bound may add."""
     wider = Interval(chance.low, min(chance.high + lost.high, 1.0))
-    return Figure(*wider, chance.cause if not lost.low or is_point(wider) else Cause.BOUND)
+    matters = lost.low or lost.cause is Cause.SCHEDULES
+    return Figure(*wider, Cause.BOUND if matters and not is_point(wider) else chance.cause)
 
 
 def _figures(chain: Chain, process: Process, ir: SpecIR, question: Question) -> _Answers:
@@ -205,7 +233,11 @@ def computed(chain: Chain, ir: SpecIR, question: Question) -> Measured:
         for number, rule in enumerate(chain.mover.rates.rates):
             if number in used and rule.value < INSTANT:
                 faster = _figures(chain, chain.process((number, _FASTER)), ir, question).found
-                change = math.log(faster.figures[name].high / usual, _FASTER)
+                change = 100 * (faster.figures[name].high / usual - 1)
                 changes[rule.entry.key] = round(change, 4) + 0.0
         found.sensitivity = dict(sorted(changes.items(), key=lambda one: -abs(one[1])))
+        if found.figures[name].cause is not Cause.ROUNDING:
+            found.notes.append("the sensitivity is that of the upper end of the range")
+    elif question.sensitivity:
+        found.notes.append("no sensitivity: it needs an unavailability, time or cost above 0")
     return found

@@ -83,7 +83,8 @@ def _part(entry: Entry, names: dict[str, Entry]) -> Part:
     if "at_least" in keys:
         found = re.fullmatch(rf"([0-9]{{1,9}})(?: of {len(needs)})?", str(keys["at_least"].value))
         if not found or not 1 <= (at_least := int(found[1])) <= len(needs):
-            wanted = f'a number from 1 to {len(needs)}, or "1 of {len(needs)}"'
+            example = f"{len(needs) // 2 + 1} of {len(needs)}"
+            wanted = f'a number from 1 to {len(needs)}, or "{example}"'
             raise keys["at_least"].error(f"`needs` lists {len(needs)} parts, so write {wanted}")
     return Part(entry, tuple(needs), at_least, _down(entry, keys))
 

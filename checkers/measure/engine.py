@@ -40,7 +40,9 @@ def measure(instance: Instance, rates: Rates, question: Question, options: Optio
     rates.require_known(instance.ir.actions)
 
     def attempt(symmetry: bool) -> Measured:
-        return with_room(instance, lambda: _measured(instance, rates, question, options, symmetry))
+        found = with_room(instance, lambda: _measured(instance, rates, question, options, symmetry))
+        found.notes += rates.without_effect(instance.ir.actions)
+        return found
 
     with clock.limited(options.time_limit):
         try:
@@ -62,7 +64,9 @@ def _measured(
         chain = chain_of(mover, most)
         if options.on_chain:
             options.on_chain(chain)
-        return computed(chain, instance.ir, question)
+        found = computed(chain, instance.ir, question)
+        found.notes += mover.unchosen()
+        return found
     except TooLarge:
         why = f"the graph is too large to store (--max-states {most})"
     except Unsolved as problem:

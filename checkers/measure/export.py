@@ -7,16 +7,19 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
+from ...language.base.failures import UsageError
 from .answers import require_time_passes
 from .chain import Chain
+from .figures import Question
+from .rewards import holds
 from .solving.elimination import bypassed
-from .solving.process import Reward
+from .solving.process import Process, Reward
 
 
 class _Plain:
     """A chain of timed states alone. A counter is a reward for each second in a state."""
 
-    def __init__(self, chain: Chain, methods: Sequence[str]) -> None:
+    def __init__(self, chain: Chain, question: Question) -> None:
         process, counters = chain.process(), chain.mover.rates.counters
         require_time_passes(chain, process)
         passing = ~chain.timed
@@ -30,11 +33,20 @@ class _Plain:
         rates, rewards = bypassed(process.rates[live][:, live], passing[live], rewards[live])
         nodes = live[~passing[live]]
         kept = nodes != chain.start
-        self.initial = set(np.flatnonzero(rates[~kept][:, kept].toarray()).tolist())
+        begin = rates[~kept][:, kept].toarray()[0]
+        self.initial = set(np.flatnonzero(begin).tolist())
         self.rates = rates[kept][:, kept].sorted_indices()
         self.rewards = dict(zip(map(_name, counters), rewards[kept].T.tolist(), strict=True))
+        first = chain.target[chain.source == chain.start]
+        listed = chain.decides[chain.start] and chain.timed[first].all()
+        if len(self.initial) > 1 and not listed:
+            _require_start_forgotten(process, question)
+            if not chain.decides[chain.start]:
+                self.rewards["initial_probability"] = (begin / begin.sum()).tolist()
+        if question.reach:
+            _require_goal_seen(chain, process, question)
         flags = [*chain.truth[nodes[kept]].T, chain.bound[nodes[kept]]]
-        self.labels = dict(zip([*map(_name, methods), "at_bound"], flags, strict=True))
+        self.labels = dict(zip([*map(_name, question.methods), "at_bound"], flags, strict=True))
 
     def rows(self) -> Iterator[list[tuple[int, float]]]:
         """The edges of each state. Both tools want a loop in a state that has none."""
@@ -44,6 +56,27 @@ class _Plain:
         for state in range(len(first) - 1):
             at = slice(first[state], first[state + 1])
             yield list(zip(target[at], rate[at], strict=True)) or [(state, 1.0)]
+
+
+def _require_start_forgotten(process: Process, question: Question) -> None:
+    if question.reach or len(process.closed(process.reachable)) > 1:
+        what = "--reach" if question.reach else "the long run"
+        raise UsageError(
+            f"--export: time begins in one of several states by chance, on which {what} depends, "
+            "and the formats cannot say that: let a step with a duration make the choice"
+        )
+
+
+def _require_goal_seen(chain: Chain, process: Process, question: Question) -> None:
+    goal = holds(question, question.reach, chain.truth)
+    passed = (goal & ~chain.timed & process.reachable)[chain.source] & ~goal[chain.target]
+    passed &= (chain.source != chain.start) & (chain.target < chain.start)
+    if passed.any():
+        action = chain.effects(passed)[0].action
+        raise UsageError(
+            f"--export: the instant step {action} leaves a state of --reach {question.reach}, "
+            "and an export has no such states: give the step a duration"
+        )
 
 
 def _name(text: str) -> str:
@@ -86,7 +119,7 @@ def _drn(chain: _Plain) -> Iterator[str]:
         yield from (f"\t\t{to} : {rate!r}" for to, rate in row)
 
 
-def exported(chain: Chain, methods: Sequence[str], *, drn: bool) -> str:
-    """The text of a chain, with a label for each method. Raises FileError for open choices."""
-    lines = (_drn if drn else _prism)(_Plain(chain, methods))
+def exported(chain: Chain, question: Question, *, drn: bool) -> str:
+    """The text of a chain, with a label for each method. Raises UsageError if it cannot be had."""
+    lines = (_drn if drn else _prism)(_Plain(chain, question))
     return "// Rates and rewards are per second.\n" + "\n".join(lines) + "\n"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
@@ -157,7 +158,9 @@ class Mover:
     ) -> dict[Value, float]:
         offered = self._offered.setdefault(id(rule), set())
         offered.update(word for one in options for word in words(one))
-        given = {one: table[word] for one in options for word in words(one) if word in table}
+        named = {one: word for one in options for word in sorted(words(one)) if word in table}
+        alike = Counter(named.values())  # records of one class share its probability
+        given = {one: table[word] / alike[word] for one, word in named.items()}
         others = [one for one in options if one not in given]
         if others:
             self._left_over.add(id(table))
@@ -166,6 +169,12 @@ class Mover:
             shown = ", ".join(min(words(one)) for one in options)
             raise rule.entry.error(f"in some state only {shown} can be chosen, with probability 0")
         return {one: chance / total for one, chance in given.items()}
+
+    def unchosen(self) -> list[str]:
+        """A note for each entry with probabilities that no step has used."""
+        idle = (one for one in self.rates.choices if any(one.tables))
+        entries = (one.entry for one in idle if id(one) not in self._offered)
+        return [f"{one.place}: no step has made the choice of {one.key}" for one in entries]
 
     def require_all_used(self) -> None:
         """Raise FileError for a condition or a value that no step of the whole graph has had."""

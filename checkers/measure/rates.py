@@ -125,6 +125,10 @@ class Rates:
         """True if `START` or `RACE` is left to chance."""
         return any(one.subject == key for one in self.choices)
 
+    def is_start_up(self, action: Action) -> bool:
+        """True if the file says that an action rightly happens only at the beginning."""
+        return any(one.covers(action.name, action.kind) for one in self.start_up)
+
     def with_rate(self, rule: Rule) -> Rates:
         """The rates with one more, or with another for the same steps."""
         same = rule.subject, rule.conditions
@@ -139,6 +143,16 @@ class Rates:
             if rule.subject not in (*names, *_KINDS):
                 allowed = meant(rule.subject, [*names, *kinds])
                 raise rule.entry.error(f"the spec has no such action or kind of step{allowed}")
+        for rules in filter(None, self.counters.values()):
+            if not any(rule.covers(one.name, one.kind) for rule in rules for one in actions):
+                allowed = ", ".join([*names, *kinds])
+                raise rules[0].entry.error(f"the spec has no such step (allowed: {allowed})")
+
+    def without_effect(self, actions: Sequence[Action]) -> list[str]:
+        """A note for each rate that no action has, since it is of another kind or has its own."""
+        used = {id(rule) for one in actions for rule in self.of_action(one)}
+        idle = (one.entry for one in self.rates if one.value and id(one) not in used)
+        return [f"{one.place}: no step has the rate of {one.key}" for one in idle]
 
     def of_action(self, action: Action) -> list[Rule]:
         """The rates that some step of an action may have."""

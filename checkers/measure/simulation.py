@@ -16,9 +16,10 @@ import numpy as np
 from scipy import special
 
 from ...language.base.failures import FileError
+from ...language.ir.bounds import bounds_of
 from ...language.ir.nodes import SpecIR
 from .chain import unweighed
-from .ends import bound_text, has_budget
+from .ends import START_UP, bound_text, has_budget
 from .figures import CONFIDENCE, PERCENTILES, Cause, Figure, Measured, Question
 from .moves import Mover, Moves
 from .rates import RACE, START
@@ -30,6 +31,7 @@ _TAIL = (1 - CONFIDENCE) / 2
 _PRECISION = 0.01  # the half width of an interval, for its value, at which a simulation ends
 _MOST_STEPS, _MOST_RUNS = 5_000_000, 100_000
 _EVENTS = 100  # of a kind, below which the spread of the runs says too little
+_KINDS = 8  # of moves with one effect
 
 
 class _Taken(NamedTuple):
@@ -40,7 +42,8 @@ class _Taken(NamedTuple):
     before: Flags
     stuck: Flags
     beyond: Flags
-    possible: Ints  # the effects of all moves
+    possible: Ints  # the kinds of all moves: an effect, and the zeros in a choice's probability
+    kind: Ints
 
 
 class _Runs:
@@ -93,7 +96,8 @@ class _Runs:
         effect[going], self.rows[going] = moves.effect[chosen], moves.rows[chosen]
         before, (inside, self.truth) = self.truth, mover.stepper.judged(self.rows)
         cut = np.array([one.cut for one in effects] + [False])[np.where(total > 0, effect, -1)]
-        return _Taken(time, effect, before, total == 0, cut | ~inside, moves.effect)
+        kind = moves.effect * _KINDS + np.clip(-np.log10(weight), 0, _KINDS - 1).astype(int)
+        return _Taken(time, effect, before, total == 0, cut | ~inside, kind, kind[chosen])
 
     def keep(self, which: Flags) -> None:
         """End all other runs."""
@@ -109,6 +113,7 @@ class _Period:
     taken: Counter[int] = field(default_factory=Counter)
     possible: Counter[int] = field(default_factory=Counter)
     outages: list[Floats] = field(default_factory=list)
+    owners: list[Ints] = field(default_factory=list)  # the run of each outage
 
     def figures(self) -> dict[str, Figure]:
         """The figures that have enough events."""
@@ -120,6 +125,14 @@ def _ratio(gain: Floats, per: Floats) -> Figure:
     error = (gain - value * per).std(ddof=1) / per.mean() / math.sqrt(count)
     width = float(special.stdtrit(count - 1, 1 - _TAIL) * error)
     return Figure(max(value - width, 0), value + width, Cause.SAMPLING, value)
+
+
+def _persists(before: Floats, last: Floats) -> bool:
+    """True if the runs that lay above the others in one period do so in the next."""
+    one, other = (gain - gain.sum() / per.sum() * per for gain, per in (before, last))
+    if np.allclose(last[0] - other, last[0], rtol=1e-9, atol=0):
+        return False
+    return float(one @ other) > 4 * math.sqrt(float(one @ one) * float(other @ other) / len(one))
 
 
 def _proportion(hits: int, count: int) -> Figure:
@@ -170,31 +183,34 @@ class _Simulation:
                 period.sums[name] = period.sums.get(name, 0) + earned
                 events = [np.count_nonzero(one.edges) for one in both if np.ndim(one.edges)]
                 period.events[name] += min(events or [scene.turns(question.share, False).sum()])
-            for counter, some in ((period.taken, taken.effect), (period.possible, taken.possible)):
+            for counter, some in ((period.taken, taken.kind), (period.possible, taken.possible)):
                 counter.update(dict(enumerate(np.bincount(some).tolist())))
             if question.recovery:
                 down += taken.time * ~holds(question, question.recovery, taken.before)
-                period.outages.append(down[scene.turns(question.recovery, True)])
+                period.owners.append(np.flatnonzero(scene.turns(question.recovery, True)))
+                period.outages.append(down[period.owners[-1]])
                 down[holds(question, question.recovery, runs.truth)] = 0
         return period
 
     def _doubt(self, before: _Period, last: _Period, steps: int) -> str:
         """The reason not to trust the figures of the last period, if there is one."""
         effects, figures, earlier = self.mover.effects.items, last.figures(), before.figures()
-        for number, possible in last.possible.items():
-            name = effects[number].action
-            taken = sum(n for at, n in last.taken.items() if effects[at].action == name)
+        for kind, possible in last.possible.items():
+            name, taken = effects[kind // _KINDS].action, last.taken[kind]
             if possible > steps / 10 and taken < _EVENTS:
+                name = "a choice of " * bool(kind % _KINDS) + name
                 return f"{name} is too rare beside the other steps: it happened {taken} times"
-        alive = {effects[number].action for number in +last.possible}
+        alive = {effects[kind // _KINDS].action for kind in +last.possible}
         for action in self.ir.actions:
-            if action.name in self.seen - alive and (action.kind.is_fault or has_budget(action)):
-                return f"{action.name} has stopped happening, as at a bound"
+            if action.name in self.seen - alive and not self.mover.rates.is_start_up(action):
+                return f"{action.name} has stopped happening, as at a bound ({START_UP})"
         for name in last.sums:
             if name not in figures or name not in earlier:
                 return f"too few events for {name}: {last.events[name]} in {steps:,} steps"
             if figures[name].low > earlier[name].high or figures[name].high < earlier[name].low:
                 return f"{name} has not settled"
+            if _persists(before.sums[name], last.sums[name]):
+                return f"for {name} the runs stay apart, as in parts that are never left"
         return ""
 
     def long_run(self) -> None:
@@ -203,7 +219,8 @@ class _Simulation:
         with contextlib.suppress(clock.TimeIsUp):
             while 2 * length * self.count <= self.budget:
                 before, last = last, self._period(runs, length, down)
-                self.seen |= {self.mover.effects.items[one].action for one in +last.possible}
+                effects = self.mover.effects.items
+                self.seen |= {effects[kind // _KINDS].action for kind in +last.possible}
                 doubt = self._doubt(before, last, length * self.count)
                 if not doubt and all(map(_is_precise, last.figures().values())):
                     break
@@ -212,11 +229,20 @@ class _Simulation:
             raise _Refused(doubt)
         self.found.figures |= last.figures()
         complete_share(self.found.figures)
-        outages = np.sort(np.concatenate([np.zeros(0), *last.outages]))
+        if last.outages:
+            self._percentiles(np.concatenate(last.outages), np.concatenate(last.owners))
+
+    def _percentiles(self, outages: Floats, owners: Ints) -> None:
+        """The outages of one run may be alike, so the spread is that of the runs."""
+        order = np.argsort(outages)
+        outages, owners = outages[order], owners[order]
         for percent in PERCENTILES:
             middle = len(outages) * percent / 100
-            width = special.ndtri(1 - _TAIL) * math.sqrt(middle * (1 - percent / 100)) + 1
-            if middle + width < len(outages):
+            both = owners[: int(middle)], owners
+            shorter = _ratio(*(np.bincount(one, None, self.count).astype(float) for one in both))
+            least = special.ndtri(1 - _TAIL) * math.sqrt(middle * (1 - percent / 100))
+            width = max(shorter.high * len(outages) - middle, least) + 1
+            if width <= middle < len(outages) - width:
                 low, value, high = (float(outages[int(middle + n * width)]) for n in (-1, 0, 1))
                 figure = Figure(low, high, Cause.SAMPLING, value)
                 self.found.figures[f"recovery_p{percent}"] = figure
@@ -277,7 +303,20 @@ def simulated(mover: Mover, ir: SpecIR, question: Question, seed: int) -> Measur
                 run()
         except _Refused as refusal:
             found.refusals.append(f"no {what} from the simulation: {refusal}")
+    for action in ir.actions:
+        guarded = has_budget(action) and not any(bounds_of(action.body))
+        if (
+            guarded
+            and (action.kind.is_fault or question.is_long_run)
+            and not mover.rates.is_start_up(action)
+        ):
+            what = f"if {action.name} has a budget, write it with `within`"
+            found.notes.append(f"{what}: a simulation takes a `require` to be true of the system")
     if question.sensitivity:
         found.refusals.append("no sensitivity from a simulation")
+    try:
+        mover.require_all_used()
+    except FileError as unused:
+        found.notes.append(f"in the steps that were simulated: {unused}")
     found.steps = simulation.steps
     return found

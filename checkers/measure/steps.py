@@ -17,6 +17,7 @@ import numpy as np
 from ...language.instance import Instance
 from ...language.ir.nodes import Action, Require, SpecIR
 from ...language.ir.walk import has_choice, rewritten, with_sorts
+from ...language.outline import semantics_of
 from ...language.values.core import State
 from ...language.values.labels import Label, Trap, Trapped
 from ..errors import AsymmetricSpec, InternalDisagreement, SpecProblem
@@ -101,7 +102,7 @@ class Stepper:
     def __init__(self, instance: Instance, rates: Rates, methods: Sequence[str]) -> None:
         self.instance, self.methods = instance, tuple(methods)
         self.steps = Numbering[Step]()
-        self._semantics = instance.evaluator()
+        self._semantics = semantics_of(instance.ir, instance.universe)
         self._states = Numbering[State]()
         conditional = [one for one in rates.rules if one.conditions]
         self._detailed = {
@@ -123,7 +124,7 @@ class Stepper:
         return rows
 
     def initial(self) -> Rows:
-        """The initial states. Raises SpecProblem."""
+        """The initial states, each once. Raises SpecProblem."""
         states: list[State] = []
         for one in self._semantics.initial_states():
             if isinstance(one, Trap):
@@ -131,7 +132,7 @@ class Stepper:
             states.append(one)
         if not states:
             raise SpecProblem(f"{self.instance.name} has no initial state")
-        return self._rows(states)
+        return self._rows(list(dict.fromkeys(states)))
 
     def every_state(self, most: int, seconds: float | None) -> Rows | None:
         """All states, if there is a quicker way to them than step by step. Raises TooLarge."""
@@ -160,15 +161,18 @@ class Stepper:
         return Steps(source, step, np.ones(len(found), np.int32), targets)
 
     def _steps_of(self, state: State) -> Iterator[tuple[Step, State]]:
-        cut = self._semantics.cut(state)
-        for one in self._semantics.successors(state):
-            # If only some choices are cut, all count as cut: that overstates the bound.
-            if not cut or replace(one.label, choices=()) not in cut:
-                trap = one.target if isinstance(one.target, Trap) else None
-                target = state if isinstance(one.target, Trap) else one.target
-                yield Step(self._plain(one.label), trap=trap), target
-        for label in cut:
-            yield Step(self._plain(label), cut=True), state
+        found = [
+            (Step(one.label, trap=one.target), state)
+            if isinstance(one.target, Trap)
+            else (Step(one.label), one.target)
+            for one in self._semantics.successors(state)
+        ]
+        if cut := self._semantics.cut_choices(state):
+            found += [(Step(label, cut=True), state) for label in cut]
+            binding = Numbering[Label]()
+            found.sort(key=lambda one: binding(replace(one[0].label, choices=())))
+        for step, target in found:
+            yield step._replace(label=self._plain(step.label)), target
 
     def _plain(self, label: Label) -> Label:
         detailed = label.choices or label.action in self._detailed

@@ -36,7 +36,11 @@ class Entry:
             raise FileError(f"{path}: {error.strerror}") from None
         except UnicodeDecodeError as error:
             raise FileError(f"{path}: not TOML: {error}") from None
-        return cls(toml_table(path, text), from_here(str(path)), (), _lines(text))
+        try:
+            return cls(toml_table(path, text), from_here(str(path)), (), _lines(text))
+        except FileError as error:
+            quotes = 'durations, and keys with parentheses, need plain quotes: "fail(a)" = "2 min"'
+            raise FileError(f"{error}\n  {quotes}") from None
 
     @property
     def key(self) -> str:
@@ -83,7 +87,8 @@ class Entry:
         if isinstance(value, bool) or not isinstance(value, int | float):
             raise self.error(f'{value!r} is not a probability: write 0.25 or "25%"')
         if not 0 <= value <= 1:
-            raise self.error(f'a probability is from 0 to 1, not {self.value!r}: 0.25 is "25%"')
+            hint = f': write "{value}%"' if value == self.value and 1 < value <= 100 else ""
+            raise self.error(f"a probability is from 0 to 1, not {self.value!r}{hint}")
         return float(value)
 
 

@@ -27,32 +27,39 @@ _SECONDS = {
 _SHOWN = ("years", "days", "h", "min", "s", "ms", "µs", "ns")
 _NUMBER = r"(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?"
 _DURATION = re.compile(rf"({_NUMBER})? *([^\W\d]*)")
-_RATE = re.compile(rf"({_NUMBER}) *(?:/|per ) *(.*)|({_NUMBER}) *Hz")
+_PARTS = re.compile(rf"(?<=[^\W\d]) (?={_NUMBER})")
+_RATE = re.compile(rf"({_NUMBER}) *(%?) *(?:(?:/|per ) *(.*)|Hz)")
+_ONCE = re.compile(r"^(?:(?:once )?every|once (?:in|per|an?)) ")
 _EXAMPLES = 'write a mean duration such as "2 min", or a rate such as "1 / 30 days"'
 _EXTREME = 1e30
 
 
 def duration(text: str, advice: str = 'write a duration such as "2 min"') -> float:
-    """The seconds of `2 min`, or of `hour`. Raises UsageError."""
+    """The seconds of `2 min`, `1 h 30 min` or `hour`. Raises UsageError."""
+    text = " ".join(text.split())
+    if len(text) < 100 and re.match(_NUMBER, text) and len(parts := _PARTS.split(text)) > 1:
+        return sum(duration(one, advice) for one in parts)
     shown = repr(abridged(text, 60))
     found = _DURATION.fullmatch(text.strip()) if len(text) < 100 else None
     if found is None or not found[0]:
         raise UsageError(f"{shown} is not understood: {advice}")
     if not found[2]:
         raise UsageError(f"{shown} has no unit: {advice}")
-    if found[2] not in _SECONDS:
+    unit = found[2].lower() if len(found[2]) > 2 else found[2]  # `Ms` is no millisecond
+    if unit not in _SECONDS:
         units = "ns, us, ms, s, min, h, days, weeks, months, years"
         raise UsageError(f"{shown} has the unknown unit {found[2]!r} (units: {units}): {advice}")
-    return _sized(float(found[1] or 1) * _SECONDS[found[2]], shown)
+    return _sized(float(found[1] or 1) * _SECONDS[unit], shown)
 
 
 def rate(text: str) -> float:
-    """The events a second of `1 / 30 days`, `50 Hz` or the mean duration `2 min`."""
-    found = _RATE.fullmatch(text.strip()) if len(text) < 100 else None
+    """The events a second of `1 / 30 days`, `2% / year`, `50 Hz` or the mean duration `2 min`."""
+    text = _ONCE.sub("1 / ", " ".join(text.split()))
+    found = _RATE.fullmatch(text) if len(text) < 100 else None
     if found is None:
         return 1 / duration(text, _EXAMPLES)
-    events = float(found[1] or found[3])
-    seconds = 1.0 if found[3] else duration(found[2], _EXAMPLES)
+    events = float(found[1]) / (100 if found[2] else 1)
+    seconds = 1.0 if found[3] is None else duration(found[3], _EXAMPLES)
     return _sized(events / seconds, repr(text)) if events else 0.0
 
 

@@ -14,7 +14,15 @@ from ..catalog.layers import select
 from ..catalog.manifest import MeasureEntry
 from ..catalog.registry import find
 from ..catalog.settings import assignments, settle
-from ..running.measure import Limits, document, of_dependencies, rates_of, read_rates, run
+from ..running.measure import (
+    Limits,
+    document,
+    of_dependencies,
+    rates_of,
+    read_rates,
+    require_no_variation,
+    run,
+)
 from ..terminal.options import (
     MODEL_HELP,
     FlawOption,
@@ -31,6 +39,7 @@ from ..terminal.status import Status, guarded, tell, unread
 
 if TYPE_CHECKING:  # it needs SciPy
     from ...checkers.measure.chain import Chain
+    from ...checkers.measure.figures import Question
 
 EPILOG = (
     "METHOD is a method of the spec that returns a bool, or 'not METHOD'. Without a question, "
@@ -101,6 +110,7 @@ def _without_model(rates: Path | None, asked: MeasureEntry) -> Measurement:
     needs = read_rates(rates)[1] if rates and not _is_question(asked) else None
     if needs is None:
         raise UsageError("give a MODEL, or only --rates FILE with [dependencies]")
+    require_no_variation(asked)
     return of_dependencies(needs, str(rates))
 
 
@@ -140,7 +150,7 @@ class _Exporter:
         self._output, self._drn = Output(str(path), "--export"), path.suffix == ".drn"
         self.written = False
 
-    def __call__(self, chain: Chain, methods: tuple[str, ...]) -> None:
+    def __call__(self, chain: Chain, question: Question) -> None:
         from ...checkers.measure.export import exported
 
-        self.written = self._output.write_text(exported(chain, methods, drn=self._drn))
+        self.written = self._output.write_text(exported(chain, question, drn=self._drn))

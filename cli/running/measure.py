@@ -27,7 +27,7 @@ from ...language.ir.capacity import LimitError
 from ...language.spec import Spec
 from ...reports.measures import Measurement, Point
 from ..catalog.manifest import RATE_TABLES, MeasureEntry
-from ..catalog.registry import Model
+from ..catalog.registry import Model, manifests
 from ..catalog.settings import Settings, assignments, settle
 from ..terminal.outputs import stdout_is_ours
 from ..terminal.stages import doing
@@ -42,18 +42,21 @@ _MOST_POINTS, _POINTS = 100, 7
 
 @dataclass(frozen=True)
 class Limits:
-    """The options of the engine. `export` is given the chain and the names of its methods."""
+    """The options of the engine. `export` is given the chain and the question."""
 
     symmetry: bool = True
     max_states: int | None = None
     time_limit: float | None = None
     seed: int = 0
-    export: Callable[[Chain, tuple[str, ...]], None] | None = None
+    export: Callable[[Chain, Question], None] | None = None
 
 
 def read_rates(path: Path) -> tuple[Rates, Dependencies | None]:
     """The tables of a file of rates, or of a manifest. Raises FileError."""
     whole = Entry.read(path)
+    for entry in whole.table().values():
+        if isinstance(entry.value, str):
+            raise entry.error("this belongs in a table: write the line [rates] above it")
     tables = whole.table(None if "model" in whole.value else RATE_TABLES)
     needs = Dependencies(tables["dependencies"]) if "dependencies" in tables else None
     return Rates.of(whole.file, tables), needs
@@ -178,7 +181,7 @@ def _measured(
     from ...checkers.measure.engine import Options, measure
 
     export = limits.export
-    on_chain = (lambda chain: export(chain, question.methods)) if export else None
+    on_chain = (lambda chain: export(chain, question)) if export else None
     options = Options(limits.symmetry, limits.max_states, limits.time_limit, limits.seed, on_chain)
     with stdout_is_ours():
         instance, remarks = trusted(_as_properties(model, question), settings)
@@ -198,19 +201,34 @@ def run(
         if needs is None:
             asks = "--share, --recovery or --reach METHOD, or --per NAME"
             raise UsageError(f"nothing is asked: give {asks}, or list [[measures]] in the manifest")
+        require_no_variation(entry)
         return of_dependencies(needs, rates.file)
     if not rates.rates:
-        raise UsageError(f"{rates.file} has no [rates]: add some, or give --rates FILE")
+        layers = ", ".join(name for name, one in manifests().items() if one.measures)
+        advice = f"add some, or give --rates FILE (built-in models with rates: {layers})"
+        raise UsageError(f"{rates.file} has no [rates]: {advice}")
     swept, cases = _cases(entry.sweep, model, settings, rates)
     points = [Point(at, _measured(model, own, its, question, limits)) for at, own, its in cases]
     fixed = {name: value for name, value in settings.parameters.items() if name != swept}
     words = [model.name, *assignments(fixed), *(f"+{one}" for one in settings.flaws)]
     shown = [(one.entry.key, str(one.entry.value)) for one in rates.rates if one.entry.key != swept]
     found = Measurement(entry.name, " ".join(words), tuple(points), swept, rates=tuple(shown))
-    if needs is None or swept or points[0].found.refusals:
+    if needs is None:
+        return found
+    is_measured = any(one.down is None for one in needs.parts.values())
+    if is_measured and (swept or points[0].found.refusals):
+        for point in points:
+            point.found.notes.append('no [dependencies]: a "measured" part needs a single share')
         return found
     judged = of_dependencies(needs, "", points[0].found.figures.get("unavailability"))
     return replace(found, wholes=judged.wholes, start_order=judged.start_order)
+
+
+def require_no_variation(entry: MeasureEntry) -> None:
+    """Raise UsageError for an option that dependencies alone have no answer to."""
+    if entry.sweep or entry.sensitivity:
+        option = "--sweep" if entry.sweep else "--sensitivity"
+        raise UsageError(f"{option} needs a model and a question: it does not vary [dependencies]")
 
 
 def of_dependencies(needs: Dependencies, file: str, measured: Figure | None = None) -> Measurement:

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 from ..base.failures import Disabled, LeftOut
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
+from ..values.core import Value
 from ..values.labels import Label, Trap, Trapped
 from .anatomy import attributes_of, is_written_in_python
 from .arguments import Arguments, Binding, Probed
@@ -31,10 +32,11 @@ class Step(NamedTuple):
 
 
 class Cut(NamedTuple):
-    """A step that ends at a `within`, and the words of that bound."""
+    """A step that ends at a `within`, the words of that bound, and the choices before it."""
 
     label: Label
     beyond: str
+    choices: tuple[Value, ...] = ()
 
 
 class Machine(Judge):
@@ -202,7 +204,8 @@ class Machine(Judge):
                 if self.on_end is not None:
                     self.on_end(found[-1])
             elif cuts is not None and isinstance(run.stopped, LeftOut):
-                cuts.append(Cut(self._label(rule, state, binding), str(run.stopped)))
+                label = self._label(rule, state, binding)
+                cuts.append(Cut(label, str(run.stopped), tuple(run.chosen)))
             unordered = unordered or (self.ordering and self._has_sets(thawing, binding))
             if not (run.sizes and run.advance()):
                 return found, unordered

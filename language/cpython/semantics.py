@@ -106,10 +106,18 @@ class CPython:
 
     def cut(self, state: State) -> list[Label]:
         """See `Semantics`."""
+        return list(dict.fromkeys(one.label for one in self._cuts(state)))
+
+    def cut_choices(self, state: State) -> list[Label]:
+        """The same, once for each way through their choices that ends there."""
+        every = ((one.label, one.choices) for one in self._cuts(state))
+        return [Label(one.action, one.kind, one.parameters, made) for one, made in every]
+
+    def _cuts(self, state: State) -> list[Cut]:
         cuts: list[Cut] = []
         with self._entered():
             self.machine.steps(self._snapshot(state), cuts=cuts)
-        return list(dict.fromkeys(one.label for one in cuts))
+        return cuts
 
     def holds(
         self,

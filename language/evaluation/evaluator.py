@@ -80,6 +80,7 @@ class Evaluator:
         self._expressions = Expressions(self.universe)
         self._value = self._expressions.value
         self.left_out: Counter[str] = Counter()
+        self._cut_after: list[tuple[Value, ...]] | None = None  # the choices before each bound
         self._sources: dict[tuple[str, int], Expr | None] = {}
         self._choosing: dict[int, bool] = {}  # by the identity of statements, which the spec keeps
 
@@ -129,13 +130,18 @@ class Evaluator:
 
     def cut(self, state: State) -> list[Label]:
         """The steps that end at a bound of the model."""
+        every = self.cut_choices(state)
+        return list(dict.fromkeys(Label(one.action, one.kind, one.parameters) for one in every))
+
+    def cut_choices(self, state: State) -> list[Label]:
+        """The same, once for each way through their choices that ends there."""
         variables, found = self._variables(state), []
         for action in self.spec.actions:
             for binding in self._bindings(action, 0, {}, variables):
-                before = self.left_out.total()
+                self._cut_after = made = list[tuple[Value, ...]]()
                 list(self._outcomes(action.body, variables, binding))
-                if self.left_out.total() > before:
-                    found.append(Label(action.name, action.kind, tuple(binding.items())))
+                self._cut_after = None
+                found += [Label(action.name, action.kind, (*binding.items(),), one) for one in made]
         return found
 
     def holds(
@@ -318,6 +324,8 @@ class Evaluator:
                     return True
                 if stmt.beyond:
                     self.left_out[stmt.beyond] += 1
+                    if self._cut_after is not None:
+                        self._cut_after.append(branch.choices)
                 return False
             case If(condition, arm, orelse):
                 chosen = arm if self._value(condition, frame) else orelse

@@ -71,6 +71,22 @@ class Process:
         found: Floats = csgraph.dijkstra(graph, indices=ends, unweighted=True, min_only=True)
         return found
 
+    def avoiding(self, nodes: Flags) -> Flags:
+        """The nodes from which some schedule never reaches these."""
+        order = np.argsort(self.target, kind="stable")
+        first = np.searchsorted(self.target[order], np.arange(self.size + 1)).tolist()
+        before = self.source[order].tolist()
+        # A node that decides is lost with its last edge, and any other with its first.
+        edges = np.where(self.decides, np.bincount(self.source, minlength=self.size), 1)
+        left, lost = np.where(nodes, 0, edges).tolist(), np.flatnonzero(nodes).tolist()
+        while lost:
+            node = lost.pop()
+            for one in before[first[node] : first[node + 1]]:
+                left[one] -= 1
+                if not left[one]:
+                    lost.append(one)
+        return np.array(left) > 0
+
     @cached_property
     def reachable(self) -> Flags:
         """The nodes that some run from the start reaches."""
@@ -119,16 +135,15 @@ class Process:
         earned: Floats = sums(self.source, self.rate * reward.edges, self.size)
         return earned + reward.nodes
 
-    def ratio(self, gain: Reward, per: Reward) -> Interval:
+    def ratio(self, gain: Reward, per: Reward, signs: tuple[int, ...] = (-1, 1)) -> Interval:
         """One reward for each unit of another in the long run. Raises Undecided, Unsolved.
 
-        The process must have one lasting part.
+        The process must have one lasting part. `signs` has -1 for the lowest and 1 for the highest.
         """
         if not self.is_open:
             return _ratio(self.steady, self.earned(gain), self.earned(per))
-        return Interval(
-            _Search(self, gain, per, -1).best().low, _Search(self, gain, per, 1).best().high
-        )
+        ends = [_Search(self, gain, per, sign).best() for sign in signs]
+        return Interval(ends[0].low, ends[-1].high)
 
 
 def _ratio(steady: Stationary, gain: Floats, per: Floats) -> Interval:
@@ -198,20 +213,34 @@ class _Search:
 
     def best(self) -> Interval:
         """The ratio of the best schedule."""
-        policy, ratio, worth, noise = self._judged(self._picked(np.zeros(len(self.options))))
+        # The first schedule heads for the denominator, so that its ratio has a value.
+        earning = self.process.earned(Reward(self.nodes[1], self.edges[1])) > 0
+        distance = self.process.distances(earning & self.process.lasting, back=True)
+        policy, ratio, worth, noise = self._judged(self._picked(-distance[self.target]))
         for _ in range(_POLICIES):
             better = self._picked(worth)
             advantage = worth[better] - worth[policy]
             sure = advantage > noise[better] + noise[policy]
             # An advantage within the rounding errors counts if it changes the ratio.
             changed = sure if sure.any() else advantage > 0
-            if not changed.any():
+            better = self._without_idling(np.where(changed, better, policy), policy)
+            if (better == policy).all():
                 return ratio
             before = ratio
-            policy, ratio, worth, noise = self._judged(np.where(changed, better, policy))
+            policy, ratio, worth, noise = self._judged(better)
             if not sure.any() and not self._beats(ratio, before):
                 return Interval(min(ratio.low, before.low), max(ratio.high, before.high))
         raise Unsolved("the search for the best schedule does not end")
+
+    def _without_idling(self, policy: Ints, old: Ints) -> Ints:
+        """Undo changes that shut runs in without either reward: only rounding speaks for those."""
+        while True:
+            chain, (gain, per) = self._under(policy)
+            idle = (chain.part >= 0) & ~np.isin(chain.part, chain.part[gain + per > 0])
+            undone = idle[self.owner[policy]] & (policy != old)
+            if not undone.any():
+                return policy
+            policy = np.where(undone, old, policy)
 
     def _beats(self, one: Interval, other: Interval) -> bool:
         return one.low > other.high if self.sign > 0 else one.high < other.low
