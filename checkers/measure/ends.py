@@ -179,12 +179,12 @@ def _used_up(chain: Chain, process: Process, ir: SpecIR, actions: Sequence[Actio
     stepper, living = chain.mover.stepper, _living(chain, process)
     first = stepper.state(chain.rows[0])
     late = stepper.state(chain.rows[np.flatnonzero(process.lasting & ~chain.bound)[0]])
-    suspects = set()
+    suspects, unread = set(), not stepper.instance.compiled
     for action in actions:
         if action.name in living and not chain.mover.rates.is_start_up(action):
             guarded = state_read(tuple(find(action.body, Require)))
             for at in _own(chain, ir, action):
-                if _counts(late[at]) or ir.variables[at].name in guarded:
+                if unread or _counts(late[at]) or ir.variables[at].name in guarded:
                     suspects.add((action.name, at))
     among = {at for _, at in suspects if first[at] != late[at]}
     early = process.reachable & ~process.lasting

@@ -77,6 +77,13 @@ def test_a_budget_for_one_choice_is_a_bound(measure, extra):
 
 
 @EITHER
+def test_a_flag_for_one_choice_is_a_bound(measure, extra):
+    body = "self.up = choose({True, False})\nif self.up: require(not self.used); self.used = True"
+    ran = measure(machine(body, f"{extra}\n    used: bool = False"), UNIFORM, "--share=available")
+    assert "step never changes used again" in ran.json["refusals"][0]
+
+
+@EITHER
 def test_a_budget_of_faults_leaves_no_probability_of_reaching(measure, extra):
     body = "require(self.n != 2)\nself.n += 2"
     spec = machine(body, extra).replace("@timeout", "@crash")
