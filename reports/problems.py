@@ -161,6 +161,8 @@ def _wrong_code(protocol: Protocol, judged: Judged, subject: str) -> Problem:
     )
     if not judged.readings and (shown := next(driven, None)):
         told = f"{subject} does not do what the design says{_parting(shown)}."
+        if (race := judged.document.get("overlaps")) and race["table"]:
+            told = f"{subject} has a race: {race['reason']}."
         link = f"{protocol.name}/code/{judged.implementation}"
         return Problem(weight, told, link, judged.place, has_run=True)
     case = next((one for one in protocol.cases if one.judged.instance == judged.instance), None)

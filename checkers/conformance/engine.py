@@ -27,7 +27,7 @@ from .findings import Findings
 from .graph import Ground
 from .moves import Mask, pairs, single
 from .planning import Tree, least, plan
-from .result import Conformance, Cover
+from .result import Agreement, Conformance, Cover
 from .timeouts import Ended, watched
 from .workers import Wire, together
 
@@ -63,7 +63,8 @@ def run(instance: Instance, adapter: Adapter, options: Options) -> Conformance:
         engine.drive()
         result = engine.result()
         scheduled = adapter.control is Control.SCHEDULED and instance.spec is not None
-        if not scheduled or result.divergences or engine.ended is Ended.INTERRUPTED:
+        is_open = result.agreement in (Agreement.CONFORMS, Agreement.INCONCLUSIVE)
+        if not (scheduled and is_open) or engine.ended in (Ended.INTERRUPTED, Ended.STUCK):
             return result
         return _with_overlaps(result, engine)
 
@@ -84,7 +85,8 @@ def _with_overlaps(result: Conformance, engine: _Engine) -> Conformance:
         progress=lambda runs: options.progress(f"overlapping steps: {runs}"),
     )
     if group is not None:
-        return replace(result, overlaps=overlaps, divergences=(group.first,), groups=(group,))
+        found = (group.first, *result.divergences), (group, *result.groups)
+        return replace(result, overlaps=overlaps, divergences=found[0], groups=found[1])
     reasons = [f"while steps overlapped: {one}" for one in overlaps.search.hindrances]
     return replace(result, overlaps=overlaps, reasons=(*result.reasons, *reasons))
 
@@ -140,7 +142,12 @@ class _Engine:
         usable = ~self.done.failing
         tree = Tree.of(self.moves, usable, self.moves.initial)
         wanted = self._wanted(usable & tree.reached()[self.moves.source])
-        walks = (Walk(int(self.moves.source[run[0]]), run) for run in plan(tree, wanted))
+        runs = plan(tree, wanted)
+        if self.graph.instance.processes and self.adapter.control is Control.SCHEDULED:
+            # Steering goes back over a whole run when a step fails, so runs are kept short.
+            moves = np.flatnonzero(wanted).tolist()
+            runs = ([*tree.way(int(self.moves.source[one])), one] for one in moves)
+        walks = (Walk(int(self.moves.source[run[0]]), run) for run in runs)
         return int(wanted.sum()), self._with_tries(walks) if self.ground.others else walks
 
     def _wanted(self, possible: Mask) -> Mask:

@@ -234,7 +234,7 @@ def differs(report: conform.ConformanceReport) -> Iterator[str]:
     yield conform.difference(report)
     for number, group in enumerate(result.groups):
         first = group.first
-        what = first.outcome.value.replace("_", " ")
+        what = first.outcome.value.replace("_", " ") if group.race is None else "a race"
         where = "the start" if first.label is None else step_text(first.label)
         yield f"{what} at {where}: {first.reason}"
         if number == 0:

@@ -146,11 +146,12 @@ class _Attempt:
     def crash(self, step: _Taken, tables: Sequence[ProcessTable]) -> None:
         """Kill the processes that a step of the environment has ended or restarted."""
         assert step.label is not None
-        struck = [one for _, one in step.label.parameters] if step.label.kind is Step.CRASH else []
+        crashes, struck = step.label.kind is Step.CRASH, [one for _, one in step.label.parameters]
         for name, arguments in [*self.processes]:
             table = next(one for one in tables if one.name == name)
             was, now = (table.read(one, arguments) for one in (step.before, step.after))
-            if was != now or (now == table.initial and any(one in struck for one in arguments)):
+            is_its = not (struck and arguments) or any(one in struck for one in arguments)
+            if was != now or (crashes and is_its and now == table.initial):
                 self.loop.faults.kill(self.processes.pop((name, arguments))[0])
 
     async def gets_stuck(self) -> bool:

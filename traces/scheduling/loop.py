@@ -10,7 +10,7 @@ import selectors
 import traceback
 import weakref
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import Context
 from select import POLLIN, POLLOUT
 from typing import Any
@@ -301,8 +301,14 @@ class Loop(asyncio.SelectorEventLoop):
             await asyncio.gather(*jobs, return_exceptions=True)
 
     def close(self) -> None:
-        """End the threads, too."""
+        """End the threads and the tasks that are left, too. What they still do stays in the run."""
+        self.scheduler.end(Ending(Kind.STUCK, "the loop is closed"))
         self.threads.end()
+        with self.entered():
+            for task in list[Any](self.tasks):
+                task._log_destroy_pending = False
+                with suppress(BaseException):
+                    task.get_coro().close()
         self.network.remove_files()
         super().close()
 

@@ -308,3 +308,20 @@ def test_both_races_of_the_job_service(quorate, patch):
     ran = quorate("conform", "specs/claims.py", *options)
     assert ran.status == bool(patch)
     assert not patch or ("overlap, and no order" in ran.out and "worker.py:32" in ran.out)
+
+
+def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorate):
+    manifest = """
+        model = { name = "seat", spec = "seat:Seat", title = "A seat" }
+        instances = [{ name = "two", parameters = { clients = 2 } }]
+        implementations = [{ name = "seats", adapter = "seats:BothAreToldYes" }]
+    """
+    Path("manifest.toml").write_text(manifest)
+    ran = quorate("ci", "manifest.toml", "--jobs", 1, "--sarif", "found.sarif")
+    assert (ran.status, "a race at book(" in ran.out) == (1, True), ran.out
+    (result,) = json.loads(Path("found.sarif").read_text())["runs"][0]["results"]
+    assert "seats.py" in json.dumps(result["locations"])
+    quorate("report", "manifest.toml", "--trials", 0.01)
+    page = Path("quorate-report.html").read_text()
+    assert "has a race: book(" in page
+    assert "await asyncio.sleep(30)\n" in page
