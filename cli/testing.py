@@ -186,7 +186,7 @@ def interleaved(
     Raises NotAsExpected if it fails or cannot be scheduled, and saves a failure in the folder.
     """
     from ..checkers.interleaving import interleave
-    from ..checkers.interleaving.result import Saved
+    from ..checkers.interleaving.result import INTERRUPTED, Saved
 
     allowed = "time_limit", "schedules", "seed", "faults", "max_delay", "workers"
     if unnamed or options.keys() - allowed:
@@ -208,7 +208,11 @@ def interleaved(
     found = interleave(program, saved=Saved.read(schedule) if schedule else None, **options)
     if found.ending is not None and found.ending.signature.startswith("Skipped "):
         return found.reason.partition("Skipped: ")[2] or found.reason
-    if found:
+    if INTERRUPTED in found.hindrances:
+        raise KeyboardInterrupt
+    if found and not found.is_doubtful:
+        for note in found.notes if schedule else found.hindrances:
+            warnings.warn(f"{test}: {note}", stacklevel=1)
         return ""
     lines = [str(found)]
     if found.saved is not None and schedule is None:

@@ -63,7 +63,8 @@ def run(instance: Instance, adapter: Adapter, options: Options) -> Conformance:
         engine.drive()
         result = engine.result()
         scheduled = adapter.control is Control.SCHEDULED and instance.spec is not None
-        is_open = result.agreement in (Agreement.CONFORMS, Agreement.INCONCLUSIVE)
+        undecided = instance.processes and result.agreement is Agreement.INCONCLUSIVE
+        is_open = undecided or not result.divergences
         if not (scheduled and is_open) or engine.ended in (Ended.INTERRUPTED, Ended.STUCK):
             return result
         return _with_overlaps(result, engine)

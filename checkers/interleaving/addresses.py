@@ -9,6 +9,7 @@ from __future__ import annotations
 import gc
 import sys
 import weakref
+from collections.abc import Iterator
 from typing import Any
 
 from ...traces.scheduling.frames import is_own
@@ -21,13 +22,18 @@ _references: dict[int, weakref.ref[Any]] = {}
 
 def hash_by_number() -> None:
     """Change the classes of asyncio and of the program, for the rest of this process."""
-    objects = gc.get_objects()
-    classes = {one for one in objects if issubclass(type(one), type) and _is_plain(one)}
-    for one in objects:
+    classes = set(filter(_is_plain, _subclasses(object)))
+    for one in gc.get_objects():
         if type(one) in classes:  # it may be in a set already
             _keep(one, object.__hash__(one))
     for cls in classes:
         cls.__hash__ = _hash_of(cls, classes)
+
+
+def _subclasses(base: type) -> Iterator[type]:
+    for one in type.__subclasses__(base):
+        if one.__base__ is base:
+            yield from (one, *_subclasses(one))
 
 
 def _is_plain(cls: Any) -> bool:

@@ -17,6 +17,7 @@ from ...traces.scheduling.scheduler import Ending, Kind
 from .running import Run
 from .table import table_lines
 
+INTERRUPTED = "interrupted"
 FORMAT, VERSION = "quorate-schedule", 1
 FAILED, NOTHING_FOUND, NOT_SCHEDULED = "failed", "nothing found", "not scheduled"
 
@@ -70,6 +71,7 @@ class Interleaving:
     3. `schedules` counts the runs, and `different` their different orders of events.
     4. `faults` counts the injected faults by kind. `notes` say what the search left out.
     5. `hindrances` are the reasons why a failure may have been seen, but not reported.
+       The result `is_doubtful` if one did not repeat, or a fault's function never ran.
     """
 
     failure: Run | None = None
@@ -82,6 +84,7 @@ class Interleaving:
     faults: Mapping[str, int] = field(default_factory=dict)
     notes: tuple[str, ...] = ()
     hindrances: tuple[str, ...] = ()
+    is_doubtful: bool = False
 
     def __bool__(self) -> bool:
         return self.verdict == NOTHING_FOUND

@@ -81,7 +81,8 @@ class _Patience:
         ):
             self._calm, self._taken = loop.turns, len(scheduler.taken)
         elif loop.turns - self._calm > self._turns:
-            if self._table is None:
+            loop.find_unretrieved()  # the likelier cause
+            if self._table is None or scheduler.ending is not None:
                 self._end()
                 return
             self._table.open, self._left = False, loop.turns + _LAST_TURNS
@@ -90,7 +91,6 @@ class _Patience:
 
     def _end(self) -> None:
         loop, scheduler = self._loop, self._loop.scheduler
-        loop.find_unretrieved()
         time = duration(scheduler.now - scheduler.began)
         text = f"it has not ended after {time} of virtual time and {loop.turns:,} turns"
         scheduler.end(Ending(Kind.ENDLESS, text, "endless", tuple(loop.waiting())))
@@ -191,6 +191,7 @@ def _alarm(loop: Loop, seconds: float) -> Iterator[None]:
         if turns[0] == turns[-1]:
             text = f"it blocks or computes outside the scheduler ({where(stack(frame))})"
         else:
+            loop.find_unretrieved()
             passed = duration(loop.scheduler.now - loop.scheduler.began)
             text = f"it was still running after {passed} of virtual time"
         loop.scheduler.end(Ending(Kind.OUT_OF_TIME, text, details=tuple(loop.waiting())))

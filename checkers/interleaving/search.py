@@ -10,7 +10,6 @@ import gc
 import math
 import multiprocessing
 import os
-import re
 import sys
 import time
 import warnings
@@ -30,7 +29,7 @@ from ...traces.scheduling.scheduler import Chooser, Ending, Kind
 from ..memory import usable_cores
 from ..processes import Overdue, Pool, ProcessDied
 from .addresses import hash_by_number
-from .result import Interleaving, Saved
+from .result import INTERRUPTED, Interleaving, Saved
 from .running import Program, Run, run
 from .shrinking import shrunk
 from .strategies import strategy
@@ -42,11 +41,11 @@ SEEDS = 1 << 32
 """The seeds of runs that each seed of a search has."""
 _PATIENT = 1.0
 """Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
+_NOT_REPEATED = "failed in a way that did not repeat"
 _BATCH = 0.25  # seconds
 _OTHERS = 200  # runs in which a smaller failure is looked for
 _GRACE = 5.0  # seconds that a process gets beyond its runs' own limits
 _FAILURES = Kind.RAISED, Kind.STUCK, Kind.ENDLESS
-_HINDERED = re.compile(r"^[\d,]+ of the runs|^interrupted")
 
 
 def interleave(
@@ -138,14 +137,18 @@ class _Search:
     """True if each run needs a new process."""
 
     def __post_init__(self) -> None:
-        self.began, self.limit, self.tally = time.monotonic(), self.time_limit, _Tally()
+        self.began, self.limit, self.tally = time.monotonic(), min(self.time_limit, 120), _Tally()
         self.deadline = self.began + self.time_limit
         self.first = Run(self.plain)
 
     # -- runs --------------------------------------------------------------------------------------
 
+    def _limit(self, *, traced: bool) -> float:
+        """The real seconds for one run."""
+        return 10 * self.limit + 30 if traced else self.limit
+
     def _run(self, chooser: Chooser, *, traced: bool = False) -> Run:
-        limit = 10 * self.limit + 30 if traced else self.limit
+        limit = self._limit(traced=traced)
         found = run(self.program, chooser, patience=self.patience, limit=limit, traced=traced)
         gc.collect(0)
         return found
@@ -163,7 +166,7 @@ class _Search:
     def _fresh(self, schedule: Schedule, *, traced: bool = False, loud: bool = False) -> Run:
         work = partial(self._run, Chooser(schedule), traced=traced)
         try:
-            return self._apart(work, 10 * self.limit + 30 if traced else self.limit, loud=loud)
+            return self._apart(work, self._limit(traced=traced), loud=loud)
         except (ProcessDied, Overdue) as error:
             return Run(schedule, _lost(error))
 
@@ -221,7 +224,6 @@ class _Search:
         try:
             return self._searched()
         except KeyboardInterrupt:
-            self.tally.notes["interrupted"] = 0
             return self._ended()
 
     def _searched(self) -> Interleaving:
@@ -230,7 +232,7 @@ class _Search:
         self.patience = 5000 + 20 * first.shape.turns
         if first.ending is not None:
             return self._at_once(first, first.ending)
-        self.limit = max(2, 50 * first.seconds)
+        self.limit = max(min(self.time_limit / 2, 10), 2, 50 * first.seconds)
         self._try_reuse()
         start = 1
         while (failed := self._next_failure(start)) is not None:
@@ -346,14 +348,10 @@ class _Search:
             return once
         if failed.ending is not None and failed.ending.kind is Kind.ENDLESS and not once.ending:
             self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
-        elif not self.isolated:
-            self.isolated = True
-        elif self.workers > 1:
-            self.workers = 1
-        else:
-            self.tally.notes[f"failed in a way that did not repeat: {_text(failed)}"] += 1
-        if self.isolated and time.monotonic() > self.deadline:
-            self.tally.notes[f"failed in a way that did not repeat: {_text(failed)}"] = 1
+            return None
+        if self.isolated and (self.workers == 1 or time.monotonic() > self.deadline):
+            self.tally.notes[f"{_NOT_REPEATED}: {_text(failed)}"] += 1
+        self.workers, self.isolated = 1 if self.isolated else self.workers, True
         return None
 
     def repeated(self, saved: Saved) -> Interleaving:
@@ -376,16 +374,18 @@ class _Search:
         return Interleaving(once, saved)
 
     def _ended(self, failure: Run | None = None, obstacle: Ending | None = None) -> Interleaving:
-        tally, plain = self.tally, self.plain
-        notes = [f"{n:,} of the runs {text}" if n else text for text, n in tally.notes.items()][:12]
-        kinds = {one.partition("=")[0]: tally.faults[one.partition("=")[0]] for one in plain.faults}
-        if failure is None and obstacle is None:
-            named = {one.partition("=")[2] for one in plain.faults} - {"", *tally.functions}
-            notes += [f"{one} was never started as a task, so no fault struck it" for one in named]
-            if self.isolated:
-                notes.append("runs differ within one process, so each had its own, which is slower")
-        elif failure is not None:
-            notes = [text for text, number in tally.notes.items() if not number]
+        tally, asked = self.tally, [one.partition("=") for one in self.plain.faults]
+        notes = [text for text, number in tally.notes.items() if not number][:6]
+        counted_ones = [f"{n:,} of the runs {text}" for text, n in tally.notes.items() if n]
+        missed = {function for _, _, function in asked} - {"", *tally.functions}
+        doubts = [one for one in counted_ones if _NOT_REPEATED in one]
+        doubts += [f"{one} was never started as a task, so no fault struck it" for one in missed]
+        hindrances = [*dict.fromkeys([*doubts, *counted_ones])][:6]
+        if failure is not None or obstacle is not None:
+            hindrances = doubts = [obstacle.text] if obstacle else []
+        elif self.isolated:
+            notes.append("runs differ within one process, so each had its own, which is slower")
+        hindrances += [INTERRUPTED] * bool(self.shared[1] and failure is None)
         return Interleaving(
             failure,
             None if failure is None else Saved(failure.schedule, int(self.patience)),
@@ -394,9 +394,10 @@ class _Search:
             len(tally.digests),
             time.monotonic() - self.began,
             self.max_delay or MAX_DELAY,
-            kinds,
-            tuple(notes),
-            (obstacle.text,) if obstacle else tuple(filter(_HINDERED.search, notes)),
+            {kind: tally.faults[kind] for kind, _, _ in asked},
+            tuple(notes if obstacle else (*hindrances, *notes)),
+            tuple(hindrances),
+            bool(doubts),
         )
 
 

@@ -33,7 +33,7 @@ from ..terminal.outputs import JsonOutput, require_trace_dir
 from ..terminal.status import Status, guarded, unread
 
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
-_SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 2,000, within 10 s."
+_SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 1,000."
 
 
 def _on_interrupt(model: str, against: str, cover: str, **options: Any) -> None:

@@ -83,11 +83,6 @@ class Move(NamedTuple):
     locals: Mapping[str, Any]
 
     @property
-    def starts(self) -> bool:
-        """True if it leaves the place at which the process begins, which a loop may return to."""
-        return self.left == self.process.places[self.process.initial]
-
-    @property
     def ends(self) -> bool:
         """True if the process has ended with it."""
         return self.reached is not None and not self.reached.action

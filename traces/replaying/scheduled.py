@@ -11,6 +11,7 @@ import asyncio
 import heapq
 import random
 import time
+import weakref
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
@@ -18,16 +19,15 @@ from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
 from ...language.declare.processes import ALL_ENDED, Move, ProcessTable, move_of
-from ...language.ir.nodes import Kind as Step
+from ...language.ir.nodes import Kind as StepKind
 from ...language.values.labels import Label
 from ..adapter import AnyAdapter, Named, NondeterministicStep, StepRefused
 from ..exceptions import TaskRaised
-from ..formatting import show
 from ..scheduling.intercepting import intercepting
 from ..scheduling.loop import Loop
 from ..scheduling.schedule import Schedule, duration
 from ..scheduling.scheduler import Chooser, Kind, Over, Party, Stuck
-from ..scheduling.sessions import PATIENCE, Driver
+from ..scheduling.sessions import PATIENCE, Driver, process_name
 from ..trace import Setting
 from .compare import state_differences
 
@@ -36,9 +36,10 @@ T = TypeVar("T")
 LATE = 2.0
 """Virtual seconds for which pending work is watched, after a step that does not agree."""
 _MOVES = 2000  # of a process within one step
+_LONG = 16  # extra moves after which other choices come first: a process may poll for ever
 _SEARCH = 20.0  # processor seconds for other choices
-_learnt: dict[object, dict[str, int]] = {}
-"""For the processes of a spec, the extra moves that last worked for each action."""
+_learnt = weakref.WeakKeyDictionary[type, dict[str, int]]()
+"""For the class of an adapter, the extra moves that last worked for each action."""
 
 
 class _Taken(NamedTuple):
@@ -97,7 +98,7 @@ class _Attempt:
         assert step.move is not None
         key, driver = (step.move.process.name, step.move.arguments), self.driver
         if key not in self.processes:
-            party = Party(f"{key[0]}({', '.join(map(show, key[1]))})", held=True)
+            party = Party(process_name(step.move), held=True)
             self.processes[key] = party, driver.spawn(driver.process(*key), party.name, party)
             await self.loop.idle()
         (party, task), limit = self.processes[key], self.loop.time() + PATIENCE
@@ -141,13 +142,19 @@ class _Attempt:
         else:
             self.loop.release(party, 1)
         await self.loop.idle()
+        if task.done() and not task.cancelled() and (error := task.exception()):
+            self.loop.raised(party.name, error, handled=True)
         return True
 
     def crash(self, step: _Taken, tables: Sequence[ProcessTable]) -> None:
-        """Kill the processes that a step of the environment has ended or restarted."""
+        """Kill the processes that another's step has ended or restarted."""
         assert step.label is not None
-        crashes, struck = step.label.kind is Step.CRASH, [one for _, one in step.label.parameters]
-        for name, arguments in [*self.processes]:
+        crashes, struck = (
+            step.label.kind is StepKind.CRASH,
+            [one for _, one in step.label.parameters],
+        )
+        mover = step.move and (step.move.process.name, step.move.arguments)
+        for name, arguments in [one for one in self.processes if one != mover]:
             table = next(one for one in tables if one.name == name)
             was, now = (table.read(one, arguments) for one in (step.before, step.after))
             is_its = not (struck and arguments) or any(one in struck for one in arguments)
@@ -198,10 +205,11 @@ class Scheduled:
         self._start = partial(Driver.start, adapter=adapter, parameters=parameters, flaws=flaws)
         self._tables, self._learnt = (
             processes,
-            _learnt.setdefault(tuple(one.actions for one in processes), {}),
+            _learnt.setdefault(type(adapter), {}),
         )
         self._steps: list[_Taken] = []
         self._initial: Named = {}
+        self._first_try: tuple[int, ...] = ()
         self._earlier: Named | None = None
         self._contexts = ExitStack()
         self._contexts.enter_context(intercepting())
@@ -275,11 +283,11 @@ class Scheduled:
     def _take(self, step: _Taken, extra: int) -> bool:
         now = self._now
         now.moved.append(extra)
-        if step.move is not None:
-            return now.run(partial(now.steer, step, extra))
         if step.label is None:
             return now.run(now.gets_stuck)
         now.crash(step, self._tables)
+        if step.move is not None:
+            return now.run(partial(now.steer, step, extra))
         now.run(partial(now.driver.step, step.label, step.before, step.after))
         shown = now.run(now.driver.shown)
         return not isinstance(shown, Mapping) or not state_differences(step.after, shown)
@@ -292,7 +300,7 @@ class Scheduled:
         with suppress(StepRefused):
             if self._take(step, self._learnt.get(step.label.action, 0) if step.label else 0):
                 return True
-        moved = self._best = tuple(self._now.moved)
+        moved = self._first_try = tuple(self._now.moved)
         first = tuple(extra * self._is_open(at) for at, extra in enumerate(moved))
         failed = len(first) - 1 if first == moved else self._again(first)
         return failed is None or self._searched(first, failed)
@@ -300,7 +308,7 @@ class Scheduled:
     def _searched(self, first: tuple[int, ...], failed: int) -> bool:
         """Try all other choices, those with few and late changes first."""
         deadline = time.process_time() + _SEARCH
-        queue: list[tuple[int, int, tuple[int, ...]]] = []
+        queue: list[tuple[int, int, int, tuple[int, ...]]] = []
         changes, changed, choices, is_cut = 0, -1, first, False
         while True:
             # Each combination comes once: only steps after the last changed one are changed.
@@ -310,14 +318,16 @@ class Scheduled:
                 goes_on = at != changed or failed > at
                 if self._is_open(at) and goes_on:
                     other = (*choices[:at], extra, *choices[at + 1 :])
-                    heapq.heappush(queue, (changes + (at != changed), -at, other))
+                    heapq.heappush(
+                        queue, (max(other) // _LONG, changes + (at != changed), -at, other)
+                    )
             is_cut |= self._now.is_cut
             if not queue and not is_cut:
-                self._again((*self._best[:-1], 0), refusing=True)
+                self._again((*self._first_try[:-1], 0), refusing=True)
                 return False
             if not queue or time.process_time() > deadline:
                 raise NondeterministicStep("the code can be steered in more ways than were tried")
-            changes, back, choices = heapq.heappop(queue)
+            _, changes, back, choices = heapq.heappop(queue)
             if (found := self._again(choices)) is None:
                 steps = zip(self._steps, choices, first, strict=True)
                 self._learnt |= {s.label.action: n for s, n, old in steps if s.label and n != old}

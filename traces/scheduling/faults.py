@@ -80,7 +80,7 @@ class Faults:
 
     def kill(self, party: Party) -> None:
         """Stop a party as `kill -9` does: no `finally` runs, and its sockets are closed."""
-        loop, party.dead = self._loop, True
+        loop, party.dead, party.held = self._loop, True, False
         loop.parks = True
         for timer in loop._scheduled:
             if timer._context.get(PARTY) is party:

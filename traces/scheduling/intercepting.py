@@ -156,12 +156,18 @@ def _replace(new: dict[int, Any], old: Iterable[Any]) -> None:
     for holder in (*holders, *gc.get_referrers(*tuples)):
         for value, put in [*_contents(holder)]:
             if type(value) is tuple and any(id(one) in new for one in value):
-                put(tuple(new.get(id(one), one) for one in value))
+                put(now := tuple(new.get(id(one), one) for one in value))
             elif id(value) in new:
-                put(new[id(value)])
+                put(now := new[id(value)])
             else:
                 continue
-            _undo.callback(put, value)
+            _undo.callback(_restore, holder, now, partial(put, value))
+
+
+def _restore(holder: Any, now: Any, put_back: Callable[[], object]) -> None:
+    if any(value is now for value, _ in _contents(holder)):  # the program may have changed it
+        with suppress(IndexError):
+            put_back()
 
 
 def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:
@@ -178,7 +184,7 @@ def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:
     elif kind is partial:
         yield (
             holder.func,
-            lambda one: holder.__setstate__((one, holder.args, holder.keywords, None)),
+            lambda one: holder.__setstate__((one, holder.args, holder.keywords, vars(holder))),
         )
     elif kind.__flags__ & _HEAP_TYPE and not isinstance(holder, type):
         if kind.__dictoffset__:

@@ -21,7 +21,7 @@ from .faults import Faults
 from .frames import IN_PYTHON, awaiting, function_name, is_own, own, where
 from .schedule import STALL
 from .scheduler import NEVER, PARTY, Chooser, Ending, Kind, Over, Party, Scheduler, Stuck, here
-from .sockets import FIRST_FD, Network
+from .sockets import FIRST_FD, Network, Socket
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
@@ -254,7 +254,7 @@ class Loop(asyncio.SelectorEventLoop):
             error = error.exceptions[0]
         if isinstance(error, Stuck):
             self.stuck(list(traceback.walk_tb(error.__traceback__)), who)
-        elif _has_false_descriptor(error):
+        elif self.network.fds > FIRST_FD and _has_false_descriptor(error):
             line = where(list(traceback.walk_tb(error.__traceback__)))
             self.scheduler.end(
                 Ending(Kind.ESCAPED, f"it needs a socket's real descriptor ({line})")
@@ -271,7 +271,9 @@ class Loop(asyncio.SelectorEventLoop):
 
     def find_unretrieved(self) -> None:
         """End the run for a task whose exception nobody read, or whose assertion was dropped."""
-        for task in [*self._failed, *filter(_failed, self.tasks)]:
+        for task in [*self._failed, *filter(_has_raised, self.tasks)]:
+            if task.party is not None and task.party.held:  # its parent has had no chance to ask
+                continue
             unread, error = getattr(task, "_log_traceback", False), task.exception()
             assert error is not None
             if unread:
@@ -319,7 +321,7 @@ def label(task: asyncio.Task[Any]) -> str:
     return getattr(task, "label", "a task") if name.startswith("Task-") else name
 
 
-def _failed(task: Any) -> bool:
+def _has_raised(task: Any) -> bool:
     return task.done() and task._exception is not None
 
 
@@ -328,7 +330,10 @@ def _has_false_descriptor(error: BaseException) -> bool:
     if not isinstance(error, OSError) or error.errno != errno.EBADF:
         return False
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-    return bool(frames) and frames[-1].f_globals["__name__"] != Network.__module__
+    if not frames or frames[-1].f_globals["__name__"] == Network.__module__:
+        return False
+    values = (value for frame in frames[-3:] for value in frame.f_locals.values())
+    return any(type(one) is Socket or (type(one) is int and one > FIRST_FD) for one in values)
 
 
 def _was_raised_again(task: Any, error: BaseException) -> bool:
@@ -352,5 +357,7 @@ def _described(who: str, error: BaseException, *, handled: bool) -> Ending:
     text += f" ({where(lines)})" if lines else ""
     text += "" if handled else ", and nobody retrieved it"
     details = (*(line[:200] for line in more[:12]), *library)
-    timed_out = any(isinstance(one, TimeoutError) for one in causes)
+    timed_out = not isinstance(error, AssertionError) and any(
+        isinstance(one, TimeoutError) for one in causes
+    )
     return Ending(Kind.RAISED, text, f"{kind} {where(lines)}", details, timed_out)

@@ -9,8 +9,10 @@ from contextvars import copy_context
 from copy import deepcopy
 from typing import Any
 
+from ...language.declare.processes import Move
 from ...language.values.labels import Label
 from ..adapter import AnyAdapter, Named, NondeterministicStep, StepRefused
+from ..formatting import show
 from ..trace import Setting
 from .frames import awaiting, where
 from .loop import Loop
@@ -115,6 +117,11 @@ class Driver:
         result = task.result()
         await self.settle()
         return result
+
+
+def process_name(move: Move) -> str:
+    """The name of the task for an instance of a process."""
+    return f"{move.process.name}({', '.join(map(show, move.arguments))})"
 
 
 async def _result(found: Any) -> Any:

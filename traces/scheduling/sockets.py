@@ -15,6 +15,7 @@ from select import POLLIN, POLLOUT
 from typing import Any, NoReturn
 
 from .frames import caller
+from .schedule import LOSS
 from .scheduler import Event, Party, Scheduler, here
 from .threads import actor, party, wait
 
@@ -56,7 +57,7 @@ class Network:
         self.stirred: dict[int, End] = {}
         """The sockets that may be ready, in the order in which they became so."""
         self.refused: dict[Any, str] = {}
-        """The addresses that were dialled and never bound, each with the program's line."""
+        """By port or path, the address and line that dialled it; empty once it has been bound."""
         self.files: list[str] = []
         self.fds, self.ports = FIRST_FD, 40_000
 
@@ -163,7 +164,7 @@ class End:
         event = Event(
             key, self.name.removesuffix(" peer"), f"{text} from {self.name} arrives", action
         )
-        lossy = not stream and "loss" in self.network.scheduler.chooser.schedule.faults
+        lossy = not stream and LOSS in self.network.scheduler.chooser.schedule.faults
         event.lane, event.is_datagram = None if lossy else self, not stream
         event.party = party()
         event.ends = (self.home, to.home) if to is not None and to.home != self.home else ()

@@ -21,7 +21,7 @@ from ....traces.display.events import SYSTEM, derive
 from ....traces.replaying.run import BY_ENVIRONMENT
 from ..graph import Ground
 from ..moves import single
-from ..planning import Tree
+from ..planning import Tree, plan
 
 Lanes = tuple[tuple[Label, ...], ...]
 
@@ -118,7 +118,8 @@ class Cases:
         actions = [one.name for one in ground.graph.instance.ir.actions]
         self._moves = moves = single(ground.graph)
         steered = np.isin(ground.graph.action, [at for at, n in enumerate(actions) if n in own])
-        self._tree = Tree.of(moves, ~steered[moves.edge], moves.initial)
+        self._usable = ~steered[moves.edge]
+        self._tree = Tree.of(moves, self._usable, moves.initial)
         reached = np.concatenate(self._tree.levels).tolist()
         self._states = [one for one in reached if one < ground.graph.expanded][:_STATES]
         self._ends = ALL_ENDED in actions and actions.index(ALL_ENDED) in ground.graph.action
@@ -128,9 +129,18 @@ class Cases:
         """The cases; the first has the shortest way."""
         pairs = _spread(islice(self._pairs(), _PAIRS), _CASES[0], self._chance)
         longer = _spread(self._longer(), _CASES[1], self._chance)
-        alone = _spread(self._alone(), _CASES[1] // 4, self._chance)
-        cases = [self._case(*one) for one in (*pairs, *longer, *alone)]
-        return [*self._of_processes(), *cases]
+        return [*self._of_processes(), *(self._case(*one) for one in (*pairs, *longer))]
+
+    def walks(self) -> Iterator[Case]:
+        """Runs that cover every edge which needs no process, each with its last step as a lane."""
+        moves, graph = self._moves, self._graph
+        wanted = self._usable & self._tree.reached()[moves.source]
+        for run in plan(self._tree, wanted):
+            states = [int(moves.source[one]) for one in run]
+            labels = [
+                self._ground.labels(s)[e - graph.first[s]] for s, e in zip(states, run, strict=True)
+            ]
+            yield Case(tuple(map(graph.state, states)), tuple(labels[:-1]), ((labels[-1],),))
 
     def _case(self, state: int, lanes: Lanes, *, strict: bool = True) -> Case:
         moves, way = self._moves, self._tree.way(state)
@@ -146,10 +156,6 @@ class Cases:
         return [
             s for s in steps if s[0].kind not in BY_ENVIRONMENT and s[0].action not in self._own
         ]
-
-    def _alone(self) -> Iterator[tuple[int, Lanes]]:
-        """Single steps, whose results must be right, too."""
-        return ((at, ((one,),)) for at in self._states for one, _ in self._enabled(at))
 
     def _pairs(self) -> Iterator[tuple[int, Lanes]]:
         for state in self._states:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import heapq
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import count
+from itertools import count, islice
 from typing import Any
 
 from ....language.declare.processes import ALL_ENDED
@@ -24,6 +24,7 @@ from ...histories.specs import SpecModel
 REFUSED = object()
 """The result of a step that the code refuses or blocks, or that the spec forbids."""
 _MOST = 20_000  # states in which processes are followed
+_NEAR = 100
 
 
 @dataclass(eq=False)
@@ -100,7 +101,8 @@ class Oracle(SpecModel):
     def follows(self, way: Sequence[Call], seen: Sequence[Named], end: str) -> bool | None:
         """True if processes and time-outs can lead through the states that were seen.
 
-        The `end` is `ended` if all processes have, `stuck` if none can go on, or empty. None if
+        The `end` is `ended` if all processes have, `stuck` if none can go on, `idle` if they change
+        nothing that is shown any more, or empty. None if
         there are too many states to tell.
         """
         with self._machine.entered():
@@ -114,7 +116,7 @@ class Oracle(SpecModel):
                 rank, _, at, state = heapq.heappop(queue)
                 nexts = [(rank + 1, at, after) for _, after in self._moves(state)]
                 if self._shows(state, seen[at]):
-                    if at == len(seen) - 1 and self._is_end(state, end):
+                    if at == len(seen) - 1 and self._is_end(state, end, seen[at]):
                         return True
                     nexts += [(rank - 8, at + 1, state)] * (at < len(seen) - 1)
                 for rank, *place in nexts:
@@ -131,7 +133,12 @@ class Oracle(SpecModel):
             self._successors[state] = [(one.label.action, one.target) for one in fine]
         return self._successors[state]
 
-    def _is_end(self, state: Any, end: str) -> bool:
+    def _is_end(self, state: Any, end: str, shown: Named) -> bool:
+        if end == "idle":
+            near = [state]
+            for one in islice(near, _NEAR):
+                near += {to for action, to in self._moves(one) if action in self._own} - {*near}
+            return all(self._shows(one, shown) for one in near)
         actions = {action for action, _ in self._moves(state)}
         return not end or (ALL_ENDED in actions if end == "ended" else not actions & self._own)
 

@@ -24,7 +24,7 @@ from ....traces.replaying.scheduled import LATE
 from ....traces.scheduling.loop import Loop
 from ....traces.scheduling.schedule import Schedule
 from ....traces.scheduling.scheduler import Chooser, Ending, Event, Kind
-from ....traces.scheduling.sessions import Driver
+from ....traces.scheduling.sessions import Driver, process_name
 from ....traces.trace import Outcome, Overlap, Trace, TraceMeta, stored
 from ...interleaving import Interleaving, interleave
 from ...interleaving.result import Saved
@@ -36,7 +36,7 @@ from ..result import Divergence, Group, Overlaps
 from .cases import Case, Cases, Paths, Step, client, orders
 from .judging import REFUSED, Call, Oracle, told
 
-SCHEDULES, SECONDS = 2000, 10.0
+SCHEDULES, SECONDS = 1000, 120.0
 _DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""
 _RESTS = 40  # times that the state of free processes is read
@@ -66,32 +66,42 @@ class Overlapping:
         self, ground: Ground, schedules: int, seconds: float, **options: Any
     ) -> tuple[Overlaps, Group | None]:
         """Search a sample of the cases of a graph. The options are those of `interleave`."""
-        deadline, chosen = time.monotonic() + seconds, Cases(ground, options["seed"]).chosen()
-        fair = self._fair_ones(chosen[:schedules], options["workers"], seconds / 2)
+        deadline, cases = time.monotonic() + seconds, Cases(ground, options["seed"])
+        each = partial(self._each, workers=options["workers"], deadline=deadline)
+        returns = any(self._oracle.returns(one.name) for one in self.instance.ir.actions)
+        walks, chosen = list(cases.walks()) if returns else [], cases.chosen()[:schedules]
+        answered = each(self._wrong_result, walks)
+        wrong = sorted(filter(None, answered), key=lambda one: len(one.labels))[:1]
+        fair = wrong or each(self._fair, chosen)
         self.cases = [one for one in fair if one is not None]
-        unfair = len(fair) - len(self.cases)
-        if not self.cases:
-            late = ("there was no time for it",) if chosen and not fair else ()
-            return Overlaps(Interleaving(hindrances=late), 0, unfair), None
-        left = max(deadline - time.monotonic(), seconds / 2)
-        most = min(schedules, 200 * len(self.cases))
-        found = interleave(
-            self.overlap, schedules=most, time_limit=left, max_delay=_DELAY, **options
-        )
+        found, most = Interleaving(), min(schedules, 200 * len(self.cases))
+        if self.cases:
+            left = max(deadline - time.monotonic(), 1)
+            found = interleave(
+                self.overlap, schedules=most, time_limit=left, max_delay=_DELAY, **options
+            )
+        if (
+            len(answered) < len(walks)
+            or len(fair) < len(chosen)
+            or found.schedules < len(self.cases)
+        ):
+            found = replace(found, hindrances=(*found.hindrances, "the time limit was reached"))
         several = sum(len(one.lanes) > 1 for one in self.cases[: found.schedules])
-        return Overlaps(found, several, unfair), self._group(found)
+        return Overlaps(found, several, len(fair) - len(self.cases)), self._group(found)
 
-    def _fair_ones(self, chosen: list[Case], workers: int, seconds: float) -> list[Case | None]:
-        """The cases as they can be judged, for as many as there is time."""
-        deadline = time.monotonic() + seconds
+    def _each(
+        self, work: Callable[[Case], Case | None], cases: list[Case], workers: int, deadline: float
+    ) -> list[Case | None]:
+        """Work on cases in other processes, for as many as there is time."""
 
         def share(first: int) -> list[Case | None]:
-            early = takewhile(lambda _: time.monotonic() < deadline, chosen[first::workers])
-            return [self._fair(one) for one in early]
+            early = takewhile(lambda _: time.monotonic() < deadline, cases[first::workers])
+            return list(map(work, early))
 
-        pool = Pool(workers, ordered=True, deadline=deadline + 10 * SECONDS)
-        shares = [one.result() for one in pool.run(partial(quietly, share), range(workers))]
-        return [one[at] for at in range(len(chosen)) for one in shares if at < len(one)]
+        pool = Pool(workers, ordered=True, deadline=deadline + 2 * SECONDS)
+        tasks = range(workers if cases else 0)
+        shares = [one.result() for one in pool.run(partial(quietly, share), tasks)]
+        return [one[at] for at in range(len(cases)) for one in shares if at < len(one)]
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, Group | None]:
         """Run the overlap that a trace has saved. Raises ValueError if that is damaged."""
@@ -104,6 +114,25 @@ class Overlapping:
 
     # -- in the processes of the search ------------------------------------------------------------
 
+    def _wrong_result(self, walk: Case) -> Case | None:
+        """The part of a walk up to the first step whose result is not the spec's."""
+        labels, calls = (*walk.labels, *walk.steps), list[Call]()
+        self._ran(walk, self._paths.lane(walk.states[-1], walk.steps), calls)
+        if self._oracle.explains(calls, strict=True):
+            return None
+        wrong = (
+            at
+            for at in range(len(labels))
+            if not self._oracle.explains(calls[: 2 * at + 2], strict=True)
+        )
+        at = next(wrong, len(labels) - 1)
+        return Case(walk.states[: at + 1], labels[:at], ((labels[at],),))
+
+    def _ran(self, case: Case, order: Sequence[Step], calls: list[Call]) -> bool:
+        """Take steps one by one; False if the code fails on the way."""
+        program = partial(self._one_by_one, case, order, calls)
+        return run(program, Chooser(Schedule()), patience=math.inf, limit=SECONDS).ending is None
+
     def _fair(self, case: Case) -> Case | None:
         """The case as it can be judged; None if the code fails it even one step at a time.
 
@@ -115,8 +144,7 @@ class Overlapping:
             if len(self._paths.taken(case.states[-1], (one.label for one in order))) == len(order):
                 continue
             calls: list[Call] = []
-            program = partial(self._one_by_one, case, order, calls)
-            ran = run(program, Chooser(Schedule()), patience=math.inf, limit=SECONDS).ending is None
+            ran = self._ran(case, order, calls)
             if ran and self._oracle.explains(calls, strict=case.strict):
                 continue
             if not (ran and self._oracle.explains(calls, strict=False)):
@@ -151,6 +179,12 @@ class Overlapping:
 
     async def overlap(self) -> None:
         """The program of the search: the seed of a run picks its case."""
+        try:
+            await self._overlap()
+        except NondeterministicStep as error:
+            _not_controlled(cast(Loop, asyncio.get_running_loop()), error)
+
+    async def _overlap(self) -> None:
         calls: list[Call] = []
         scheduler = cast(Loop, asyncio.get_running_loop()).scheduler
         case = self._case_of(schedule := scheduler.chooser.schedule)
@@ -229,7 +263,7 @@ class Overlapping:
         for (label,) in case.lanes:
             move = move_of(self.instance.processes, label)
             assert move is not None
-            name = f"{move.process.name}({', '.join(map(show, move.arguments))})"
+            name = process_name(move)
             tasks.append(
                 _begun(driver, name, partial(driver.process, move.process.name, move.arguments))
             )
@@ -239,7 +273,6 @@ class Overlapping:
             if rest == _RESTS and case.strict:
                 await driver.finished(tasks)
                 await loop.idle()
-            loop.find_unretrieved()
             if not loop.scheduler.pending:
                 loop.scheduler.calm = True
                 seen.append(await driver.shown())
@@ -250,7 +283,11 @@ class Overlapping:
             if not await driver.next_timer(math.inf):
                 await loop.idle()
         loop.scheduler.calm = True
-        follows = self._oracle.follows(calls, seen, end * case.strict) if seen else True
+        follows = (
+            self._oracle.follows(calls, seen, end if case.strict else "idle" * (end == "stuck"))
+            if seen
+            else True
+        )
         if not follows:
             state = ", ".join(f"{name}={show(value)}" for name, value in seen[-1].items())
             how = {"ended": "end with", "stuck": "wait for ever with", "": "come to"}[end]
@@ -317,11 +354,15 @@ def _begun(driver: Driver, name: str, work: Callable[[], Any]) -> asyncio.Task[A
         try:
             await work()
         except NondeterministicStep as error:
-            driver.loop.scheduler.end(Ending(Kind.ESCAPED, f"not under control: {error}"))
+            _not_controlled(driver.loop, error)
         except Exception as error:  # noqa: BLE001 - whatever the code raises
             driver.loop.raised(name, error, handled=True)
 
     return driver.spawn(when_due(), name)
+
+
+def _not_controlled(loop: Loop, error: NondeterministicStep) -> None:
+    loop.scheduler.end(Ending(Kind.ESCAPED, f"not under the adapter's control: {error}"))
 
 
 def _fields(found: Sequence[Difference]) -> str:

@@ -68,6 +68,8 @@ class _Names:
         starts = sorted((one for one in lines if one["event"] == "Start"), key=lambda x: x["time"])
         self._founders: list[str] = next((one["voters"] for one in starts if one["voters"]), [])
         self._size = 10 ** len(str(len(lines)))
+        terms = (one.get("message", one).get("term", 0) for one in lines)
+        self._terms = 10 ** len(str(max(terms, default=0) + 1))
         changes = [one["entry"][1] for one in lines if "peer" in one]
         nodes = {one["node"] for one in lines}.union(self._founders, *changes)
         self._servers = {name: f"server{at}" for at, name in enumerate(sorted(nodes), 1)}
@@ -78,8 +80,9 @@ class _Names:
 
     def parameters(self) -> dict[str, Setting]:
         found: dict[str, Setting] = {"servers": len(self._servers), "values": _COMMANDS}
-        # A line adds at most one term, entry or crash, and one message for each server.
-        found |= dict.fromkeys(("max_term", "max_log", "batch", "max_crashes"), self._size)
+        # A line adds at most one entry or crash, and one message for each server.
+        found |= dict.fromkeys(("max_log", "batch", "max_crashes"), self._size)
+        found["max_term"] = self._terms  # the spec has a map with a key for each term
         found["max_messages"] = self._size * len(self._servers)
         if self._commands == 1:
             found["membership"] = "single_server"

@@ -163,7 +163,7 @@ class Counter(Spec):
 """
 
 WORKERS = """
-import asyncio
+import asyncio, contextlib
 from quorate.traces import Control
 
 class Right:
@@ -201,6 +201,15 @@ class Patient(Right):
     async def write(self, me, seen):
         await asyncio.sleep(3600)
         await super().write(me, seen)
+
+class Retries(Right):
+    async def attempt(self, me, seen):
+        await super().write(me, seen)
+        raise ConnectionError
+
+    async def write(self, me, seen):
+        with contextlib.suppress(ConnectionError):
+            await asyncio.create_task(self.attempt(me, seen))
 
 class NeverEnds(Right):
     async def worker(self, me):
@@ -284,6 +293,7 @@ def test_a_counterexample_with_processes_is_steered(conform, quorate, name, stat
     [
         ("Right", None),
         ("Patient", None),
+        ("Retries", None),
         ("NeverEnds", "the process does not end"),
         ("Blind", "no run of the spec"),
         ("OneCallDown", "processes end with count=1"),
@@ -317,11 +327,13 @@ def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorat
         implementations = [{ name = "seats", adapter = "seats:BothAreToldYes" }]
     """
     Path("manifest.toml").write_text(manifest)
-    ran = quorate("ci", "manifest.toml", "--jobs", 1, "--sarif", "found.sarif")
+    Path("../pyproject.toml").write_text('[tool.quorate]\nmanifests = ["here"]')
+    ran = quorate("ci", "--workers", 1, "--sarif", "found.sarif")
     assert (ran.status, "a race at book(" in ran.out) == (1, True), ran.out
     (result,) = json.loads(Path("found.sarif").read_text())["runs"][0]["results"]
     assert "seats.py" in json.dumps(result["locations"])
-    quorate("report", "manifest.toml", "--trials", 0.01)
+    ran = quorate("report", "--workers", 1, "--trials", 1)
+    assert ran.status < 2, ran.err
     page = Path("quorate-report.html").read_text()
     assert "has a race: book(" in page
     assert "await asyncio.sleep(30)\n" in page

@@ -203,6 +203,21 @@ async def waits_beside_a_heartbeat():
     await _beside_a_heartbeat(asyncio.Event().wait)
 
 
+async def dies_beside_a_heartbeat():
+    async def wait_for_the_dead():
+        cache["task"] = asyncio.create_task(_fails())
+        await asyncio.Event().wait()
+
+    await _beside_a_heartbeat(wait_for_the_dead)
+
+
+async def asserts_after_a_time_out():
+    try:
+        await has_a_time_out()
+    except TimeoutError as error:
+        raise AssertionError("paid all the same") from error
+
+
 async def only_takes_long():
     await _beside_a_heartbeat(lambda: asyncio.sleep(86_400))
 

@@ -100,6 +100,9 @@ async def test_again():
 async def test_skips():
     pytest.skip("not here")
 
+@pytest.mark.interleave(faults=["crash=typo"], schedules=3)
+async def test_strikes_nothing(): ...
+
 @pytest.mark.interleave(speed=3)
 async def test_misused(): ...
 """
@@ -109,7 +112,7 @@ def test_the_marker(tmp_path):
     (tmp_path / "test_it.py").write_text(TESTS)
     command = [sys.executable, "-m", "pytest", "-q", "-p", "no:xdist", "-p", "no:hypothesispytest"]
     out = subprocess.run(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True).stdout
-    assert "3 failed, 1 passed, 1 skipped" in out, out
+    assert "4 failed, 1 passed, 1 skipped" in out, out
     assert out.count("\nfailed: test_") == 2
     assert "the marker interleave takes only" in out
 

@@ -28,6 +28,8 @@ def searched(name, **options):
         ("unretrieved", (), "_fails#1 raised KeyError: 'audit row' (programs.py:", 0),
         ("dropped_assertion", (), "_asserts#1 raised AssertionError", 0),
         ("callback_raises", (), "a callback raised ValueError", 0),
+        ("dies_beside_a_heartbeat", (), "raised KeyError", 1),
+        ("asserts_after_a_time_out", (), "paid all the same", 1),
         ("blocks_the_loop", (), "it waits for ever", 0),
         *when_deep(("waits_beside_a_heartbeat", (), "it has not ended after", 1)),
         ("leaks_if_cancelled", ("cancel",), "raised AssertionError", 1),
