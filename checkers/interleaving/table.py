@@ -88,7 +88,7 @@ class Table:
         task = getattr(handle._callback, "__self__", None)
         began, calm = self._scheduler.now, self._scheduler.calm
         run(handle)
-        if calm:
+        if calm or (task is not None and task is self._loop.hidden):
             self._moved, self._last = set(), None
         elif isinstance(task, asyncio.Task):
             self._stretch(began, label(task), awaiting(task.get_coro()))

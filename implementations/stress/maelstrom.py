@@ -43,7 +43,6 @@ _ARGUMENTS = {
     "broadcast": ("message",),
     "add": ("delta",),
 }
-_RESULTS = {"read": ("messages", "value"), "echo": ("echo",)}
 # No crashes or duplicates: Maelstrom promises its nodes that there are none.
 _RATES = {
     "partition": 0.1,
@@ -199,8 +198,10 @@ class Unknown(Exception):
 class _Asking:
     """A client of one node."""
 
-    def __init__(self, router: Router, name: str, node: str, timeout: float) -> None:
-        self._router, self._name, self._node, self._timeout = router, name, node, timeout
+    def __init__(self, router: Router, name: str, node: str, target: Target) -> None:
+        self._router, self._name, self._node, self._timeout = router, name, node, target.timeout
+        read = "messages" if issubclass(target.workload, Broadcast) else "value"
+        self._results = {"read": read, "echo": "echo"}
 
     def perform(self, call: Call) -> Any:
         names = _ARGUMENTS[call.f]
@@ -214,10 +215,10 @@ class _Asking:
             definite = type(reply.get("code")) is int and reply["code"] in DEFINITE
             said = f"error {reply.get('code')} {reply.get('text') or ''}".strip()
             raise (Refused if definite else Unknown)(said)
-        fields = [reply[name] for name in _RESULTS.get(call.f, ()) if name in reply]
-        if reply.get("type") != f"{call.f}_ok" or (call.f in _RESULTS and not fields):
+        field = self._results.get(call.f)
+        if reply.get("type") != f"{call.f}_ok" or (field and field not in reply):
             raise ValueError(f"not a reply to {call.f}: it has the type {reply.get('type')}")
-        return fields[0] if fields else None
+        return reply[field] if field else None
 
     def close(self) -> None:
         pass
@@ -235,7 +236,7 @@ class Programs(Cluster):
 
     def connect(self, node: Node, client: int) -> Client:
         """A client whose messages the router carries."""
-        return _Asking(self.network, f"c{client + 1}", node.place.name, self.target.timeout)
+        return _Asking(self.network, f"c{client + 1}", node.place.name, self.target)
 
     def _serves(self, node: Node) -> bool:
         return node.place.name in self.network.ready

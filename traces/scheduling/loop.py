@@ -89,6 +89,8 @@ class Loop(asyncio.SelectorEventLoop):
         """The times for which timers were set."""
         self.before_turn: Callable[[], None] | None = None
         self._idlers: list[asyncio.Future[None]] = []
+        self.hidden: object = None
+        """A task that only drives the program, and is left out of tables."""
         self.parks = False
         """True once there is a dead or a held party."""
         self._timer_keys: dict[int, str] = {}

@@ -191,7 +191,7 @@ class Overlapping:
         if schedule.seed % SEEDS < len(self.cases):  # each case first runs without delays
             scheduler.chooser = Chooser(schedule)
         driver = await self._arrive(case, calls)
-        scheduler.calm = False
+        scheduler.calm, driver.loop.hidden = False, asyncio.current_task()
         work = self._free_processes if self._is_of_processes(case) else self._lanes
         for task in await work(driver, case, calls):
             task.cancel()
