@@ -135,3 +135,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--changed", metavar="REF", help="only tests affected by changes since REF")
     parser.addoption("--seconds", type=float, default=50, help="with --changed: start none later")
     parser.addoption("--update", action="store_true", help="record golden files anew")
+
+
+_FORKING = "/interleaving/", "/test_overlap.py", "/test_pages.py"
+
+
+@pytest.hookimpl(tryfirst=True, specname="pytest_collection_modifyitems")
+def pytest_forking_tests_first(items):
+    """These scan all objects and fork often, which is cheap only while the process is small."""
+    items.sort(key=lambda item: not any(one in item.path.as_posix() for one in _FORKING))

@@ -73,13 +73,15 @@ def interleave(
     plain = Schedule(seed=seed * SEEDS, faults=tuple(faults))
     shared = multiprocessing.RawArray("q", 2)  # the runs so far; 1 after Ctrl-C
     cores = workers or usable_cores()
-    search = _Search(program, plain, time_limit, schedules or math.inf, max_delay, cores, shared)
+    most = schedules or math.inf
 
     def searching(_: None) -> Interleaving:
         with intercepting():
             hash_by_number()
             gc.disable()  # `run` collects at fixed points
             gc.freeze()
+            # Only now the time begins: in a large process, the above takes seconds.
+            search = _Search(program, plain, time_limit, most, max_delay, cores, shared)
             return search.result() if saved is None else search.repeated(saved)
 
     def stop() -> None:

@@ -23,7 +23,7 @@ TURNS = ("turns.py:Turns", "--set", "clients=3", "--against", "turns_adapter.py:
 def files(quorate: Quorate) -> None:
     """The files of the page, in the folder that the test is in."""
     found = re.findall(r"<!-- file: (\S+) -->\n```python\n(.*?)```", PAGE, re.DOTALL)
-    assert len(found) == 7
+    assert len(found) == 8
     for name, text in found:
         write(Path(), name, text)
 

@@ -13,8 +13,8 @@ def imported(*words):
 def test_a_spec_needs_no_engine():
     found = imported("-c", "import quorate.models.raft.spec")
     parts = {name.split(".")[2] for name in found if name.startswith("quorate.language.")}
-    assert parts == {"base", "declare", "ir", "runtime", "spec", "values"}
-    assert "quorate.language.ir.nodes" not in found
+    assert parts == {"base", "declare", "ir", "process", "runtime", "spec", "values"}
+    assert found.isdisjoint({"quorate.language.ir.nodes", "quorate.language.process.expansion"})
 
 
 def test_a_check_needs_no_other_engine_and_no_replay():

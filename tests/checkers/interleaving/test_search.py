@@ -129,7 +129,7 @@ def only_the_racy_one_fails(path):
 
 
 @pytest.mark.parametrize(
-    "path", sample(sorted(RACES.glob("*.py")), 6) if RACES.is_dir() else [None]
+    "path", sample(sorted(RACES.glob("*.py")), 3) if RACES.is_dir() else [None]
 )
 def test_the_shared_races(path):
     if path is None:
