@@ -134,6 +134,16 @@ async def frees_what_it_drops():
             assert (accepted.recv(9), accepted.recv(9)) == (b"last", b"")
 
 
+async def a_stream_keeps_its_order():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        reader, writer = await asyncio.open_connection(*server.getsockname())
+        with server.accept()[0] as accepted:
+            for part in (b"a", b"b", b"c"):
+                accepted.send(part)
+    assert await reader.read() == b"abc"
+    writer.close()
+
+
 async def wakes_itself_by_a_pair():
     one, other = socket.socketpair()
     with one, other:

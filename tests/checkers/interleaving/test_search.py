@@ -57,6 +57,7 @@ def test_a_failure_is_found_shrunk_and_repeated(name, faults, reason, decisions)
         ("one_worker_keeps_its_order", ()),
         ("own_thread", ()),
         ("retrieved", ()),
+        ("a_stream_keeps_its_order", ()),
         ("frees_what_it_drops", ()),
         ("wakes_itself_by_a_pair", ()),
         *when_deep(("only_takes_long", ()), ("only_polls_long", ())),
