@@ -169,7 +169,7 @@ def test_an_instance_that_fails_is_not_reviewed(shop):
 
 
 def test_without_time_nothing_is_found(shop):
-    ran = shop("--time-limit", 0.001, "--json", "-")
+    ran = shop("--time-limit", 1e-9, "--json", "-")  # over before the first step, on any machine
     assert (ran.status, ran.json["findings"]) == (3, [])
     assert "all claims in two, one: there was no time" in ran.json["unfinished"][0]
 
